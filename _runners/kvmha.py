@@ -22,6 +22,7 @@ from kvmha.deployment import system_members as members
 from kvmha.health import support as support_report
 from kvmha.health import system_gather
 from kvmha.health import text as status_text
+from kvmha.master import system_lock as lock
 from kvmha.master import system_plan
 from kvmha.master import system_status as cluster_view
 from kvmha.master.system_salt_run import answer_of, is_for_people, master_of, with_file
@@ -105,7 +106,10 @@ def _orchestrate(sls: str, pillar: dict[str, Any], minion: str, **options: Any) 
     except KvmhaError as error:
         return [str(error)]
     with progress.shown() as is_shown, _show_progress(is_shown):
-        run = __salt__["state.orchestrate"](sls, pillar=pillar, **options)
+        try:
+            run = __salt__["state.orchestrate"](sls, pillar=pillar, **options)
+        finally:
+            lock.release()
     results = printable.data(next(iter(run["data"].values())))
     if not isinstance(results, list):
         return results

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import re
+import shlex
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from enum import Enum, IntEnum
@@ -159,6 +160,12 @@ class Allowance:
         return {"all": self.level.pillar_name} | {
             name: level.pillar_name for name, level in self.objects.items()
         }
+
+    def limited_to(self, changes: Iterable[Change]) -> Allowance:
+        """Return this without what ``level`` allows beyond ``changes``; what is named stays."""
+        return Allowance(min(self.level, Disruption.RELOAD), self.objects) | Allowance.from_pillar(
+            _needed(change for change in changes if self.covers(change))
+        )
 
     def covers(self, change: Change) -> bool:
         """Tell whether ``change`` may be made: everything that it hits is allowed to bear it."""
@@ -332,33 +339,42 @@ class Plan:
         )
 
 
-def at_next_start(vm: str) -> str:
-    """Return what is told of a VM that is ``pending``."""
-    return (
-        f"restart pending: {vm} takes its changes when it next starts;"
-        f" to restart it now, on a node: crm_resource --restart --resource vm-{vm}"
-    )
+def at_next_start(vm: str, *, is_written: bool = False) -> str:
+    """Return what is told of a VM that is ``pending``; a restart helps once all ``is_written``."""
+    when = "to restart it" if is_written else "after the deployment"
+    text = f"restart pending: {vm} takes its changes when it next starts"
+    return f"{text}; {when}: {restart_command(vm)}"
+
+
+def restart_command(vm: str) -> str:
+    """Return what to type to restart ``vm``."""
+    return shlex.join(["salt-run", "kvmha.restart_vm", vm, f"confirm={vm}"])
 
 
 def permission(refused: Sequence[Change]) -> str:
     """Return what to type to permit ``refused``; nothing else, where it is known whom it hits."""
-    worst: dict[str, Disruption] = {}
-    for change in refused:
-        for name in change.hits or ("all",):
-            worst[name] = max(change.disruption, worst.get(name, Disruption.NONE))
+    worst = _needed(refused)
     levels = {
         level: [name for name, cost in worst.items() if cost is level]
         for level in sorted(set(worst.values()))
     }
     listed = (f"{level.pillar_name}: [{', '.join(names)}]" for level, names in levels.items())
     text = f"{{{', '.join(listed)}}}"
-    quoted = f"'{text}'"
     if [*worst] == ["all"]:
-        text = quoted = worst["all"].pillar_name
-    return (
-        f"permit it for one run: salt-run kvmha.deploy allow={quoted};"
+        text = worst["all"].pillar_name
+    return (  # the names come from nodes, and the command is pasted into root's shell
+        f"permit it for one run: salt-run kvmha.deploy allow={shlex.quote(text)};"
         f" or for good, in the pillar below kvmha: allow: {text}"
     )
+
+
+def _needed(changes: Iterable[Change]) -> dict[str, Disruption]:
+    """Return the worst that ``changes`` do to each name that they hit; ``all`` is anything."""
+    worst: dict[str, Disruption] = {}
+    for change in changes:
+        for name in change.hits or ("all",):
+            worst[name] = max(change.disruption, worst.get(name, Disruption.NONE))
+    return worst
 
 
 def change_to_dict(change: Change) -> dict[str, Any]:

@@ -10,7 +10,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import Allowance, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pacemaker import desired as pacemaker
-from kvmha.salt_adapter.steps import PACEMAKER, Step
+from kvmha.salt_adapter.steps import PACEMAKER, RESTART, Step
 from kvmha.schema.cluster import ClusterSpec
 
 CLUSTER = "cluster"  # who has what is done once
@@ -51,13 +51,24 @@ class ClusterPlan:
     whole: Plan = field(default_factory=Plan)
 
     def unplanned(self, node: str, done: Plan) -> list[str]:
-        """Return what ``done`` has changed on ``node`` where this plan has no change, as lines."""
+        """Return what ``done`` has changed on ``node`` beside this plan, as lines.
+
+        That includes a planned value that replaced another one than the plan has shown.
+        """
         planned = {
-            line.change.address for line in self.lines if node in line.who or CLUSTER in line.who
+            line.change.address: line.change
+            for line in self.lines
+            if node in line.who or CLUSTER in line.who
         }
         return [
-            Line((node,), change).text() for change in done.changes if change.address not in planned
+            Line((node,), change).text()
+            for change in done.changes
+            if _is_surprise(change, planned.get(change.address))
         ]
+
+
+def _is_surprise(done: Change, planned: Change | None) -> bool:
+    return planned is None or (done.new == planned.new and done.old != planned.old)
 
 
 def able_node(spec: ClusterSpec, observed: ObservedNode) -> str:
@@ -112,6 +123,14 @@ def in_order(spec: ClusterSpec, steps: Sequence[Step], listed: Sequence[Part]) -
         plan = replace(whole, changes=changes) if number == last else Plan(changes)
         ordered[number] = replace(ordered[number], plans={CLUSTER: plan})
     return ordered
+
+
+def disruptions(steps: Sequence[Step], answers: Answers) -> Iterator[Change]:
+    """Yield the changes for which the nodes' states need permission from the run or the pillar."""
+    for step, part in zip(steps, parts(steps, answers), strict=True):
+        own = Allowance.from_pillar(part.allow)
+        changes = Plan.joined(part.plans.values()).changes if step.function != RESTART else ()
+        yield from (change for change in changes if not own.covers(change))
 
 
 def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[tuple[Problem, bool]]:

@@ -19,6 +19,7 @@ def of_plan(
     notes: Sequence[str] = (),
     kept: Sequence[str] = (),
     pending: Sequence[str] = (),
+    health: Sequence[str] = (),
 ) -> dict[str, Any]:
     """Return plain data of ``plan`` for the cluster of ``nodes``.
 
@@ -28,7 +29,8 @@ def of_plan(
     ``permission`` (how to give it), ``impact`` (a sentence for each host that is fenced and each VM
     that is away), ``starts`` ({VM: host} of new ones), ``pending`` ([VMs] that take a change when
     they next start), ``later`` (what is known only when something before it was done), and what is
-    handed over: ``problems``, ``notes``, ``kept``.
+    handed over: ``problems`` (why it is refused), ``health`` (what is wrong with the cluster now),
+    ``notes``, ``kept``.
     """
     refused = [printable.line(line.text(nodes)) for line in plan.refused]
     return {
@@ -37,12 +39,15 @@ def of_plan(
         "changed": [printable.line(line.text(nodes)) for line in plan.lines],
         "plan": [{"nodes": list(line.who), **change_to_dict(line.change)} for line in plan.lines],
         "refused": refused,
-        "permission": permission([line.change for line in plan.refused]) if refused else "",
+        "permission": printable.line(permission([line.change for line in plan.refused]))
+        if refused
+        else "",
         "impact": list(dict.fromkeys(map(printable.line, plan.whole.impact))),
         "starts": starts(plan.whole.placement),
         "pending": list(dict.fromkeys(map(printable.line, [*pending, *plan.whole.pending]))),
         "later": list(later),
         "problems": list(problems),
+        "health": list(health),
         "notes": list(notes),
         "kept": list(kept),
     }
@@ -58,9 +63,12 @@ def starts(placement: Mapping[str, Any]) -> dict[str, str]:
 
 
 def text(data: Mapping[str, Any]) -> str:
-    """Return the data of ``of_plan`` for a person: where it is refused, nothing but why."""
-    if not data["result"]:
-        return "\n".join(_refusal(data))
+    """Return the data of ``of_plan`` for a person; what needs permission comes last.
+
+    A plan with ``problems`` is incomplete, so only the ``refusal`` is shown.
+    """
+    if data["problems"]:
+        return refusal(data)
     if not data["changes"]:
         lines = ["Nothing to change."]
     else:
@@ -71,18 +79,22 @@ def text(data: Mapping[str, Any]) -> str:
         none = ["No host would be fenced, no virtual machine interrupted."]
         lines += ["Hosts and virtual machines:", *hit] if hit else none
         lines += [f"{vm} starts on {host}" for vm, host in data["starts"].items()]
-    lines += map(at_next_start, data["pending"])
+    lines += [at_next_start(vm, is_written=not data["changes"]) for vm in data["pending"]]
     lines += [f"known later: {line}" for line in data["later"]]
     lines += ["In the cluster, not in the pillar, and kept:"] * bool(data["kept"])
     lines += [f"  {line}" for line in data["kept"]]
     lines += [f"note: {line}" for line in data["notes"]]
-    return "\n".join(lines)
+    lines += ["Problems of the cluster; a deployment fails if they last:"] * bool(data["health"])
+    lines += [f"  {line}" for line in data["health"]]
+    return "\n".join([*lines, *_permission(data)])
 
 
-def _refusal(data: Mapping[str, Any]) -> list[str]:
-    lines = ["Refused; nothing was changed."]
-    lines += [f"  {printable.indented(problem, 2)}" for problem in data["problems"]]
-    if data["refused"]:
-        lines += ["This needs permission:", *(f"  {line}" for line in data["refused"])]
-        lines += [data["permission"]]
-    return lines
+def refusal(data: Mapping[str, Any]) -> str:
+    """Return why the plan in ``data`` is refused, and the command that permits it."""
+    problems = [f"  {printable.indented(problem, 2)}" for problem in data["problems"]]
+    return "\n".join(["Refused; nothing was changed.", *problems, *_permission(data)])
+
+
+def _permission(data: Mapping[str, Any]) -> list[str]:
+    lines = [f"  {line}" for line in data["refused"]]
+    return ["This needs permission:", *lines, data["permission"]] if lines else []

@@ -15,7 +15,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
     """Return a report of the state results of an orchestration.
 
     Keys: ``result``, ``seconds``, ``stages`` ([{name, seconds}] in order), ``changes``
-    (count, on nodes and master), ``changed`` ([lines], with old and new values and what they cost;
+    (how many), ``changed`` ([lines], as in the plan: with old and new values and what they cost;
     what is the same on several nodes is one), ``pending`` ([VMs] that take a change when they next
     start), ``notes`` ([lines] of the master's own states), ``kept`` ([lines] of what is not in the
     pillar), ``failover`` (None, or seconds, detection, fencing, start, fenced, host), ``vms`` (a
@@ -27,7 +27,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
         errors = [str(line) for line in results] if isinstance(results, list) else [str(results)]
         return _empty(seconds) | {"result": False, "failures": errors}
     ordered = sorted(results.items(), key=lambda item: int(item[1].get("__run_num__", 0)))
-    changed = [change for _, state in ordered for change in _changes(state)]
+    changed = _grouped([change for _, state in ordered for change in _changes(state)])
     documents = [result.get("plan") for _, state in ordered for _, result in _results(state)]
     plans = [Plan.from_dict(plan) for plan in documents if plan]
     return {
@@ -35,7 +35,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
         "seconds": round(seconds, 1),
         "stages": _stages(ordered),
         "changes": len(changed),
-        "changed": _grouped(changed),
+        "changed": changed,
         "pending": _pending(plans),
         "notes": list(dict.fromkeys(note for _, state in ordered for note in _notes(state))),
         "kept": [printable.line(line) for _, state in ordered for line in state.get("kept", ())],
@@ -52,7 +52,7 @@ def text(report: Mapping[str, Any]) -> str:
     lines = [f"  {stage['name']:<14}{stage['seconds']:8.1f} s" for stage in report["stages"]]
     lines.append(f"  {'all':<14}{report['seconds']:8.1f} s")
     lines.append(f"{report['changes']} change{'s' * (report['changes'] != 1)} made")
-    lines += map(at_next_start, report["pending"])
+    lines += [at_next_start(vm, is_written=True) for vm in report["pending"]]
     if report["vms"]:
         lines.append(report["vms"])
     if report["failover"]:

@@ -46,8 +46,9 @@ def explain(cib: Any, simulation: Any, vm: str) -> Explanation:
     name = next((name for name in (f"vm-{vm}", vm) if reading.resource(name) is not None), "")
     if not name:
         known = [resource for resource in scores.now if resource.startswith("vm-")]
-        hint = f" (hint: there are {', '.join(known)})" if known else ""
-        return Explanation(vm, f"the cluster has no resource vm-{vm}{hint}")
+        hint = f"there are {', '.join(known)}; " if known else ""
+        hint += "salt-run kvmha.deploy adds a VM that is new in the pillar"
+        return Explanation(vm, f"the cluster has no resource vm-{vm} (hint: {hint})")
     inside = reading.primitives(name)
     if inside != [name]:
         return Explanation(name, f"{name} holds others: ask about {', '.join(inside)}")

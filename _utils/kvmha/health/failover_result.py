@@ -51,7 +51,7 @@ class FailoverResult:
             f"fenced {self.fenced}, back on {self.host} after {self.seconds:.0f} s"
             f" (detection {self.detection:.0f}, fencing {self.fencing:.0f},"
             f" start {self.start:.0f})"
-        )
+        ) + (f" on {self.date}" if self.date else "")
 
 
 _PARTS = ("cluster", "nodes", "corosync", "fencing", "storage")

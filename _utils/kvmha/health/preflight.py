@@ -12,7 +12,6 @@ from kvmha.core.values import duration
 from kvmha.corosync import validate_version as corosync_version
 from kvmha.health import answers, capacity
 from kvmha.health.disks import check_disks, check_initiators, missing, spared
-from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.desired import initial
 from kvmha.schema.cluster import ClusterSpec, Node
 from kvmha.schema.warnings import warnings
@@ -52,21 +51,6 @@ def notes(spec: ClusterSpec, observations: Mapping[str, Mapping[str, Any] | None
         *_pending_disks(spec, facts),
         *texts(capacity.notes(spec, _memory(facts))),
     ]
-
-
-def leaving(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
-    """Yield the nodes that the pillar has no more, and that still run: with VMs, perhaps.
-
-    They would keep the old votes while the others count anew.
-    """
-    members = {name for node in snapshot.nodes for name in node.members}
-    for name in sorted(members - {node.name for node in spec.nodes}):
-        text = "still runs in the cluster, but is not in nodes any more"
-        hint = (
-            f"move its VMs away: crm_standby -N {name} -v on; then stop it for good, see"
-            " docs/how-to/nodes.md#remove-a-node"
-        )
-        yield Problem(name, text, hint)
 
 
 def in_use(observations: Mapping[str, Mapping[str, Any] | None]) -> list[str]:

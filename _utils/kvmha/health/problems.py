@@ -35,6 +35,7 @@ ASPECTS = {
     "twice": Aspect((vms.twice,)),
     "answers": Aspect((cluster.silent,), (EVERYTHING, "pillar")),
     "membership": Aspect((cluster.membership, cluster.pacemaker), ("corosync", "pacemaker")),
+    "nodelist": Aspect((cluster.unlisted,)),
     "fencing": Aspect((cluster.fencing,), ("sbd",)),
     "reserve": Aspect((cluster.links, cluster.disks_spared), ("links",)),
     "past": Aspect((cluster.fencing_failed,)),

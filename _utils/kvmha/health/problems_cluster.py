@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
@@ -45,6 +46,18 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                 " same?"
             )
             yield Problem(node.name, "sees no vote of the qdevice", hint, "QDEVICE_SILENT")
+
+
+def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the members that the pillar does not have: they may run VMs, and have old votes."""
+    members = {name for node in status.snapshot.nodes for name in node.members}
+    for name in sorted(members - {node.name for node in spec.nodes}):
+        text = "still runs in the cluster, but is not in nodes any more"
+        hint = (
+            f"move its VMs away: crm_standby -N {shlex.quote(name)} -v on; then stop it for good,"
+            " see docs/how-to/nodes.md#remove-a-node"
+        )
+        yield Problem(name, text, hint, "NODE_UNLISTED")
 
 
 def _partitioned(partitions: tuple[Partition, ...]) -> Problem:

@@ -6,12 +6,15 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
+from kvmha.core.plan import restart_command
 from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
 from kvmha.schema.cluster import ClusterSpec
 
 if TYPE_CHECKING:
     from kvmha.health.status import Place, Status
+
+NOT_DEPLOYED = "NOT_DEPLOYED"
 
 
 def twice(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -39,7 +42,11 @@ def places(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         if is_hidden(status, place) or len(place.nodes) > 1:
             continue
         label = f"address {place.address}" if place.address else place.name
-        if not place.nodes and not place.believed:
+        if not any(place.resource in node.resources for node in status.snapshot.nodes):
+            outside = f", and is {_on(place.nodes)} without it" if place.nodes else ""
+            text = f"{label} is not in the cluster yet{outside}"
+            yield Problem("", text, "salt-run kvmha.plan shows what is missing", NOT_DEPLOYED)
+        elif not place.nodes and not place.believed:
             if not status.snapshot.is_stopped(place.resource):
                 subject = place.resource if place.address else place.name
                 code = "ADDRESS_DOWN" if place.address else "VM_DOWN"
@@ -57,7 +64,7 @@ def places(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 def is_hidden(status: Status, place: Place) -> bool:
     """Tell whether nobody can say if a VM or address is where Pacemaker has it."""
     aspect = "addresses" if place.address else "libvirt"
-    hosts = [node for node in status.snapshot.nodes if node.name in place.believed]
+    hosts = map(status.snapshot.node, place.believed)
     return any(not node.answered or node.is_unobserved(aspect) for node in hosts)
 
 
@@ -104,7 +111,7 @@ def restarts_pending(status: Status) -> Iterator[Problem]:
     for node in status.snapshot.nodes:
         for vm, changes in node.pending.items():
             text = f"restart pending: {vm} runs without {', '.join(changes)}"
-            hint = f"to restart it now, on a node: crm_resource --restart --resource vm-{vm}"
+            hint = restart_command(vm)
             yield Problem("", text, hint, "RESTART_PENDING")
 
 

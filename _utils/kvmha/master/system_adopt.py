@@ -11,6 +11,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
+from kvmha.master import system_lock as lock
 from kvmha.master.system_salt import Master
 from kvmha.pillar import load
 from kvmha.salt_adapter.call_minions import call_all_minions
@@ -54,6 +55,7 @@ def apply(
     ``confirm`` must be the VM's name once more. Without ``live`` the VM is shut down first,
     within its ``stop_timeout`` and never by force, and the cluster starts it.
     """
+    lock.acquire(master, master.cluster(spec)[1], f"the adoption of {vm}")
     case = _case(master, spec, vm, node, live)
     case.todo.refuse_stale(expect)
     if case.todo and confirm != vm:

@@ -22,6 +22,7 @@ from kvmha.drills.schema import Drill
 from kvmha.drills.system_salt import OverSalt
 from kvmha.health import answers, system_gather
 from kvmha.health.snapshot import Snapshot
+from kvmha.master import system_lock as lock
 from kvmha.master.system_health import validate
 from kvmha.master.system_salt import Master
 from kvmha.master.system_status import observe
@@ -64,6 +65,8 @@ def run(
     if drill is None:
         known = ", ".join(scenarios.all_of(cluster))
         raise KvmhaError(f"there is no drill '{name}'", hint=f"drills are {known}")
+    if not test:
+        lock.acquire(master, cluster, f"the drill {name}")
     setting = Setting.from_drill(cluster, drill)
     snapshot = _observe(master, spec, silent, drift=True)
     refused = preflight.refusals(

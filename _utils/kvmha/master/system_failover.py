@@ -11,6 +11,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.wait import eventually
 from kvmha.health import failover_result as proof
 from kvmha.health.snapshot import Snapshot
+from kvmha.master import system_lock as lock
 from kvmha.master.system_health import observe, validate
 from kvmha.master.system_preflight import IN_USE
 from kvmha.master.system_salt import Master
@@ -48,6 +49,8 @@ def apply(
     within ``deadlines.failover``. With ``test`` nothing is done: the plan is returned.
     """
     pillar, cluster = master.cluster(spec)
+    if not test:
+        lock.acquire(master, cluster, "a proof of failover")
     snapshot = observe(master, cluster, pillar)
     todo = of_snapshot(master, cluster, snapshot, deploying=deploying)
     if test:

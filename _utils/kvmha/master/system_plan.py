@@ -12,17 +12,19 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.health import answers, system_gather
-from kvmha.health import preflight as preflight_gate
+from kvmha.health import answers, gates, system_gather
+from kvmha.health.problems import problems
+from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import status
+from kvmha.health.status import combined
 from kvmha.master import system_authkey as authkey
 from kvmha.master import system_failover as failover
+from kvmha.master import system_lock as lock
 from kvmha.master import system_migration as migration
 from kvmha.master import system_preflight as preflight
 from kvmha.master import system_restart as restart
 from kvmha.master.system_salt import Master
-from kvmha.master.system_states import ABLE, PLAN
+from kvmha.master.system_states import ABLE, LIMIT, PLAN
 from kvmha.salt_adapter import sls
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.steps import RESTART, Step, steps
@@ -38,8 +40,7 @@ def plan(
 ) -> dict[str, Any]:
     """Return what a deployment would change, see ``kvmha.deployment.preview.of_plan``.
 
-    ``health`` beside it are the problems of the cluster as it is now. ``allow`` is what the run
-    would permit. Nodes get the master's modules; nothing else is changed.
+    ``allow`` is what the run would permit. Nodes get the master's modules; nothing else is changed.
     """
     if allow:
         master = replace(master, pillar={**master.pillar, "kvmha_allow": allow})
@@ -60,28 +61,34 @@ def plan(
     whole = cluster_plan.joined(own.between(listed, planned), allowance(master.pillar))
     refused = answers.grouped((problem for problem, is_final in unknown if is_final), observed)
     later = answers.grouped((problem for problem, is_final in unknown if not is_final), observed)
-    leaving = texts(preflight_gate.leaving(cluster, snapshot))
-    data = preview.of_plan(
+    status = combined(cluster, snapshot)
+    unlisted = texts(problems(cluster, status, ["nodelist"]))
+    is_up = any(node.pacemaker for node in snapshot.nodes)
+    health = problems(cluster, status, gates.gate("validated").aspects) if is_up else ()
+    if is_up and not unknown:  # else not all can be planned, and what comes is no surprise
+        master.context[PLAN] = whole
+        needed = cluster_plan.disruptions(listed, planned)
+        master.context[LIMIT] = allowance(master.pillar).limited_to(needed).to_dict()
+    return preview.of_plan(
         whole,
         [node.name for node in cluster.nodes],
-        problems=[*ready["problems"], *leaving, *refused, *own.problems],
+        problems=[*ready["problems"], *unlisted, *refused, *own.problems],
         later=later,
-        notes=[*ready["notes"], *own.notes],
+        notes=[*ready["notes"], *status.marks, *own.notes],
         kept=ready["kept"],
-        pending=[vm for answer in planned.values() for vm in answer["node"]["pending"]],
+        pending=[vm for node in snapshot.nodes for vm in node.pending],
+        health=texts(problem for problem in health if problem.code != NOT_DEPLOYED),
     )
-    is_up = any(node.pacemaker for node in snapshot.nodes)
-    # Where there is no cluster yet, not all can be planned: what comes is no surprise.
-    master.context[PLAN] = whole if is_up and not unknown else None
-    return data | {"health": list(status(cluster, snapshot).problems) if is_up else []}
 
 
 def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return ``plan`` as a state's result: its changes are what is to be done.
 
     A cluster that has problems is looked at by the gates of a deployment, though nothing is to be
-    changed: they wait for what is on its way.
+    changed: they wait for what is on its way. Outside of test mode the cluster is locked first.
     """
+    if not master.opts["test"]:
+        lock.acquire(master, master.cluster(spec)[1], "a deployment")
     data = plan(master, spec)
     count, result = data["changes"], data["result"]
     changes: dict[str, Any] = {
@@ -93,12 +100,13 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
         master.progress(f"  {count} change{'s' * (count != 1)} to be made")
         for line in data["impact"]:
             master.progress(f"  {line}")
+    summary = Plan(notes=tuple(data["notes"]), pending=tuple(data["pending"]))
     return {
         "result": None if result and changes and master.opts["test"] else result,
         "changes": changes if result else {},
-        "comment": preview.text(data),
+        "comment": (preview.text if result or master.opts["test"] else preview.refusal)(data),
         "kept": data["kept"] if result else [],
-        "plan": Plan(notes=tuple(data["notes"] if not changes else ())).to_dict(),
+        "plan": (summary if result and not changes else Plan()).to_dict(),
     }
 
 

@@ -8,6 +8,7 @@ from typing import Any
 from salt.exceptions import SaltException
 
 from kvmha.core.errors import KvmhaError
+from kvmha.master import system_lock as lock
 from kvmha.master.system_salt import Master
 from kvmha.pillar import system as pillar_files
 from kvmha.salt_adapter.log import keep_quiet
@@ -26,6 +27,8 @@ def answer_of(
         return master_of(opts, pillar, minion).call(function, **given, **kwargs)
     except (KvmhaError, SaltException) as error:
         return {"problems": [with_file(opts, str(error))]}
+    finally:
+        lock.release()
 
 
 def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:

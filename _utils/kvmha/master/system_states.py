@@ -8,10 +8,12 @@ from kvmha.core import printable
 from kvmha.core.plan import Plan
 from kvmha.deployment.cluster_plan import ClusterPlan
 from kvmha.master.system_salt import Master
+from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import node_states
 
 ABLE = "kvmha_able"  # in the context: the minion that does what is done once for the cluster
 PLAN = "kvmha_plan"  # in the context: the ClusterPlan of this run, where all could be planned
+LIMIT = "kvmha_limit"  # in the context, beside PLAN: the disruption that nodes may cause
 
 
 def run_states(
@@ -25,15 +27,17 @@ def run_states(
     As the state ``salt.state`` does, whose answers any minion can forge. ``pillar`` is merged with
     the minions' own. Without ``minions`` it is the one that the plan of this run has found able to
     act for the cluster, or the first node's. Notes of ``plan`` tell what that plan did not have.
+    Nodes refuse another document than the master's, and disruptions beyond the plan.
     """
-    _, cluster = master.cluster(None)
+    digest, cluster = master.cluster(None)
     if not minions:
         minions = [master.context.get(ABLE) or cluster.nodes[0].minion_id]
-    kwargs = {"mods": sls} | ({"pillar": pillar} if pillar else {})
+    planned = {"pillar": digest, "allow": master.context.get(LIMIT)}
+    kwargs = {"mods": sls, "pillar": {**(pillar or {}), PLANNED: planned}}
     answers = master.cmd(minions, "state.sls", kwarg=kwargs, timeout=120)
     joined = node_states.joined(minions, sls, printable.data(answers))
     notes = [
-        f"somebody changed the cluster after it was planned; this was done too: {line}"
+        f"somebody changed the cluster after it was planned; planned again and done: {line}"
         for minion, plans in node_states.plans(joined).items()
         for line in _unplanned(master, cluster.name_of_minion(minion), plans)
     ]

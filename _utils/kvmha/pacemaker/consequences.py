@@ -9,9 +9,10 @@ from dataclasses import dataclass, replace
 from kvmha.core.plan import Change, Disruption
 from kvmha.pacemaker.cib.about import object_id
 from kvmha.pacemaker.format_crm_simulate import Action
+from kvmha.pacemaker.services import Service
 
 # A recovery is of something that has failed already: nothing that works is interrupted.
-_KEEPS_RUNNING = ("start", "promote", "migrate", "reload")
+_KEEPS_RUNNING = ("start", "promote", "reload")
 _COST = {
     "start": Disruption.NONE,
     "promote": Disruption.NONE,
@@ -125,23 +126,26 @@ def sentence(actions: Sequence[Action]) -> str:
     return f"{text} ({action.reason})" if action.reason else text
 
 
-def impact(consequences: Iterable[Consequence], machines: Collection[str]) -> tuple[str, ...]:
-    """Return a sentence for each host that is fenced, and each VM that the change takes away.
+def impact(consequences: Iterable[Consequence], services: Mapping[str, Service]) -> tuple[str, ...]:
+    """Return a sentence for each host that is fenced, and each service that moves or stops.
 
     A host is named though it would be fenced anyway: the change may bring the device for it.
-    ``machines`` are the resources that are virtual machines.
+    ``services`` are the VMs and addresses, by their resources.
     """
     sentences = []
     for consequence in consequences:
         action = consequence.action
+        service = services.get(action.resource)
         if action.of_node and action.fencing and not action.resource:
             sentences.append(_ANYWAY * consequence.anyway + sentence([action]))
-        elif consequence.anyway:
+        elif consequence.anyway or not service or action.verb in _KEEPS_RUNNING:
             continue
-        elif action.resource in machines and action.verb not in _KEEPS_RUNNING:
-            name = action.resource.removeprefix("vm-")
-            back = f"is away until it has started on {action.target}" if action.target else "stops"
-            sentences.append(f"{name} {back}")
+        elif action.verb == "migrate":
+            sentences.append(sentence([replace(action, resource=service.name, reason="")]))
+        else:
+            sentences.append(
+                service.away(action.target) if action.target else f"{service.name} stops"
+            )
     return tuple(dict.fromkeys(sentences))
 
 

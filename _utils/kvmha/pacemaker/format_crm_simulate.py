@@ -198,12 +198,7 @@ def _cloned_resources(root: Any) -> set[str]:
 def machines(root: Any) -> frozenset[str]:
     """Return the virtual machines that would run in the end, by their resources' names."""
     places = expected(root)
-    return frozenset(name for name in all_machines(root) if places.get(name))
-
-
-def all_machines(root: Any) -> frozenset[str]:
-    """Return the virtual machines of a simulation, running or not, by their resources' names."""
-    return _resources_of_agent(root, _MACHINE)
+    return frozenset(name for name in _resources_of_agent(root, _MACHINE) if places.get(name))
 
 
 def _resources_of_agent(root: Any, agent: str) -> frozenset[str]:

@@ -14,7 +14,7 @@ from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError
 from kvmha.core.plan import AllowanceLike, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import consequences, retries
+from kvmha.pacemaker import consequences, retries, services
 from kvmha.pacemaker import desired_xml as cib_codec
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
@@ -93,7 +93,7 @@ def export(
     Of ``secrets`` only the keys are said. Raises InvalidInput with everything that cannot be
     said, and KvmhaError when Pacemaker does not run here and no file is named.
     """
-    return cib_codec.export(cib.parse(text or _require_cib(runner, cib_file)), secrets)
+    return cib_codec.export(cib.parse(text or require_cib(runner, cib_file)), secrets)
 
 
 def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = None) -> list[Any]:
@@ -101,7 +101,7 @@ def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = Non
 
     Raises KvmhaError when Pacemaker does not run here and no file is named.
     """
-    text = _require_cib(runner, cib_file)
+    text = require_cib(runner, cib_file)
     return cib_archive.marks_as_data(text, desired and desired.tree, live=cib_file is None)
 
 
@@ -141,10 +141,11 @@ def losses(runner: Runner, cib_file: str | None = None) -> dict[str, list[str]]:
 
     Raises KvmhaError when Pacemaker does not run here and no file is named.
     """
-    return simulation.losses(runner, _require_cib(runner, cib_file))
+    return simulation.losses(runner, require_cib(runner, cib_file))
 
 
-def _require_cib(runner: Runner, cib_file: str | None) -> str:
+def require_cib(runner: Runner, cib_file: str | None = None) -> str:
+    """Return the CIB's text; raise KvmhaError when Pacemaker does not run here."""
     text = query(runner, cib_file)
     if text is None:
         raise KvmhaError(NOT_RUNNING_HERE, hint=f"{_START_HINT}; or name a file: cib_file=PATH")
@@ -248,8 +249,9 @@ def _propose(
         with ThreadPoolExecutor(max_workers=1) as pool:
             preview = pool.submit(simulation.preview, runner, base, new) if is_priced else None
             plan = plan.noted(*_check_faults(runner, new, base))
-            about = cib_about.resources_of(cib.parse(base), cib.parse(new))
-        plan = _with_costs(plan, preview, about, desired.owners) if preview else plan
+            before = cib.parse(base)
+            about = cib_about.resources_of(before, cib.parse(new))
+        plan = _with_costs(plan, preview, before, about, desired.owners) if preview else plan
     return Proposal(plan, base, new, changes)
 
 
@@ -266,10 +268,11 @@ def _with_marks(proposal: Proposal, desired: DesiredCib, cib_file: str | None) -
 def _with_costs(
     plan: Plan,
     preview: Future[tuple[Any, tuple[Consequence, ...]]],
+    before: Any,
     about: Mapping[str, Collection[str]],
     owners: Mapping[str, str],
 ) -> Plan:
-    """Return ``plan`` with what the cluster would do, and what that costs.
+    """Return ``plan`` with what the cluster of the CIB ``before`` would do, and what that costs.
 
     What it would do without the change too is no cost of the change. A preview that cannot be
     had is a note: the change itself is as good without.
@@ -284,7 +287,7 @@ def _with_costs(
         plan,
         changes=changes,
         placement=crm_simulate.placement(root),
-        impact=consequences.impact(expected, crm_simulate.all_machines(root)),
+        impact=consequences.impact(expected, services.of_cib(before)),
     )
     return priced.noted(*consequences.lines(expected))
 

@@ -17,6 +17,9 @@ from kvmha.schema.form_yaml import KEY, merge
 
 # Ends the message of PillarDiffers, which reaches the master as text.
 DIFFERS = "[PILLAR_DIFFERS]"
+# What a deployment adds to the pillar of its states, which Salt renders anew for each stage:
+# ``pillar``, the digest of the document that was planned, and ``allow``, what that plan needs.
+PLANNED = "kvmha_planned"
 _PREFIX = "pillar:"
 # What was saved on a host's own page is taken in place of the group's form: Uyuni keeps both
 # (saveServerFormulaData in FormulaFactory.java, merge_formula_data in suma_minion.py).
@@ -55,7 +58,7 @@ def own_document(
 
     ``pillar`` is Salt's ``__pillar__``. Where ``spec`` is a digest (see ``digest``), the
     document of ``pillar`` must have it; PillarDiffers when it has not. A pillar without one, which
-    Salt could not read, is a KvmhaError in Salt's words.
+    Salt could not read, is a KvmhaError in Salt's words; so is another document than ``PLANNED``.
     """
     if spec is not None and not isinstance(spec, str):
         return spec
@@ -65,6 +68,11 @@ def own_document(
     document = OwnDocument(merge(document)) if isinstance(document, dict) else document
     if spec and digest(document) != spec:
         raise PillarDiffers(is_form=KEY in document)
+    if PLANNED in pillar and digest(document) != pillar[PLANNED]["pillar"]:
+        raise KvmhaError(
+            "the pillar was edited after this deployment was planned; the edit was not applied",
+            hint="salt-run kvmha.plan, then salt-run kvmha.deploy",
+        )
     return document
 
 

@@ -19,7 +19,7 @@ from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
 from kvmha.pacemaker.cib.masking import masking
 from kvmha.pillar import inline_secrets, load_own
-from kvmha.pillar.document import OwnDocument, files_beside, secrets_of
+from kvmha.pillar.document import PLANNED, OwnDocument, files_beside, secrets_of
 from kvmha.salt_adapter.arguments import by_name
 
 P = ParamSpec("P")
@@ -227,8 +227,10 @@ def allowance(pillar: Mapping[str, Any]) -> Allowance:
     """Return the disruption that the minion's pillar allows.
 
     That is ``allow`` of its cluster and VMs, and the key ``kvmha_allow`` that a run brings along:
-    ``resource_restart``, or {VM: resource_restart}.
+    ``resource_restart``, or {VM: resource_restart}. A deployment limits both to its plan.
     """
+    if limit := pillar.get(PLANNED, {}).get("allow"):
+        return Allowance.from_pillar(limit)
     run = Allowance.from_pillar(pillar.get("kvmha_allow") or {})
     try:
         return run | Allowance.from_pillar(load_own(pillar).allowed)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shlex
+
 import pytest
 
 from kvmha.core.plan import Action, Allowance, Change, Disruption, Plan
@@ -39,13 +41,14 @@ def test_what_all_nodes_have_is_one_line_and_the_order_stays():
     ]
 
 
-def test_a_refusal_is_all_that_is_shown_and_its_command_permits_it():
+def test_a_plan_that_needs_permission_is_shown_whole_and_its_command_permits_it():
     parts = [Part({"ha-host1": Plan((HOSTS,))}), Part(dict.fromkeys(NAMES, Plan((NODE,))))]
     text = shown(*parts)
-    assert "hosts:cluster" not in text
-    assert text.count("nodelist.node[ha-host4]") == 1
+    whole, _, refused = text.partition("This needs permission:")
+    assert "hosts:cluster" in whole and "hosts:cluster" not in refused
+    assert "nodelist.node[ha-host4]" in refused
     assert "salt-run kvmha.deploy allow='{cluster_stop: [ha-host4]}'" in text
-    assert "hosts:cluster" in shown(*parts, allow={"ha-host4": "cluster_stop"})
+    assert "permission" not in shown(*parts, allow={"ha-host4": "cluster_stop"})
 
 
 def test_what_a_step_may_do_by_itself_is_not_refused():
@@ -112,3 +115,24 @@ def test_each_change_of_pacemaker_stands_where_it_is_made(example):
     names = [line.change.address.removeprefix("cib:primitive/") for line in plan.lines]
     assert names == ["fencing-sbd", "fs-vmstore", "dlm", "vm-web1", "other"]
     assert plan.whole.notes == ("it starts",)
+
+
+def test_a_node_cannot_put_words_of_its_own_into_a_command():
+    name = "x]}' && reboot '"
+    plan = Plan((VM.hitting(name, Disruption.RESOURCE_RESTART),), pending=(name,))
+    commands = shown(Part({CLUSTER: plan})).split("salt-run ")[1:]
+    restart, deploy = (shlex.split(text.splitlines()[0].partition(";")[0]) for text in commands)
+    assert restart == ["kvmha.restart_vm", name, f"confirm={name}"]
+    assert deploy == ["kvmha.deploy", f"allow={{resource_restart: [{name}]}}"]
+
+
+def test_a_restart_is_for_after_the_deployment_that_writes_the_change():
+    assert "after the deployment: salt-run" in shown(Part({CLUSTER: Plan((VM,))}), pending=["db1"])
+    assert "to restart it: salt-run" in shown(pending=["db1"])
+
+
+def test_a_value_that_somebody_changed_after_the_plan_is_noticed():
+    plan = cluster_plan.joined([Part({"ha-host1": Plan((TOKEN,))})], Allowance())
+    assert plan.unplanned("ha-host1", Plan((TOKEN,))) == []
+    other = Change(Action.UPDATE, TOKEN.address, "7000", TOKEN.new)
+    assert plan.unplanned("ha-host1", Plan((other,))) == [f"ha-host1: {other.text()}"]

@@ -203,7 +203,7 @@ RESTART = Disruption.RESOURCE_RESTART
 MEMORY = Change(Action.UPDATE, "domain:web1:memory", "8GiB", "16GiB", RESTART)
 LATER = (
     "restart pending: web1 takes its changes when it next starts;"
-    " to restart it now, on a node: crm_resource --restart --resource vm-web1"
+    " to restart it: salt-run kvmha.restart_vm web1 confirm=web1"
 )
 
 

@@ -11,10 +11,13 @@ from pathlib import Path
 import pytest
 
 from kvmha.core import fingerprint as code
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.health.snapshot import ObservedNode
 from kvmha.master.system_salt import Master
+from kvmha.pillar import load_own
+from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.steps import steps
 from tests.conftest import ROOT
 
@@ -178,6 +181,43 @@ def test_a_run_tells_what_its_plan_did_not_have(deployed, nodes):
     (note,) = deployed.states_applied("it", ["ha-host1"], "kvmha.node.configured")["plan"]["notes"]
     assert note.startswith("somebody changed the cluster after it was planned")
     assert note.endswith(f"ha-host1: {new.text()}")
+
+
+def pillar_of_nodes(states, nodes):
+    """Plan on a cluster that runs; return the pillar with which a node then runs its states."""
+    nodes.facts["ha-host1"]["node"] = nodes.healthy["ha-host1"]
+    assert states.planned("planned")["result"]
+    given = {}
+    nodes.sls = lambda _name, asked: given.update(asked["pillar"])
+    states.states_applied("it", ["ha-host1"], "kvmha.node.vms")
+    return states.__pillar__ | given
+
+
+def test_nodes_refuse_a_pillar_that_was_edited_after_the_plan(deployed, nodes, changed):
+    pillar = pillar_of_nodes(deployed, nodes)
+    assert load_own(pillar)
+    with pytest.raises(KvmhaError, match="edited after this deployment was planned"):
+        load_own(pillar | {"kvmha": changed(pillar["kvmha"], {"corosync.token": "20s"})})
+
+
+def test_permission_for_anything_covers_only_what_was_planned(deployed, nodes):
+    change = Change(Action.UPDATE, "cib:primitive/vm-db1", "a", "b")
+    planned = change.hitting("db1", Disruption.RESOURCE_RESTART)
+    nodes.plans = {"pacemaker.plan": Plan((planned,)).to_dict()}
+    deployed.__pillar__["kvmha_allow"] = "cluster_stop"
+    allowed = allowance(pillar_of_nodes(deployed, nodes))
+    assert allowed.covers(planned)
+    assert not allowed.covers(planned.hitting("web1", Disruption.RESOURCE_RESTART))
+    assert not allowed.covers(change.hitting("ha-host2", Disruption.CLUSTER_STOP))
+
+
+def test_a_plan_names_what_is_wrong_with_the_cluster_and_what_operators_did(deployed, nodes):
+    for name, facts in nodes.facts.items():
+        facts["node"] = nodes.healthy[name]
+    mark = {"text": "ha-host3 was put into standby", "code": "STANDBY"}
+    nodes.healthy["ha-host1"] |= {"domains": {"web1": "paused"}, "marks": [mark]}
+    comment = deployed.planned("planned")["comment"]
+    assert "web1 is paused on ha-host1" in comment and mark["text"] in comment
 
 
 def test_states_are_applied_on_the_nodes(states):

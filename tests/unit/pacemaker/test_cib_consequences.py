@@ -9,6 +9,7 @@ from kvmha.core.plan import Action, Change, Disruption
 from kvmha.pacemaker import consequences
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker.services import Service
 
 VM = Change(Action.UPDATE, "cib:primitive/vm-a/param/config", "/a", "/b")
 ABOUT = {"vm-a": {"vm-a"}}
@@ -141,10 +142,14 @@ def test_impact_names_fenced_hosts_and_vms_that_are_away():
         '<rsc_action action="migrate" resource="vm-ap1" source="h1" dest="h2"/>',
         '<rsc_action action="restart" resource="vip" node="h2"/>',
     )
-    assert consequences.impact(expected, {"vm-web1", "vm-db1", "vm-ap1"}) == (
+    known = {f"vm-{name}": Service(name, True, 120, 4) for name in ("web1", "db1", "ap1")}
+    assert consequences.impact(expected, known | {"vip": Service("address vip", False, 20, 1)}) == (
         "h1 is fenced: its power is cut, then it boots (peer is gone)",
-        "web1 is away until it has started on h2",
+        "web1 is away until it has started on h2"
+        " (shutdown up to 120 s, start about 4 s, then the guest boots)",
         "db1 stops",
+        "ap1 migrates live from h1 to h2",
+        "address vip is away until it has started on h2 (start about 1 s)",
     )
 
 

@@ -1,6 +1,6 @@
 # Nothing runs db1, since somebody stopped it; what remains of it is a failed monitor elsewhere.
 all:
-  resources: {lv-vg--vms-images: [ha-host1, ha-host2, ha-host3],
+  resources: {lv-vg--vms-images: [ha-host1, ha-host2, ha-host3], vm-db1: [],
               fencing-sbd: [ha-host1], vm-ap1: [ha-host2], vm-ap2: [ha-host3], vip-ap: [ha-host2]}
 ha-host1: {domains: {}, heartbeats: {}}
 ha-host2:

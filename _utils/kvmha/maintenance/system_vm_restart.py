@@ -1,0 +1,132 @@
+"""Restarting a VM through Pacemaker, so that it takes its new domain XML.
+
+Two location constraints do it: one keeps the VM off all nodes until it has stopped, the other names
+the node on which it starts. Both expire. So the VM comes back by itself when this process or its
+node dies half-way, where ``crm_resource --restart`` would leave it stopped.
+"""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from lxml.builder import E
+
+from kvmha.core import xml_text
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.core.values import utc
+from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker import retries, services
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker.cib import document as cib
+from kvmha.schema.cluster import ClusterSpec
+
+
+def plan(runner: Runner, vm: str, to: str = "") -> Plan:
+    """Return the restart of ``vm`` on the node ``to``, by default where it runs.
+
+    The change ``hits`` every VM that stops with it. Raises Refused where Pacemaker would not stop
+    the VM, or not start it there.
+    """
+    root, resource = cib.parse(pacemaker.require_cib(runner)), f"vm-{vm}"
+    leftovers = _leftovers(root, resource)
+    for constraint in leftovers:
+        constraint.getparent().remove(constraint)
+    base, why = xml_text.text_of(root), f"salt-run kvmha.explain {vm}"
+    hosts = retries.hosts(pacemaker.status(runner), resource)
+    if not hosts and leftovers:
+        return Plan((Change(Action.RUN, f"vm:{vm}", None, "start; its restart was cut short"),))
+    if len(hosts) != 1:
+        raise Refused(f"{vm} runs on {' and '.join(hosts) or 'no node'}", hint=why)
+    target, soon = to or hosts[0], time.time() + 600
+    root.find("configuration/constraints").append(_start_on(resource, target, soon))
+    places = crm_simulate.expected(simulation.simulate(runner, xml_text.text_of(root)))
+    root.find("configuration/constraints").append(_stop(resource, soon))
+    _, expected = simulation.preview(runner, base, xml_text.text_of(root))
+    stopped = [item.action.resource for item in expected if item.cost > Disruption.RELOAD]
+    if resource not in stopped:
+        raise Refused(f"Pacemaker would not stop and start {vm} now", hint=why)
+    if places.get(resource) != (target,):
+        raise Refused(f"Pacemaker would not start {vm} on {target}", hint=why)
+    known = services.of_cib(root)
+    hit = {name: known[name] for name in (resource, *sorted(stopped)) if name in known}
+    names = tuple(service.name for service in hit.values() if service.is_machine)
+    text = f"shut down on {hosts[0]}, start on {target}"
+    return Plan(
+        (Change(Action.RUN, f"vm:{vm}", None, text, Disruption.RESOURCE_RESTART, names),),
+        placement={resource: (tuple(hosts), (target,))},
+        impact=tuple(
+            service.away(target if name == resource else "a node that Pacemaker chooses")
+            for name, service in hit.items()
+        ),
+    )
+
+
+def longest(spec: ClusterSpec, todo: Plan) -> float:
+    """Return the seconds that ``todo`` may take by the timeouts of its VMs, one after the other."""
+    names = {name for change in todo.changes for name in change.hits}
+    return sum(vm.stop_timeout + vm.start_timeout for vm in spec.vms if vm.name in names) / 1000
+
+
+def apply(runner: Runner, vm: str, todo: Plan, seconds: float) -> str:
+    """Carry out ``todo``; return the node on which ``vm`` runs then.
+
+    ``seconds`` is the limit for stopping, and again for starting. Raises KvmhaError when the VM did
+    not stop or did not start.
+    """
+    resource, why = f"vm-{vm}", f"salt-run kvmha.explain {vm}"
+    _clear(runner, resource)
+    try:
+        if todo.placement:
+            (target,), now = todo.placement[resource][1], time.time()
+            stop = _stop(resource, now + seconds)
+            _edit(runner, "--create", stop)
+            _edit(runner, "--create", _start_on(resource, target, now + 2 * seconds))
+            pacemaker.settle(runner, seconds)
+            if retries.hosts(pacemaker.status(runner), resource):
+                raise KvmhaError(f"{vm} did not stop", hint=why)
+            _edit(runner, "--delete", stop)
+        pacemaker.settle(runner, seconds)
+    finally:
+        _clear(runner, resource)
+    hosts = retries.hosts(pacemaker.status(runner), resource)
+    if not hosts:
+        raise KvmhaError(f"{vm} was shut down and did not start again", hint=why)
+    return ", ".join(hosts)
+
+
+def _stop(resource: str, until: float) -> Any:
+    return _location(f"kvmha-stop-{resource}", resource, "-INFINITY", until, operation="defined")
+
+
+def _start_on(resource: str, node: str, until: float) -> Any:
+    name = f"kvmha-start-{resource}"
+    return _location(name, resource, "INFINITY", until, operation="eq", value=node)
+
+
+def _location(name: str, resource: str, score: str, until: float, **node: str) -> Any:
+    rule = E.rule(
+        E.expression(id=f"{name}.node", attribute="#uname", **node),
+        E.date_expression(id=f"{name}.end", operation="lt", end=utc(until, "%Y-%m-%d %H:%M:%SZ")),
+        id=f"{name}.rule",
+        score=score,
+    )
+    return E.rsc_location(rule, id=name, rsc=resource)
+
+
+def _leftovers(root: Any, resource: str) -> list[Any]:
+    ours = (f"kvmha-stop-{resource}", f"kvmha-start-{resource}")
+    return [item for item in root.iter("rsc_location") if item.get("id") in ours]
+
+
+def _clear(runner: Runner, resource: str) -> None:
+    for constraint in _leftovers(cib.parse(pacemaker.require_cib(runner)), resource):
+        _edit(runner, "--delete", constraint)
+
+
+def _edit(runner: Runner, verb: str, constraint: Any) -> None:
+    argv = ["cibadmin", verb, "--scope=constraints", "--xml-pipe"]
+    runner.run(argv, stdin=xml_text.text_of(constraint))

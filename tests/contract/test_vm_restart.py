@@ -1,0 +1,90 @@
+"""The restart of a VM by a real Pacemaker; its Dummy agent stands in for VirtualDomain."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import Refused
+from kvmha.core.wait import eventually
+from kvmha.maintenance import system_vm_restart as restart
+from kvmha.pacemaker import desired as build
+from kvmha.pacemaker import retries
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pillar import load, load_part
+from tests.contract.cluster_of_one import Inside, started
+from tests.contract.simulated import Simulated
+from tests.contract.test_vm_leaves import Reading
+
+
+@pytest.fixture(scope="module")
+def node():
+    resource = {"id": "vm-web1", "agent": "ocf:pacemaker:Dummy", "params": {"state": "/run/web1"}}
+    cib = {"properties": {"stonith-enabled": False}, "resources": [resource]}
+    with started() as pid:
+        inside = Inside(pid)
+        pacemaker.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        pacemaker.settle(inside, 60)
+        yield inside
+
+
+class Dying(Inside):
+    """Dies when the VM has stopped, and cleans nothing up."""
+
+    def run(self, argv, **options):
+        if "--delete" in argv:
+            raise SystemExit
+        return super().run(argv, **options)
+
+
+def hosts(node):
+    return retries.hosts(pacemaker.status(node), "vm-web1")
+
+
+def kill_half_way(node, seconds):
+    with pytest.raises(SystemExit):
+        restart.apply(Dying(node.pid), "web1", restart.plan(node, "web1"), seconds)
+
+
+def test_a_vm_is_stopped_and_started_and_nothing_is_left(node):
+    node.run(["sh", "-c", "echo old > /run/web1"])
+    assert restart.apply(node, "web1", restart.plan(node, "web1"), 60) == "ha-host1"
+    assert node.run(["cat", "/run/web1"]).stdout == ""
+    assert "rsc_location" not in pacemaker.query(node)
+
+
+def test_the_next_restart_continues_one_that_died(node):
+    kill_half_way(node, 600)
+    assert not hosts(node)
+    todo = restart.plan(node, "web1")
+    assert not todo.disruption
+    assert restart.apply(node, "web1", todo, 60) == "ha-host1"
+
+
+def test_the_vm_comes_back_by_itself_when_nobody_continues(node):
+    kill_half_way(node, 15)
+    eventually(lambda: "" if hosts(node) else "web1 is still stopped", timeout=60)
+
+
+@pytest.fixture
+def simulated(example, changed, tmp_path):
+    """Return a function that gives a runner for the example with tiers, changed."""
+
+    def make(changes):
+        cluster = Simulated(load(changed(example("ap_db"), changes)), tmp_path)
+        cluster.happens()
+        (tmp_path / "cib.xml").write_text(cluster.text)
+        return Reading(tmp_path / "cib.xml")
+
+    return make
+
+
+def test_the_plan_names_the_vms_that_stop_with_it(simulated):
+    runner = simulated({"placement.together": [{"vms": ["db1", "ap1"], "strict": True}]})
+    plan = restart.plan(runner, "db1")
+    assert plan.changes[0].hits == ("db1", "ap1")
+    assert "shutdown up to" in plan.impact[0]
+
+
+def test_a_vm_is_not_stopped_for_a_node_that_it_may_not_run_on(simulated):
+    with pytest.raises(Refused, match="would not start ap1 on ha-host3"):
+        restart.plan(simulated({"vms[2].avoid": ["ha-host3"]}), "ap1", "ha-host3")
