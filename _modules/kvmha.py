@@ -61,7 +61,8 @@ def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     ``first`` tells whether this is the first node of the list: the one that does what is done
     once for the cluster. ``awaited`` are disks that a preview cannot look at, since no login
     comes before. The rest is what ``kvmha.salt_adapter.sls`` says, all of it empty when ``spec``
-    has mistakes, or this minion is none of its nodes: the installation of packages says so.
+    has mistakes, or this minion is none of its nodes: the installation of packages says so. A
+    node is ``held`` while its cluster services are masked.
 
     Changes nothing.
 
@@ -74,9 +75,10 @@ def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     try:
         cluster = _cluster_of_node(spec)
     except KvmhaError:
-        return {"first": False, "awaited": []} | sls.layout(None)
+        return {"first": False, "held": False, "awaited": []} | sls.layout(None)
     own = {
         "first": cluster.nodes[0].minion_id == __opts__["id"],
+        "held": services.is_masked("pacemaker"),
         "awaited": host_facts.disks_awaited(cluster) if __opts__.get("test") else [],
     }
     return own | sls.layout(cluster)

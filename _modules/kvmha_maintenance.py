@@ -4,15 +4,22 @@ Every function takes ``spec``, the document below the pillar key ``kvmha``; with
 minion's own pillar is used.
 """
 
+import platform
 import time
 from typing import Any
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.deployment import system_restart as restart
+from kvmha.host import system_packages as packages
+from kvmha.maintenance import system_removal as removal
+from kvmha.maintenance import system_services as services
+from kvmha.maintenance import system_standby as standby
+from kvmha.maintenance import system_updates as updates
 from kvmha.maintenance import system_vm_restart as vm_restart
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_maintenance"
@@ -56,6 +63,253 @@ def restart_vm_apply(
     began = time.monotonic()
     host = vm_restart.apply(Runner(), vm, plan, limit)
     return plan.noted(f"{vm} runs on {host} after {time.monotonic() - began:.0f} s").to_dict()
+
+
+@user_errors
+def standby_plan(
+    hosts: list[str], reason: str, spec: dict[str, Any] | None = None
+) -> dict[str, Any]:
+    """Return what moves when ``hosts`` go into standby, or leave it. Changes nothing.
+
+    ``reason`` is ``maintenance`` or ``patch``, empty to end the standby. It is an error when a VM
+    would find no other place.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.standby_plan ha-host2 maintenance
+    """
+    load_own(__pillar__, spec)
+    return standby.plan(Runner(), standby.standby(hosts, reason)).to_dict()
+
+
+@user_errors
+def standby_apply(
+    hosts: list[str], reason: str, spec: dict[str, Any] | None = None, expect: str | None = None
+) -> dict[str, Any]:
+    """Do what ``standby_plan`` says, and wait until all has moved.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.standby_apply ha-host2 maintenance
+    """
+    return _switch(standby.standby(hosts, reason), spec, expect)
+
+
+@user_errors
+def stop_all_plan(stopped: bool = True, spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return what it takes to have all resources ``stopped``, or started again. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.stop_all_plan
+    """
+    load_own(__pillar__, spec)
+    return standby.plan(Runner(), standby.stop_all(stopped)).to_dict()
+
+
+@user_errors
+def stop_all_apply(
+    stopped: bool = True, spec: dict[str, Any] | None = None, expect: str | None = None
+) -> dict[str, Any]:
+    """Do what ``stop_all_plan`` says, and wait for it.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.stop_all_apply expect=0123456789abcdef
+    """
+    return _switch(standby.stop_all(stopped), spec, expect)
+
+
+@user_errors
+@disruptive("stops Pacemaker on this node")
+def stop_pacemaker(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Stop Pacemaker here, and let corosync run; refused while resources are active here.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.stop_pacemaker confirm=alpha
+    """
+    services.stop_pacemaker(Runner(), _name(spec))
+    return {"pacemaker": False}
+
+
+@user_errors
+@disruptive("stops the cluster services on this node, and keeps them from starting")
+def hold(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Stop and mask Pacemaker and corosync; refused while resources are active here.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.hold confirm=alpha
+    """
+    services.hold(Runner(), _name(spec))
+    return {"held": True}
+
+
+@user_errors
+@disruptive("starts the cluster services on this node, which may fence nodes that they do not see")
+def start(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Unmask and start the cluster services; return when this node is online.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.start confirm=alpha
+    """
+    name = _name(spec)
+    services.release(Runner())
+    __salt__["kvmha.services_apply"](spec)
+    restart.wait_online(Runner(), load_own(__pillar__, spec), name)
+    return {"held": False}
+
+
+@user_errors
+def updates_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return the updates that the repositories offer, and whether a reboot is due. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.updates_plan
+    """
+    load_own(__pillar__, spec)
+    return updates.plan(
+        __salt__["pkg.list_pkgs"](), __salt__["pkg.list_upgrades"](refresh=True)
+    ).to_dict()
+
+
+@user_errors
+@disruptive("installs all package updates on this node")
+def update(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Install all updates on a node in maintenance; return how many, and whether to ``reboot``.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.update confirm=alpha
+    """
+    updates.refuse_in_service(Runner(), _name(spec))
+    options = {}
+    if __grains__["os_family"] == "Debian":
+        packages.mend_dpkg(Runner())
+        options["dist_upgrade"] = True  # a new kernel is a new package there
+    changed = __salt__["pkg.upgrade"](refresh=False, **options)
+    return {"updated": len(changed), "reboot": bool(updates.plan({}, {}))}
+
+
+@user_errors
+@disruptive("reboots this node")
+def reboot(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Reboot a node in maintenance in a few seconds; return what ``boot`` does.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.reboot confirm=alpha
+    """
+    updates.refuse_in_service(Runner(), _name(spec))
+    updates.reboot(Runner())
+    return {"boot": updates.boot_id()}
+
+
+@user_errors
+def boot() -> dict[str, str]:
+    """Return the id of this boot. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.boot
+    """
+    return {"boot": updates.boot_id()}
+
+
+@user_errors
+def leave_plan(cluster: str) -> dict[str, Any]:
+    """Return what takes this host out of ``cluster`` for good. Changes nothing; needs no pillar.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.leave_plan alpha
+    """
+    return removal.plan_leave(cluster, platform.node()).to_dict()
+
+
+@user_errors
+def leave_apply(cluster: str, expect: str | None = None) -> dict[str, Any]:
+    """Do what ``leave_plan`` says; refused while resources are active here.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.leave_apply alpha expect=0123456789abcdef
+    """
+    plan = removal.plan_leave(cluster, platform.node())
+    return plan.carry_out(expect, lambda: removal.leave(Runner(), plan.base)).to_dict()
+
+
+@user_errors
+def forget_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return what Pacemaker and SBD still have of nodes that left the pillar. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.forget_plan
+    """
+    return removal.plan_forget(Runner(), load_own(__pillar__, spec)).to_dict()
+
+
+@user_errors
+def forget_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
+    """Do what ``forget_plan`` says; refused unless those nodes are known to be down.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.forget_apply
+    """
+    cluster, runner = load_own(__pillar__, spec), Runner()
+    plan = removal.plan_forget(runner, cluster)
+    return plan.carry_out(expect, lambda: removal.forget(runner, cluster)).to_dict()
+
+
+def _name(spec: dict[str, Any] | None) -> str:
+    return load_own(__pillar__, spec).name_of_minion(__opts__["id"])
+
+
+def _switch(
+    switches: list[standby.Switch], spec: dict[str, Any] | None, expect: str | None
+) -> dict[str, Any]:
+    """Apply ``switches``; wait even where they are set, since a killed run may have set them."""
+    cluster, runner = load_own(__pillar__, spec), Runner()
+    plan = standby.plan(runner, switches)
+    plan.refuse_stale(expect)
+    moving = sum(max(vm.stop_timeout, vm.migrate_to_timeout or 0) for vm in cluster.vms)
+    standby.apply(runner, switches, (moving + cluster.deadlines.resources) / 1000)
+    return plan.to_dict()
 
 
 def _restart(vm: str, to: str, spec: dict[str, Any] | None) -> Plan:

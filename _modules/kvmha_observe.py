@@ -65,6 +65,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
         "kept": _kept(document, cluster) if is_able else [],
         "node": _with_marks(observed, document),
         "is_able": is_able,
+        "ssh": _catch_error(lambda: __salt__["libvirt_migration.identity"](document)),
         "plans": [
             {}
             if step.is_share or (step.is_once and not is_able)

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.plan import Plan
+from kvmha.master import system_maintenance, system_patch, system_shutdown
 from kvmha.master import system_vm_restart as vm_restart
 from kvmha.master.system_salt_run import answer_of, is_for_people
 from kvmha.salt_adapter.modules import ended, loadable, typed
@@ -41,6 +42,86 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     """
     options = {"vm": name, "to": to, "window": window, "confirm": confirm}
     return _job("restart_vm", vm_restart.apply, minion, test=test, **options)
+
+
+@typed
+def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
+    node: str,
+    confirm: str = "",
+    end: bool = False,
+    allow: str | dict[str, Any] = "",
+    test: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Take ``node`` out of service, so that it may be switched off; ``end`` brings it back.
+
+    Its VMs move, it leaves the shared storage, and its cluster services stop until the end.
+    ``test=True`` shows that, ``confirm=NODE`` does it. VMs that cannot migrate live need ``allow``,
+    as in ``kvmha.deploy``. The same command continues a run that was killed.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.maintenance ha-host2 test=True
+    """
+    options = {"node": node, "end": end, "allow": allow, "confirm": confirm}
+    return _job("maintenance", system_maintenance.apply, minion, test=test, **options)
+
+
+@typed
+def patch(
+    confirm: str = "",
+    until: str = "",
+    allow: str | dict[str, Any] = "",
+    test: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Update the packages of all hosts in turn, each in maintenance, with a reboot where needed.
+
+    ``test=True`` shows the updates, ``confirm=CLUSTERNAME`` installs them. No further host is begun
+    that would not be back at ``until`` (``05:00``, the master's local time), by the longest turn so
+    far. ``allow`` is as in ``kvmha.maintenance``. Stops at the first problem; the same command
+    continues.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.patch test=True
+    """
+    options = {"until": until, "allow": allow, "confirm": confirm}
+    return _job("patch", system_patch.apply, minion, test=test, **options)
+
+
+@typed
+def stop(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Shut down all VMs in the order of their tiers, and stop the cluster until ``kvmha.start``.
+
+    ``test=True`` shows what stops, ``confirm=CLUSTERNAME`` does it.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.stop test=True
+    """
+    return _job("stop", system_shutdown.stop, minion, test=test, confirm=confirm)
+
+
+@typed
+def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Start the cluster on all nodes, then its storage and VMs; wait until they run.
+
+    ``test=True`` shows what starts, ``confirm=CLUSTERNAME`` does it.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.start test=True
+    """
+    return _job("start", system_shutdown.start, minion, test=test, confirm=confirm)
 
 
 def _job(

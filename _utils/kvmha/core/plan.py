@@ -13,6 +13,8 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused, StalePlan, shown_urls
 
+DEPLOY = "salt-run kvmha.deploy"
+
 
 class Disruption(IntEnum):
     """What a change does to what is running, from harmless to irrecoverable."""
@@ -242,8 +244,8 @@ class Plan:
         text = json.dumps(content, sort_keys=True, default=str)
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
-    def refuse_above(self, allow: AllowanceLike) -> None:
-        """Raise Refused when a change is more disruptive than ``allow``."""
+    def refuse_above(self, allow: AllowanceLike, command: str = DEPLOY) -> None:
+        """Raise Refused when a change is more disruptive than ``allow``; ``command`` takes more."""
         limit = Allowance.from_pillar(allow)
         above = [change for change in self.changes if not limit.covers(change)]
         if above:
@@ -253,7 +255,7 @@ class Plan:
             details = "\n".join(f"  {line}" for line in lines)
             raise Refused(
                 f"refused, since this needs permission:\n{details}",
-                hint=permission(above),
+                hint=permission(above, command),
             )
 
     def refuse_stale(self, expect: str | None) -> None:
@@ -351,7 +353,7 @@ def restart_command(vm: str) -> str:
     return shlex.join(["salt-run", "kvmha.restart_vm", vm, f"confirm={vm}"])
 
 
-def permission(refused: Sequence[Change]) -> str:
+def permission(refused: Sequence[Change], command: str = DEPLOY) -> str:
     """Return what to type to permit ``refused``; nothing else, where it is known whom it hits."""
     worst = _needed(refused)
     levels = {
@@ -363,7 +365,7 @@ def permission(refused: Sequence[Change]) -> str:
     if [*worst] == ["all"]:
         text = worst["all"].pillar_name
     return (  # the names come from nodes, and the command is pasted into root's shell
-        f"permit it for one run: salt-run kvmha.deploy allow={shlex.quote(text)};"
+        f"permit it for one run: {command} allow={shlex.quote(text)};"
         f" or for good, in the pillar below kvmha: allow: {text}"
     )
 

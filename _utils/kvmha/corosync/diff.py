@@ -63,6 +63,12 @@ def with_upgrade(changes: tuple[Change, ...]) -> tuple[Change, ...]:
     )
 
 
+def is_departure(change: Change) -> bool:
+    """Tell whether ``change`` takes a whole node out of the nodelist."""
+    is_node = corosync_cost.bare(change.address) == f"{FILE}:nodelist.node"
+    return is_node and change.action is Action.DELETE
+
+
 def leaves_2(change: Change) -> bool:
     """Tell whether ``change`` goes from a transport of corosync 2 to knet, which that has not."""
     is_transport = change.address == f"{FILE}:totem.transport"

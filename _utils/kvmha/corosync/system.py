@@ -9,6 +9,7 @@ import re
 import stat
 import tempfile
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -97,6 +98,8 @@ def apply_conf(
         return plan
     if live:
         accepts(runner, text)
+    if plan.disruption is Disruption.RELOAD:
+        files.write(_unread(path), "")
     files.write(path, text)
     if plan.disruption is Disruption.RELOAD:
         try:
@@ -104,8 +107,34 @@ def apply_conf(
         except CommandFailed:
             if before is not None:
                 files.write(path, before)
+            if before != text:
+                files.remove(_unread(path))
             raise
+        files.remove(_unread(path))
     return plan
+
+
+def _unread(path: Path) -> Path:
+    """Return the file that exists from writing ``path`` until corosync has read it again."""
+    return path.with_name(f".{path.name}.reload")
+
+
+def _with_departures(runner: Runner, changes: tuple[Change, ...], path: Path) -> tuple[Change, ...]:
+    """Price the removal of a node that is down as a reload.
+
+    Not without quorum: a minority that drops the others from its list would get one.
+    """
+    leaving = [change for change in changes if corosync_diff.is_departure(change)]
+    now = quorum(runner, path) if leaving else None
+    if not now or not now.quorate:
+        return changes
+    down = set(node_names(files.read(path)).values()) - set(now.members)
+    return tuple(
+        replace(change, disruption=Disruption.RELOAD)
+        if change in leaving and change.hits[0] in down
+        else change
+        for change in changes
+    )
 
 
 def _observe_conf(
@@ -120,7 +149,7 @@ def _observe_conf(
         notes += build.hold_sync_timeout(old, new, _self_fencing())
     changes = corosync_diff.diff(old, new, running=False)
     if changes and old is not None and live and is_running(runner):
-        changes = corosync_diff.diff(old, new, running=True)
+        changes = _with_departures(runner, corosync_diff.diff(old, new, running=True), path)
         worst = max(change.disruption for change in changes)
         if worst is Disruption.NONE:
             notes.append("corosync runs with its package's placeholder: restart it afterwards")
@@ -130,6 +159,9 @@ def _observe_conf(
             notes.append("corosync-qdevice reads its part when it is restarted")
     elif live and any(map(corosync_diff.leaves_2, changes)):
         changes, impact = corosync_diff.with_upgrade(changes), (_UPGRADE,)
+    elif live and _unread(path).exists() and is_running(runner):
+        why = "an earlier run wrote the file, and ended before this"
+        changes = (Change(Action.RUN, "corosync:reload", None, why, Disruption.RELOAD),)
     if old is not None and spec.unmanaged == "report" and (left := build.unmanaged(spec, old)):
         notes.append(f"in the file, not in the pillar, kept: {', '.join(left)}")
     plan = Plan(
@@ -289,6 +321,12 @@ def is_running(runner: Runner) -> bool:
     return done is not None and done.returncode == 0
 
 
+def quorum(runner: Runner, path: Path = CONF) -> corosync_tools.Quorum | None:
+    """Return votes and members as corosync here counts them; None where it does not run."""
+    done = runner.attempt(["corosync-quorumtool", "-s"])
+    return corosync_tools.quorum(done.stdout, node_names(files.read(path))) if done else None
+
+
 def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
     """Return what corosync here says of quorum, members and links; two programs at most.
 
@@ -305,17 +343,16 @@ def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
         "links": {},
         "conf_sha256": sha256(text) if text is not None else None,
     }
-    done = runner.attempt(["corosync-quorumtool", "-s"])
-    quorum = corosync_tools.quorum(done.stdout, node_names(text)) if done else None
-    if quorum is None:
+    votes = quorum(runner, path)
+    if votes is None:
         return stopped
     links = runner.attempt(["corosync-cfgtool", "-s"])
     return stopped | {
         "running": True,
-        "quorate": quorum.quorate,
-        "votes": quorum.votes,
-        "expected_votes": quorum.expected_votes,
-        "members": list(quorum.members),
+        "quorate": votes.quorate,
+        "votes": votes.votes,
+        "expected_votes": votes.expected_votes,
+        "members": list(votes.members),
         "links": corosync_tools.states(links.stdout) if links else {},
     }
 

@@ -82,6 +82,11 @@ def able_node(spec: ClusterSpec, observed: ObservedNode) -> str:
     return next(fit, names[0])
 
 
+def planned(observed: Mapping[str, Mapping[str, Any] | None]) -> Answers:
+    """Return the answers of the nodes that have planned."""
+    return {node: answer for node, answer in observed.items() if answer and "plans" in answer}
+
+
 def chosen(answers: Answers) -> str:
     """Return the node whose word counts of those that take themselves for able; empty for none."""
     able = [node for node, answer in answers.items() if answer["is_able"]]

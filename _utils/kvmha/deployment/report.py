@@ -41,7 +41,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
         "kept": [printable.line(line) for _, state in ordered for line in state.get("kept", ())],
         "failover": _failover(ordered),
         "vms": _vms(ordered),
-        "failures": [line for _, state in ordered for line in _failures(state)],
+        "failures": [line for _, state in ordered for line in failures(state)],
     }
 
 
@@ -148,7 +148,8 @@ def _grouped(changed: list[tuple[str, str]]) -> list[str]:
     return [f"{', '.join(dict.fromkeys(names))}: {line}" for line, names in who.items()]
 
 
-def _failures(state: Mapping[str, Any]) -> Iterator[str]:
+def failures(state: Mapping[str, Any]) -> Iterator[str]:
+    """Yield why a state of the master has failed, on each node where it ran states."""
     if state["result"] is not False or is_skipped(state):
         return
     nested = [

@@ -110,9 +110,11 @@ def node_of(change: Change) -> str:
     return change.address.removeprefix("cluster:").removesuffix(".restart")
 
 
-def keeps_quorum(spec: ClusterSpec, node: str) -> bool:
-    """Tell whether the other nodes have quorum while ``node`` is away."""
-    rest = tuple(other.name for other in spec.nodes if other.name != node)
+def keeps_quorum(spec: ClusterSpec, *away: str) -> bool:
+    """Tell whether the other nodes have quorum while the nodes ``away`` are so."""
+    rest = tuple(other.name for other in spec.nodes if other.name not in away)
+    if not rest:
+        return False
     outcomes = quorum.predict(quorum.rules_of(spec, fencing=False), quorum.Graph(rest))
     return all(part.quorate for outcome in outcomes for part in outcome.partitions)
 

@@ -64,11 +64,16 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
         raise KvmhaError(f"{todo.base} could not join the others again", hint=restarts.ALL)
     runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
     start()
+    wait_online(runner, spec, todo.base)
+    pacemaker.settle(runner, spec.deadlines.resources / 1000)
+
+
+def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:
+    """Wait until this node, ``name``, has joined; TimedOut after ``deadlines.membership``."""
 
     def missing() -> str:
-        node = pacemaker.status(runner)["nodes"].get(todo.base, {})
+        node = pacemaker.status(runner)["nodes"].get(name, {})
         is_there = node.get("online") and not node.get("pending")
-        return "" if is_there else f"{todo.base} is not online in Pacemaker"
+        return "" if is_there else f"{name} is not online in Pacemaker"
 
     eventually(missing, timeout=spec.deadlines.membership / 1000)
-    pacemaker.settle(runner, spec.deadlines.resources / 1000)

@@ -71,14 +71,23 @@ def parse_slots(data: bytes, header: Header) -> dict[str, str]:
 
     ``clear`` is what a node that runs undisturbed has; an unknown message is its number.
     """
-    messages = {}
+    commands = {
+        name: data[start + header.sector_size] for name, start in slot_offsets(data, header).items()
+    }
+    return {
+        name: MESSAGES[command] if command < len(MESSAGES) else str(command)
+        for name, command in commands.items()
+    }
+
+
+def slot_offsets(data: bytes, header: Header) -> dict[str, int]:
+    """Return node -> the byte at which its slot begins; its mailbox is the next sector."""
+    offsets = {}
     for index in range(header.slots):
         start = (1 + 2 * index) * header.sector_size
         if start + header.sector_size >= len(data):
             break
         in_use, name = _SLOT.unpack_from(data, start)
         if in_use == 1:
-            command = data[start + header.sector_size]
-            message = MESSAGES[command] if command < len(MESSAGES) else str(command)
-            messages[name.split(b"\0")[0].decode(errors="replace")] = message
-    return messages
+            offsets[name.split(b"\0")[0].decode(errors="replace")] = start
+    return offsets

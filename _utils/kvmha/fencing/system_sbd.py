@@ -225,6 +225,18 @@ def read_disk(device: str) -> tuple[sbd_header.Header, dict[str, str]]:
     return header, slots
 
 
+def free_slot(device: str, node: str) -> None:
+    """Make the slot and the mailbox of ``node``, which must be down, as ``sbd create`` leaves them.
+
+    sbd has no command for it. It searches all slots for a name (``slot_lookup`` in sbd-md.c), so a
+    gap does no harm.
+    """
+    header, _ = read_disk(device)
+    offsets = sbd_header.slot_offsets(disk_io.read(device, 0, header.length), header)
+    if node in offsets:
+        disk_io.zero_sectors(device, offsets[node], 2 * header.sector_size)
+
+
 def unprepared(spec: ClusterSpec) -> list[str]:
     """Return what is missing on SBD's disks for sbd to start; nothing when enough are ready."""
     missing = [reason for device in spec.fencing.disks if (reason := _unprepared(device, spec))]

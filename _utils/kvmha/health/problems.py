@@ -7,7 +7,7 @@ aspects that matter to it. ``docs/reference/status-codes.md`` says what each cod
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
@@ -34,6 +34,7 @@ class Aspect:
 ASPECTS = {
     "twice": Aspect((vms.twice,)),
     "answers": Aspect((cluster.silent,), (EVERYTHING, "pillar")),
+    "held": Aspect((cluster.held,)),
     "membership": Aspect((cluster.membership, cluster.pacemaker), ("corosync", "pacemaker")),
     "nodelist": Aspect((cluster.unlisted,)),
     "fencing": Aspect((cluster.fencing,), ("sbd",)),
@@ -56,8 +57,12 @@ def problems(
 ) -> tuple[Problem, ...]:
     """Return what is wrong, the worst of a kind first; nothing for a cluster that is well.
 
-    With ``aspects``, names of ASPECTS, only what is wrong with those.
+    With ``aspects``, names of ASPECTS, only what is wrong with those. Nodes that are out of service
+    are not judged.
     """
+    if out := status.snapshot.out_of_service:
+        nodes = tuple(node for node in status.snapshot.nodes if node.name not in out)
+        status = replace(status, snapshot=replace(status.snapshot, nodes=nodes))
     listed = [
         problem
         for name, aspect in ASPECTS.items()

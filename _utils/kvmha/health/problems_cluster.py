@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
@@ -26,7 +25,7 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield why not all nodes are members that have quorum."""
     nodes = status.snapshot.nodes
     for node in nodes:
-        if node.answered and not node.corosync and not node.is_unobserved("corosync"):
+        if node.answered and not (node.corosync or node.held or node.is_unobserved("corosync")):
             hint = "journalctl -b -u corosync -u sbd there"
             yield Problem(node.name, "corosync does not run", hint, "COROSYNC_STOPPED")
     if len(status.partitions) > 1:
@@ -34,6 +33,7 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     else:
         members = {name for part in status.partitions for name in part.members}
         away = [node.name for node in spec.nodes if node.name not in members]
+        away = [name for name in away if not status.snapshot.reason_of(name)]
         if away and members:
             yield Problem(", ".join(away), "no member of the cluster", code="NODE_AWAY")
     for node in nodes:
@@ -53,11 +53,14 @@ def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     members = {name for node in status.snapshot.nodes for name in node.members}
     for name in sorted(members - {node.name for node in spec.nodes}):
         text = "still runs in the cluster, but is not in nodes any more"
-        hint = (
-            f"move its VMs away: crm_standby -N {shlex.quote(name)} -v on; then stop it for good,"
-            " see docs/how-to/nodes.md#remove-a-node"
-        )
-        yield Problem(name, text, hint, "NODE_UNLISTED")
+        yield Problem(name, text, "salt-run kvmha.plan shows its removal", "NODE_UNLISTED")
+
+
+def held(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the nodes that ``kvmha.stop`` has stopped."""
+    if names := [node.name for node in status.snapshot.nodes if node.held]:
+        hint = f"salt-run kvmha.start confirm={spec.cluster.name}"
+        yield Problem(", ".join(names), "the cluster services are masked", hint, "CLUSTER_STOPPED")
 
 
 def _partitioned(partitions: tuple[Partition, ...]) -> Problem:

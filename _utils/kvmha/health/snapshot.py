@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from kvmha.pacemaker.cib.marks import STOPPED
+from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 
 # The key of ``errors`` where nothing at all could be seen.
 EVERYTHING = "look"
@@ -49,7 +49,7 @@ class ObservedNode:
     it speaks (``locks_over``: tcp, sctp), ``disks`` ({path: Disk}), the iSCSI ``initiator``,
     whether ``sbd`` runs, and ``heartbeats`` ({VM: count}) are facts of this host alone. ``slots``
     are the SBD slots ({disk: {node: message}}). ``errors`` ({what: why}) is what could not be seen;
-    ``uptime`` is in seconds.
+    ``uptime`` is in seconds. A node is ``held`` while its cluster services are masked.
 
     ``needed`` are the votes that make quorum, ``quorum_flags`` votequorum's words (2Node, Qdevice,
     WaitForAll). ``troubles`` ({resource: (failed, blocked, unmanaged, orphaned)}), ``failures`` (a
@@ -101,6 +101,7 @@ class ObservedNode:
     proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     sbd: bool | None = None
+    held: bool = False
     disks: Mapping[str, Disk] = field(default_factory=dict)
     initiator: str = ""
     files: Mapping[str, str] = field(default_factory=dict)
@@ -227,6 +228,22 @@ class Snapshot:
         """Tell whether an operator wants nothing to run, or nothing to be touched, on ``name``."""
         flags = {flag for node in self.trusted for flag in node.flags.get(name, ())}
         return bool(flags & {"standby", "maintenance"})
+
+    def is_member(self, name: str) -> bool:
+        """Tell whether any node counts ``name`` as a member."""
+        return any(name in node.members for node in self.nodes)
+
+    def reason_of(self, name: str) -> str:
+        """Return why kvmha takes the node ``name`` out of service, one of REASONS; else nothing."""
+        marks = [mark for node in self.trusted if node.quorate for mark in node.marks]
+        codes = [mark.get("code") for mark in marks if mark.get("about") == name]
+        return next((reason for reason, code in REASONS.items() if code in codes), "")
+
+    @property
+    def out_of_service(self) -> tuple[str, ...]:
+        """The nodes that have left the membership for maintenance; nobody waits for them."""
+        names = (node.name for node in self.nodes)
+        return tuple(name for name in names if not self.is_member(name) and self.reason_of(name))
 
     def is_stopped(self, resource: str) -> bool:
         """Tell whether an operator has stopped ``resource``: that is told as a note."""

@@ -245,5 +245,6 @@ def _drift(snapshot: Snapshot) -> dict[str, tuple[str, ...]]:
     return {
         f"{node.name}: {part}": changes
         for node in snapshot.nodes
+        if node.name not in snapshot.out_of_service
         for part, changes in node.drift.items()
     }

@@ -26,6 +26,7 @@ from kvmha.fencing import system_fencer as fencer
 from kvmha.fencing import system_sbd as sbd
 from kvmha.health.snapshot import Disk, Link, ObservedNode, slots_of, storage_at
 from kvmha.host import system as host
+from kvmha.host import system_services as services
 from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.schema import devices
@@ -109,6 +110,7 @@ def observe(
         proofs=results.get("proofs", {}),
         pending=results.get("restarts", {}),
         sbd=results.get("sbd"),
+        held=services.is_masked("pacemaker"),
         errors=errors,
         uptime=results.get("uptime", 0.0),
         **results.get("corosync", {}),

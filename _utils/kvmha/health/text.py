@@ -17,6 +17,7 @@ from kvmha.health.status import LinkState, Place, Status
 WIDTH = 96  # salt-run indents by four
 _MOST_PLACES = 12  # VMs with a line each; above that a line for each host
 _SILENT = "no answer"
+_OUT = "out of service"
 
 
 def text(status: Status) -> str:
@@ -80,7 +81,8 @@ def _nodes(status: Status) -> list[str]:
 
 def _node(status: Status, node: ObservedNode) -> tuple[str, ...]:
     if not node.answered:
-        return (node.name, _SILENT, "", "", "", "")
+        is_out = node.name in status.snapshot.out_of_service
+        return (node.name, _SILENT, "", "", _OUT * is_out, "")
     names = {other.name for other in status.snapshot.nodes}
     is_complete = names <= set(node.members)
     members = f"all {len(names)}" if is_complete else ", ".join(node.members) or "none"
@@ -92,6 +94,8 @@ def _node(status: Status, node: ObservedNode) -> tuple[str, ...]:
 
 def _state(status: Status, node: ObservedNode) -> str:
     """Return what the others' Pacemaker, or its own, says of a node."""
+    if node.name in status.snapshot.out_of_service:
+        return _OUT
     if not node.pacemaker:
         return "unknown" if node.is_unobserved("pacemaker") else "stopped"
     views = [other for other in status.snapshot.nodes if other.pacemaker and other.dc == other.name]

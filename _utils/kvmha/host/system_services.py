@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from kvmha.core import values
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
+from kvmha.host.system_processes import link
 
 _STATES = "Id,LoadState,ActiveState,UnitFileState"
+UNIT_FOLDER = "/etc/systemd/system"
 
 
 @dataclass(frozen=True)
@@ -90,6 +93,11 @@ def properties(runner: Runner, names: Sequence[str], wanted: str) -> list[dict[s
 def is_active(runner: Runner, unit: str) -> bool:
     """Tell whether a unit is active."""
     return runner.run(["systemctl", "--quiet", "is-active", unit], ok=None).returncode == 0
+
+
+def is_masked(service: str) -> bool:
+    """Tell whether a service is masked; starts no program."""
+    return link(Path(UNIT_FOLDER, f"{service}.service")) == "/dev/null"
 
 
 def _changes(unit: Unit, state: tuple[str, str, str]) -> list[Change]:

@@ -33,3 +33,17 @@ def next_start(window: str, now: datetime, seconds: float) -> datetime:
         raise KvmhaError(text, hint="choose a longer window")
     start = next(day for day in (opens - _DAY, opens, opens + _DAY) if now <= day + slack)
     return max(start, now)
+
+
+def next_time(clock: str, now: datetime) -> datetime:
+    """Return when it is next ``clock``, such as ``05:00``; raise KvmhaError for other texts.
+
+    Salt reads arguments as YAML 1.1, where ``22:00`` is the number 1320.
+    """
+    if re.fullmatch(r"[1-9][0-9]+", clock) and int(clock) >= 60:
+        clock = "{}:{:02}".format(*divmod(int(clock), 60))
+    match = re.fullmatch(_CLOCK, clock)
+    if not match:
+        raise KvmhaError("until: this is not a time of day", hint="until=05:00")
+    today = now.replace(hour=int(match[1]), minute=int(match[2]), second=0, microsecond=0)
+    return today if today > now else today + _DAY

@@ -13,6 +13,7 @@ from kvmha.health import failover_result as proof
 from kvmha.health.snapshot import Snapshot
 from kvmha.master import system_lock as lock
 from kvmha.master.system_health import observe, validate
+from kvmha.master.system_job import refuse
 from kvmha.master.system_preflight import IN_USE
 from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.call_minions import call_all_minions
@@ -61,6 +62,8 @@ def apply(
         return todo.to_dict()
     if not deploying:
         refuse_unconfirmed(confirm, cluster.cluster.name, f"means that {'; '.join(todo.impact)}")
+        away = [f"{node} is in maintenance" for node in snapshot.out_of_service]
+        refuse(away or validate(master, pillar))  # one more node less may be one too many
     vm = proof.vm_to_prove(cluster)
     hosts = snapshot.hosts(vm)
     if len(hosts) != 1:

@@ -39,7 +39,6 @@ def check_gate(
     before = observe(master, cluster, pillar) if writing else None
     problems = _write_test_files(master, cluster, pillar) if writing else []
     snapshot = observe(master, cluster, pillar, thorough=gate.is_thorough)
-    master.context[_LATEST] = snapshot
     problems += gate.problems(cluster, snapshot)
     if before:
         problems += problems_vms.standing(cluster, before, snapshot)
@@ -56,7 +55,12 @@ def _write_test_files(master: Master, cluster: ClusterSpec, pillar: str) -> list
     """Have the nodes write their test files; return why some could not."""
     kwargs = {"spec": pillar, "mark": str(time.time())}
     written = call_minions(
-        master.cmd, cluster, "filesystem.write_test_files", kwargs, timeout=_POLL
+        master.cmd,
+        cluster,
+        "filesystem.write_test_files",
+        kwargs,
+        timeout=_POLL,
+        nodes=master.in_service(cluster),
     )
     return [
         Problem(node, f"cannot write a test file: {answer['error']}")
@@ -67,7 +71,7 @@ def _write_test_files(master: Master, cluster: ClusterSpec, pillar: str) -> list
 
 def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
     """Return where each VM runs, as a sentence; as ``validate`` saw it when that came before."""
-    places = _latest(master, spec).places
+    places = latest(master, spec).places
     return "; ".join(f"{name} runs on {', '.join(hosts)}" for name, hosts in places.items())
 
 
@@ -76,12 +80,12 @@ def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list
 
     After the last gate also which VMs take something of the run when they next start.
     """
-    status = combined(master.cluster(spec)[1], _latest(master, spec))
+    status = combined(master.cluster(spec)[1], latest(master, spec))
     pending = problems_vms.restarts_pending(status) if gates.gate(name).is_thorough else ()
     return texts([*problems_vms.past_failures(status), *pending])
 
 
-def _latest(master: Master, spec: dict[str, Any] | None) -> Snapshot:
+def latest(master: Master, spec: dict[str, Any] | None) -> Snapshot:
     """Return what the nodes saw last in this run; have them look when that is nothing."""
     pillar, cluster = master.cluster(spec)
     return master.context.get(_LATEST) or observe(master, cluster, pillar)
@@ -92,5 +96,13 @@ def observe(
 ) -> Snapshot:
     """Return what the nodes see; whoever is still at work on the answer is waited for."""
     kwargs = {"spec": pillar, "thorough": thorough}
-    returned = call_minions(master.cmd, cluster, "kvmha_observe.node", kwargs, timeout=_POLL)
-    return system_gather.snapshot(cluster, returned, time.time())
+    returned = call_minions(
+        master.cmd,
+        cluster,
+        "kvmha_observe.node",
+        kwargs,
+        timeout=_POLL,
+        nodes=master.in_service(cluster),
+    )
+    snapshot = master.context[_LATEST] = system_gather.snapshot(cluster, returned, time.time())
+    return snapshot

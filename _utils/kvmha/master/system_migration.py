@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import functools
 import json
+from collections.abc import Collection
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +16,8 @@ from kvmha.core.serialize import from_json
 from kvmha.corosync import system_authkey as authkey
 from kvmha.health import answers
 from kvmha.health import migration as migration_gate
-from kvmha.master.system_salt import Master
+from kvmha.master.system_health import latest
+from kvmha.master.system_salt import OUT, Master
 from kvmha.salt_adapter.call_minions import Answers, call_minions
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_migration as migration_access
@@ -24,6 +27,12 @@ from kvmha.vms.libvirt import format_openssh as openssh
 def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, Any]:
     """Return which public keys of nodes this master does not know yet."""
     return _plan(master, *master.cluster(spec))[0].to_dict()
+
+
+def of_answers(master: Master, spec: str, planned: answers.Observations) -> dict[str, Any]:
+    """Return the same by the answers to ``kvmha_observe.plan``, without another question."""
+    observed = {node: answer and answer.get("ssh", {}) for node, answer in planned.items()}
+    return _compare(master, master.cluster(spec)[1], observed)[0].to_dict()
 
 
 def apply(
@@ -40,13 +49,21 @@ def apply(
     return todo.to_dict()
 
 
-def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list[str]]:
-    """Ask all nodes what they say of each VM that moves; return ``problems`` and a ``table``."""
+def matrix(
+    master: Master, spec: dict[str, Any] | None = None, vms: Collection[str] = ()
+) -> dict[str, list[str]]:
+    """Ask the nodes about each VM that moves, or ``vms``; return ``problems`` and a ``table``.
+
+    A node in standby has no shared storage and takes no VM: it is left out.
+    """
     pillar, cluster = master.cluster(spec)
+    snapshot = latest(master, spec)
     observed = {
         node: answer if answer is None or "error" in answer else {"migration": answer}
         for node, answer in _call_nodes(master, pillar, cluster, "libvirt_migration.facts").items()
+        if not snapshot.is_parked(node)
     }
+    cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if not vms or vm.name in vms))
     observed = answers.readable(observed, functools.partial(migration_gate.table, cluster))
     return {
         "problems": texts(migration_gate.check(cluster, observed)),
@@ -56,7 +73,14 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
 
 def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict[str, Any]]:
     """Return the plan, and node -> what it shows of itself; former nodes are left out."""
-    observed = _call_nodes(master, pillar, cluster, "libvirt_migration.identity")
+    return _compare(
+        master, cluster, _call_nodes(master, pillar, cluster, "libvirt_migration.identity")
+    )
+
+
+def _compare(
+    master: Master, cluster: ClusterSpec, observed: answers.Observations
+) -> tuple[Plan, dict[str, Any]]:
     problems = [*answers.silent(observed), *answers.broken(observed)]
     if problems:
         raise KvmhaError("\n".join(texts(problems)))
@@ -64,6 +88,7 @@ def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict
     migration_access.identities(identities)
     text = files.read(_path(master, cluster))
     known = from_json(text)
+    identities |= {node: known[node] for node in master.context.get(OUT, ()) if node in known}
     changes = []
     for node in dict.fromkeys([*known, *identities]):
         old, new = known.get(node), identities.get(node)
@@ -87,4 +112,11 @@ def _path(master: Master, cluster: ClusterSpec) -> Path:
 
 def _call_nodes(master: Master, pillar: str, cluster: ClusterSpec, function: str) -> Answers:
     seconds = cluster.deadlines.answer / 1000
-    return call_minions(master.cmd, cluster, function, {"spec": pillar}, timeout=seconds)
+    return call_minions(
+        master.cmd,
+        cluster,
+        function,
+        {"spec": pillar},
+        timeout=seconds,
+        nodes=master.in_service(cluster),
+    )

@@ -22,8 +22,9 @@ from kvmha.master import system_failover as failover
 from kvmha.master import system_lock as lock
 from kvmha.master import system_migration as migration
 from kvmha.master import system_preflight as preflight
+from kvmha.master import system_removal as removal
 from kvmha.master import system_restart as restart
-from kvmha.master.system_salt import Master
+from kvmha.master.system_salt import OUT, Master
 from kvmha.master.system_states import ABLE, LIMIT, PLAN
 from kvmha.salt_adapter import sls
 from kvmha.salt_adapter.modules import allowance
@@ -48,33 +49,35 @@ def plan(
     listed = steps(cluster)
 
     def read(known: answers.Observations) -> None:
-        cluster_plan.parts(listed, _planned(known))
+        cluster_plan.parts(listed, cluster_plan.planned(known))
 
     observed, window = preflight.observe(master, cluster, pillar, read)
+    snapshot = _snapshot(cluster, observed)
+    out = master.context[OUT] = snapshot.out_of_service
+    observed = {node: answer for node, answer in observed.items() if node not in out}
     ready = preflight.check(master, spec, observed, window)
-    planned = _planned(observed)
+    planned = cluster_plan.planned(observed)
     able = cluster.node(cluster_plan.chosen(planned))
     master.context[ABLE] = able.minion_id if able else ""
     unknown = list(cluster_plan.unplanned(listed, planned))
-    snapshot = _snapshot(cluster, observed)
     own = _Own(master, cluster, pillar, snapshot)
     whole = cluster_plan.joined(own.between(listed, planned), allowance(master.pillar))
     refused = answers.grouped((problem for problem, is_final in unknown if is_final), observed)
     later = answers.grouped((problem for problem, is_final in unknown if not is_final), observed)
     status = combined(cluster, snapshot)
-    unlisted = texts(problems(cluster, status, ["nodelist"]))
+    stopped = texts(problems(cluster, status, ["held"]))
     is_up = any(node.pacemaker for node in snapshot.nodes)
     health = problems(cluster, status, gates.gate("validated").aspects) if is_up else ()
     if is_up and not unknown:  # else not all can be planned, and what comes is no surprise
-        master.context[PLAN] = whole
+        master.context[PLAN] = None if own.later else whole
         needed = cluster_plan.disruptions(listed, planned)
         master.context[LIMIT] = allowance(master.pillar).limited_to(needed).to_dict()
     return preview.of_plan(
         whole,
         [node.name for node in cluster.nodes],
-        problems=[*ready["problems"], *unlisted, *refused, *own.problems],
-        later=later,
-        notes=[*ready["notes"], *status.marks, *own.notes],
+        problems=[*ready["problems"], *stopped, *refused, *own.problems],
+        later=[*later, *own.later],
+        notes=[*ready["notes"], *status.marks, *_waiting(out), *own.notes],
         kept=ready["kept"],
         pending=[vm for node in snapshot.nodes for vm in node.pending],
         health=texts(problem for problem in health if problem.code != NOT_DEPLOYED),
@@ -101,12 +104,14 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
         for line in data["impact"]:
             master.progress(f"  {line}")
     summary = Plan(notes=tuple(data["notes"]), pending=tuple(data["pending"]))
+    if changes:  # the later stages tell the rest
+        summary = Plan(notes=_waiting(master.context[OUT]))
     return {
         "result": None if result and changes and master.opts["test"] else result,
         "changes": changes if result else {},
         "comment": (preview.text if result or master.opts["test"] else preview.refusal)(data),
         "kept": data["kept"] if result else [],
-        "plan": (summary if result and not changes else Plan()).to_dict(),
+        "plan": (summary if result else Plan()).to_dict(),
     }
 
 
@@ -120,18 +125,23 @@ class _Own:
     snapshot: Snapshot
     problems: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
+    later: list[str] = field(default_factory=list)
 
     def between(self, listed: Sequence[Step], planned: cluster_plan.Answers) -> Iterator[Part]:
         """Yield the plans of the nodes' steps, and those of the master at their places."""
-        yield self._part(_MASTER, lambda: authkey.plan(self.master, self.pillar))
+        yield self._part(CLUSTER, self._removal)
+        yield self._keys(authkey.plan)
         parts = cluster_plan.in_order(self.cluster, listed, cluster_plan.parts(listed, planned))
         for step, part in zip(listed, parts, strict=True):
             if step.function != RESTART:
                 yield part
                 continue
             yield self._part(CLUSTER, partial(self._restarts, part.plans))
-            if sls.run(self.cluster)["moves"] == "ssh" and len(planned) == len(self.cluster.nodes):
-                yield self._part(_MASTER, lambda: migration.plan(self.master, self.pillar))
+            has_all = len(planned) == len(self.master.in_service(self.cluster))
+            if sls.run(self.cluster)["moves"] == "ssh" and has_all:
+                yield self._keys(
+                    lambda master, pillar: migration.of_answers(master, pillar, planned)
+                )
         if self.cluster.validate.failover:
             part = self._part(CLUSTER, self._failover)
             yield replace(part, allow="resource_restart")
@@ -145,6 +155,16 @@ class _Own:
         self.notes += plan.notes
         return Part({who: plan})
 
+    def _keys(self, make: Callable[[Master, str], Mapping[str, Any]]) -> Part:
+        """Return a plan for keys, which nodes cannot plan for until their pillar has them."""
+        part = self._part(_MASTER, lambda: make(self.master, self.pillar))
+        if any(plan or plan.notes for plan in part.plans.values()):
+            self.later[:] = ["the keys that the master hands to the nodes"]
+        return part
+
+    def _removal(self) -> dict[str, Any]:
+        return removal.of_snapshot(self.master, self.pillar, self.cluster, self.snapshot).to_dict()
+
     def _restarts(self, nodes: Mapping[str, Plan]) -> dict[str, Any]:
         return restart.of_nodes(self.master, self.pillar, self.cluster, nodes).to_dict()
 
@@ -153,9 +173,10 @@ class _Own:
         return plan.to_dict()
 
 
-def _planned(observed: answers.Observations) -> dict[str, Mapping[str, Any]]:
-    """Return the answers of the nodes that have planned."""
-    return {node: answer for node, answer in observed.items() if answer and "plans" in answer}
+def _waiting(out: Sequence[str]) -> tuple[str, ...]:
+    return tuple(
+        f"{node} is left out: it gets its changes when its maintenance ends" for node in out
+    )
 
 
 def _snapshot(cluster: ClusterSpec, observed: answers.Observations) -> Snapshot:

@@ -12,7 +12,7 @@ from kvmha.core.wait import eventually
 from kvmha.deployment import restarts
 from kvmha.health import gates
 from kvmha.master.system_health import observe
-from kvmha.master.system_salt import Master
+from kvmha.master.system_salt import OUT, Master
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.schema.cluster import ClusterSpec
@@ -53,13 +53,22 @@ def apply(
 
 def _plans(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict[str, Plan]]:
     """Return the plan of the cluster, and those of its nodes."""
-    answers = call_all_minions(master.cmd, cluster, "kvmha.restart_plan", {"spec": pillar})
+    answers = call_all_minions(
+        master.cmd,
+        cluster,
+        "kvmha.restart_plan",
+        {"spec": pillar},
+        nodes=master.in_service(cluster),
+    )
     nodes = {node: Plan.from_dict(answer) for node, answer in answers.items()}
     return of_nodes(master, pillar, cluster, nodes), nodes
 
 
 def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[str, Plan]) -> Plan:
     """Return the plan of the cluster by those of its nodes, ``kvmha.restart_plan``."""
+    if out := master.context.get(OUT):
+        text = f"the restart of its cluster services waits until {', '.join(out)} is back"
+        return Plan(notes=tuple(f"{node}: {text}" for node, plan in nodes.items() if plan))
     plan = restarts.of_cluster(cluster, nodes, allowance(master.pillar))
     if not cluster.fencing.diskless or len(plan.changes) < sum(map(bool, nodes.values())):
         return plan

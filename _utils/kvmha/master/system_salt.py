@@ -21,6 +21,7 @@ from kvmha.schema.cluster import ClusterSpec
 
 R = TypeVar("R")
 _BEGAN = "kvmha_began"
+OUT = "kvmha_out"  # in the context: the nodes that this deployment leaves out, for maintenance
 
 
 @dataclass(frozen=True)
@@ -90,6 +91,10 @@ class Master:
     def cluster(self, spec: Mapping[str, Any] | str | None) -> tuple[str, ClusterSpec]:
         """Return the digest of the document, by which nodes know it, and the cluster."""
         return own_pillar(self.opts["id"], self.pillar, spec)
+
+    def in_service(self, cluster: ClusterSpec) -> list[str]:
+        """Return the names of the nodes that take part in this run."""
+        return [node.name for node in cluster.nodes if node.name not in self.context.get(OUT, ())]
 
     def document(self, spec: Mapping[str, Any] | str | None) -> Mapping[str, Any]:
         """Return ``spec``, by default the document in the master's pillar."""

@@ -32,6 +32,8 @@ def run_states(
     digest, cluster = master.cluster(None)
     if not minions:
         minions = [master.context.get(ABLE) or cluster.nodes[0].minion_id]
+    in_service = master.in_service(cluster)
+    minions = [minion for minion in minions if cluster.name_of_minion(minion) in in_service]
     planned = {"pillar": digest, "allow": master.context.get(LIMIT)}
     kwargs = {"mods": sls, "pillar": {**(pillar or {}), PLANNED: planned}}
     answers = master.cmd(minions, "state.sls", kwarg=kwargs, timeout=120)

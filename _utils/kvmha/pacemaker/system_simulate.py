@@ -21,6 +21,7 @@ _LEFT_OVER = 1
 # What --node-fail and --node-down write. Pacemaker 3.0.0 prints no actions after them as XML.
 _FAILED = {"in_ccm": "false", "crmd": "offline"}
 _DOWN = {**_FAILED, "join": "down", "expected": "down"}
+_UP = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
 # A node's `crmd` while it is no member; else `online` or, in later releases, the time since when.
 _AWAY = ("", "offline", "0")
 
@@ -42,6 +43,14 @@ def with_failed(text: str, node: str) -> str:
 def with_down(text: str, node: str) -> str:
     """Return the CIB in ``text`` as it is when ``node`` is off, and known to be."""
     return _with_state(text, node, _DOWN)
+
+
+def with_up(text: str, node: str) -> str:
+    """Return the CIB in ``text`` as it is when ``node`` has joined."""
+    root = cib.parse(text)
+    for request in root.xpath("status/*[@uname=$node]//nvpair[@name='shutdown']", node=node):
+        request.getparent().remove(request)
+    return _with_state(xml_text.text_of(root), node, _UP)
 
 
 def _with_state(text: str, node: str, state: Mapping[str, str]) -> str:

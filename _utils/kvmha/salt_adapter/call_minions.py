@@ -67,14 +67,26 @@ def call_minions(
     waited for. ``kwargs`` hold no document, but its digest: nodes whose pillar has another one
     read theirs anew and are asked again.
     """
+    minions = {
+        node.minion_id: node.name for node in cluster.nodes if not nodes or node.name in nodes
+    }
+    return call_by_ids(cmd, minions, function, kwargs, timeout=timeout)
+
+
+def call_by_ids(
+    cmd: Callable[..., Any],
+    minions: Mapping[str, str],
+    function: str,
+    kwargs: dict[str, Any],
+    *,
+    timeout: float,
+) -> Answers:
+    """Do the same for ``minions``: their ids, each with the name under which it answers."""
 
     def call(minions: list[str], function: str, kwargs: dict[str, Any]) -> Mapping[str, Any]:
         returned = cmd(minions, function, kwarg=kwargs, timeout=int(timeout))
         return dict(returned)
 
-    minions = {
-        node.minion_id: node.name for node in cluster.nodes if not nodes or node.name in nodes
-    }
     return _with_one_pillar(call, minions, function, kwargs)
 
 

@@ -45,6 +45,11 @@ def steps(spec: ClusterSpec) -> tuple[Step, ...]:
     return (*_own(spec), *_storage(spec), *_vms(spec))
 
 
+def before_start(listed: tuple[Step, ...]) -> tuple[Step, ...]:
+    """Return the first steps: those that configure a node before its cluster services start."""
+    return listed[: listed.index(Step("kvmha.services_plan"))]
+
+
 def _own(spec: ClusterSpec) -> Iterator[Step]:
     """Yield what each node does for itself, up to a cluster that runs."""
     storage = spec.storage
@@ -68,6 +73,7 @@ def _own(spec: ClusterSpec) -> Iterator[Step]:
     yield from map(Step, ("libvirt_migration.plan", "kvmha_metrics.plan", "kvmha.services_plan"))
     yield Step(RESTART)
     yield _share("fencing")
+    yield Step("kvmha_maintenance.forget_plan", is_once=True)
 
 
 def _share(part: str) -> Step:

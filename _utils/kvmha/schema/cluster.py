@@ -134,6 +134,9 @@ class Deadlines:
     heartbeat: int = field(
         "duration", "Next sign of life of a guest.", default=60_000, example="1min"
     )
+    reboot: int = field(
+        "duration", "A host to answer again after a reboot.", default=1_200_000, example="20min"
+    )
     failover: int = field(
         "duration",
         "A virtual machine to run again after the loss of its host.",

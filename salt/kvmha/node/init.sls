@@ -4,6 +4,13 @@
 # A pillar with mistakes gives one state, which names them.
 {%- set layout = salt["kvmha.layout"]() %}
 {%- set first = layout.first %}
+{%- if layout.held %}
+
+The node is in maintenance:
+  test.show_notification:
+    - text: Nothing is applied until kvmha.maintenance or kvmha.start starts its cluster services.
+
+{%- else %}
 include:
   - kvmha.node.packages
 {%- if layout.valid %}
@@ -100,5 +107,6 @@ extend:
       - settle: {{ layout.settle | json }}
       - require:
         - sls: kvmha.node.storage
+{%- endif %}
 {%- endif %}
 {%- endif %}

@@ -6,8 +6,13 @@
 {%- set allowed = ({"kvmha_allow": allow} if allow else {}) | json %}
 {#- States without minions run on one node, for the whole cluster. #}
 
+Nodes that left the pillar have stopped:
+  kvmha_maintenance.nodes_retired: []
+
 corosync has a key:
-  kvmha.authkey_made: []
+  kvmha.authkey_made:
+    - require:
+      - kvmha_maintenance: Nodes that left the pillar have stopped
 
 "Stage: packages":
   kvmha.stage:

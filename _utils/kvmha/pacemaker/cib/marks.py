@@ -18,6 +18,8 @@ from kvmha.pacemaker.cib.match import RESOURCES
 from kvmha.pacemaker.cib.spelling import same_attribute
 
 STOPPED = "STOPPED"
+# Why kvmha took a node out of service (its attribute kvmha-REASON), and the code of that mark.
+REASONS = {"maintenance": "OUT_OF_SERVICE", "patch": "PATCHING"}
 # The codes of marks, with the verbs for people.
 _VERBS = {
     STOPPED: "stopped on purpose",
@@ -27,6 +29,8 @@ _VERBS = {
     "UNMANAGED": "set unmanaged",
     "MAINTENANCE": "put into maintenance",
     "STANDBY": "put into standby",
+    "OUT_OF_SERVICE": "taken out of service by kvmha.maintenance",
+    "PATCHING": "taken out of service by kvmha.patch",
     "FENCING_REQUESTED": "asked to be fenced",
     "CLUSTER_MAINTENANCE": "the cluster was put into maintenance",
     "ALL_STOPPED": "all resources were stopped on purpose",
@@ -48,6 +52,7 @@ _NODE = {
     "standby": (True, "STANDBY"),
     "maintenance": (True, "MAINTENANCE"),
     "terminate": (True, "FENCING_REQUESTED"),
+    **{f"kvmha-{reason}": (True, code) for reason, code in REASONS.items()},
 }
 _PROPERTIES = {
     "maintenance-mode": (True, "CLUSTER_MAINTENANCE"),

@@ -1,0 +1,45 @@
+"""States for nodes that have left the pillar."""
+
+from typing import Any
+
+from kvmha.master import system_removal as removal
+from kvmha.master.system_salt import Master
+from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.states import converged, user_errors
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha_maintenance"
+
+
+def __virtual__():
+    return loadable(__virtualname__, __version__)
+
+
+@user_errors
+def nodes_retired(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
+    """Ensure that former nodes run nothing and cannot join again. On the master.
+
+    One that still runs needs *cluster_stop*; its VMs move away first.
+
+    .. code-block:: yaml
+
+        Nodes that left the pillar have stopped:
+          kvmha_maintenance.nodes_retired: []
+    """
+    master = Master(__opts__, __pillar__, __context__)
+    return master.converged(name, removal.plan, removal.apply, spec=spec, allow=allow)
+
+
+def nodes_forgotten(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
+    """Ensure that Pacemaker and SBD's disks have nothing of former nodes, which must be down.
+
+    .. code-block:: yaml
+
+        Pacemaker and SBD know no former nodes:
+          kvmha_maintenance.nodes_forgotten: []
+    """
+    return converged(__salt__, __opts__, name, "kvmha_maintenance.forget_plan", spec, allow=allow)

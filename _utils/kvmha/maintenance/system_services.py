@@ -1,0 +1,40 @@
+"""Stopping the cluster services of this node so that nothing starts them by accident.
+
+Their units are masked meanwhile. That outlasts a reboot, a package's scripts and a highstate.
+"""
+
+from __future__ import annotations
+
+from kvmha.core.errors import Refused
+from kvmha.core.runner import Runner
+from kvmha.host import system_services as services
+from kvmha.pacemaker import system as pacemaker
+
+_UNITS = ("corosync", "pacemaker")  # sbd and corosync-qdevice come and go with corosync
+_STOP_SECONDS = 600
+
+
+def stop_pacemaker(runner: Runner, name: str) -> None:
+    """Stop Pacemaker on this node, ``name``; raise Refused while it has active resources."""
+    active = [item["id"] for item in pacemaker.status(runner)["resources"] if name in item["nodes"]]
+    if active:
+        raise Refused(f"{name} still runs {', '.join(active)}", hint="salt-run kvmha.status")
+    runner.run(["systemctl", "stop", "pacemaker"], timeout=_STOP_SECONDS)
+
+
+def stop(runner: Runner, name: str) -> None:
+    """Stop Pacemaker, then corosync and with it sbd, which disarms the watchdog."""
+    stop_pacemaker(runner, name)
+    runner.run(["systemctl", "stop", "corosync"], timeout=_STOP_SECONDS)
+
+
+def hold(runner: Runner, name: str) -> None:
+    """Stop the cluster services, and keep them from starting until ``release``."""
+    stop(runner, name)
+    runner.run(["systemctl", "mask", *_UNITS])
+    runner.run(["sync", "--file-system", services.UNIT_FOLDER])  # somebody may pull the plug next
+
+
+def release(runner: Runner) -> None:
+    """Let the cluster services be started again."""
+    runner.run(["systemctl", "unmask", *_UNITS])

@@ -1,0 +1,95 @@
+"""What the master's maintenance jobs have in common: look, refuse, ask nodes, wait."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from kvmha.core.errors import KvmhaError, Refused, texts
+from kvmha.core.plan import Allowance, AllowanceLike, Disruption, Plan
+from kvmha.core.wait import eventually
+from kvmha.health import gates
+from kvmha.health.problems_vms import NOT_DEPLOYED
+from kvmha.health.snapshot import Snapshot
+from kvmha.master import system_lock as lock
+from kvmha.master.system_health import observe
+from kvmha.master.system_salt import Master
+from kvmha.salt_adapter.call_minions import call_all_minions
+from kvmha.salt_adapter.modules import allowance
+from kvmha.schema.cluster import ClusterSpec
+from kvmha.schema.rule_helpers import known
+
+
+@dataclass
+class Job:
+    """A job on ``cluster``, with the digest of its ``pillar``; ``snapshot`` is the latest."""
+
+    master: Master
+    pillar: str
+    cluster: ClusterSpec
+    snapshot: Snapshot
+
+    @classmethod
+    def begin(cls, master: Master, title: str, *, test: bool, node: str = "") -> Job:
+        """Lock the cluster for ``title``, unless this is a ``test``, and look at it.
+
+        Raises KvmhaError where the pillar has no ``node``.
+        """
+        pillar, cluster = master.cluster(None)
+        if node and not cluster.node(node):
+            names = [other.name for other in cluster.nodes]
+            raise KvmhaError(f"the pillar has no node {node!r}", hint=known(node, names))
+        if not test:
+            lock.acquire(master, cluster, title)
+        return cls(master, pillar, cluster, observe(master, cluster, pillar))
+
+    def able(self, *, without: Collection[str] = ()) -> str:
+        """Return a node that can change the CIB; raise Refused where none has quorum."""
+        for node in self.snapshot.nodes:
+            if node.pacemaker and node.quorate and node.name not in without:
+                return node.name
+        raise Refused("no node that answers has quorum", hint="salt-run kvmha.status")
+
+    def call(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
+        """Call ``kvmha_maintenance.FUNCTION`` on ``nodes`` at once; return node -> answer."""
+        function, kwargs = f"kvmha_maintenance.{function}", {"spec": self.pillar, **kwargs}
+        return call_all_minions(self.master.cmd, self.cluster, function, kwargs, nodes=nodes)
+
+    def plan(self, node: str, noun: str, **kwargs: Any) -> Plan:
+        """Return what ``NOUN_plan`` answers on ``node``."""
+        return Plan.from_dict(self.call([node], f"{noun}_plan", **kwargs)[node])
+
+    def apply(self, node: str, noun: str, todo: Plan, **kwargs: Any) -> Plan:
+        """Have ``node`` carry out ``todo``, which ``plan`` has returned for the same arguments."""
+        for line in todo.impact:
+            self.master.progress(f"  {line}")
+        done = self.call([node], f"{noun}_apply", expect=todo.digest, **kwargs)
+        return Plan.from_dict(done[node])
+
+    def allowance(self, allow: AllowanceLike) -> Allowance:
+        """Return what ``allow`` of the command and the pillar permit; live migration always."""
+        given = Allowance.from_pillar(allow or {})
+        return Allowance(Disruption.RELOAD) | given | allowance(self.master.pillar)
+
+    def problems(self, gate: str = "vms") -> list[str]:
+        """Return what keeps ``gate`` closed; what is not deployed yet is no business of a job."""
+        problems = gates.gate(gate).problems(self.cluster, self.snapshot)
+        return texts(problem for problem in problems if problem.code != NOT_DEPLOYED)
+
+    def wait(self, gate: str = "vms") -> None:
+        """Look until ``gate`` is open; raise TimedOut with what keeps it closed."""
+
+        def missing() -> str:
+            self.snapshot = observe(self.master, self.cluster, self.pillar)
+            return "\n".join(self.problems(gate))
+
+        self.master.progress(f"  waiting for {gates.gate(gate).waits_for}")
+        limit = gates.gate(gate).deadline(self.cluster.deadlines) / 1000
+        eventually(missing, timeout=limit, interval=2)
+
+
+def refuse(reasons: Sequence[str]) -> None:
+    """Raise Refused with all ``reasons``, if there are any."""
+    if reasons:
+        raise Refused("\n".join(["Refused; nothing was changed.", *dict.fromkeys(reasons)]))

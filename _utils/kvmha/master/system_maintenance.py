@@ -1,0 +1,163 @@
+"""Taking one host out of service and bringing it back.
+
+Each step is read from the cluster, so the same command continues a run that was killed.
+"""
+
+from __future__ import annotations
+
+import shlex
+from dataclasses import replace
+from typing import Any
+
+from kvmha.core.errors import KvmhaError, Refused, texts
+from kvmha.core.plan import Action, Allowance, AllowanceLike, Change, Plan
+from kvmha.deployment import cluster_plan, report, restarts
+from kvmha.health import answers
+from kvmha.master import system_migration as migration
+from kvmha.master import system_preflight as preflight
+from kvmha.master.system_job import Job, refuse
+from kvmha.master.system_salt import Master
+from kvmha.master.system_states import run_states
+from kvmha.salt_adapter.modules import refuse_unconfirmed
+from kvmha.salt_adapter.steps import before_start, steps
+
+
+def apply(
+    master: Master,
+    node: str,
+    *,
+    end: bool = False,
+    allow: AllowanceLike = "",
+    confirm: str = "",
+    test: bool = False,
+) -> dict[str, Any]:
+    """Begin or ``end`` the maintenance of ``node``; see ``salt-run kvmha.maintenance``."""
+    job = Job.begin(master, f"the maintenance of {node}", test=test, node=node or "?")
+    allowed = job.allowance(allow)
+    command = command_for(node, end=end)
+    if end and not (job.snapshot.reason_of(node) or job.snapshot.node(node).held):
+        return Plan(notes=(f"{node} is not in maintenance",)).to_dict()
+    todo = plan_return(job, node) if end else plan_leave(job, node, "maintenance")
+    todo.refuse_above(allowed, command)
+    if test:
+        return todo.noted(f"to do it, say confirm={node}").to_dict()
+    refuse_unconfirmed(confirm, node, f"{'ends' if end else 'begins'} the maintenance of {node}")
+    allowed = allowed.limited_to(todo.changes)
+    if end:
+        bring_back(job, node, allowed, command)
+        return Plan(todo.changes, notes=(f"{node} is in service",)).to_dict()
+    take_out(job, node, "maintenance", allowed, command)
+    notes = [f"{vm} is not in the cluster and still runs there" for vm in foreign_vms(job, node)]
+    notes.append(f"{node} may be switched off; afterwards: {command_for(node, end=True)}")
+    return Plan(todo.changes, notes=tuple(notes)).to_dict()
+
+
+def command_for(node: str, *, end: bool) -> str:
+    """Return what to type to begin or ``end`` the maintenance of ``node``."""
+    return shlex.join(
+        ["salt-run", "kvmha.maintenance", node, *["end=True"] * end, f"confirm={node}"]
+    )
+
+
+def foreign_vms(job: Job, node: str) -> list[str]:
+    """Return the VMs that run on ``node`` without Pacemaker."""
+    here = (vm for vm, hosts in job.snapshot.places.items() if node in hosts)
+    return [vm for vm in here if not job.snapshot.active_on(f"vm-{vm}")]
+
+
+def plan_leave(job: Job, node: str, reason: str) -> Plan:
+    """Return what takes ``node`` out of service; raise Refused with all that speaks against it.
+
+    A host that is down already, and was fenced, is only marked: deployments then go on without it.
+    """
+    observed, reasons = job.snapshot.node(node), []
+    if job.snapshot.is_member(node):
+        away = [other.name for other in job.cluster.nodes if not job.snapshot.is_member(other.name)]
+        if not restarts.keeps_quorum(job.cluster, node, *away):
+            reasons.append(f"the others have no quorum without {', '.join([node, *away])}")
+        if not job.snapshot.reason_of(node):  # else an earlier run has begun, and VMs are moving
+            reasons += [*job.problems(), *_migration_problems(job, node)]
+    try:
+        todo = job.plan(job.able(without=[node]), "standby", hosts=[node], reason=reason)
+    except KvmhaError as error:
+        reasons.append(str(error))
+    refuse(reasons)
+    text = "stop and mask Pacemaker and corosync; SBD releases the watchdog"
+    stop = [Change(Action.RUN, f"cluster:{node}.stop", None, text)]
+    return replace(todo, changes=(*todo.changes, *stop * (observed.answered and not observed.held)))
+
+
+def _migration_problems(job: Job, node: str) -> list[str]:
+    """Pacemaker answers a live migration that fails by a restart, so it is checked before."""
+    moving = [
+        vm.name for vm in job.cluster.vms if vm.migrate and node in job.snapshot.hosts(vm.name)
+    ]
+    return migration.matrix(job.master, vms=moving)["problems"] if moving else []
+
+
+def take_out(job: Job, node: str, reason: str, allowed: Allowance, command: str) -> None:
+    """Empty ``node`` and stop its cluster services; wait until the others are well."""
+    job.master.progress(f"{node}: moving its VMs away, and leaving the shared storage")
+    was_member = job.snapshot.is_member(node)
+    _standby(job, node, reason, allowed, command)
+    if was_member or job.snapshot.node(node).answered:
+        job.master.progress(f"{node}: stopping the cluster services")
+        job.call([node], "hold", confirm=job.cluster.cluster.name)
+    if was_member:
+        job.wait()
+
+
+def plan_return(job: Job, node: str) -> Plan:
+    """Return what brings ``node`` back: what it has missed, its start, the end of its standby."""
+    back = job.plan(job.able(without=[node]), "standby", hosts=[node], reason="")
+    start = Change(Action.RUN, f"cluster:{node}.start", None, "start corosync, SBD and Pacemaker")
+    starts = Plan(() if job.snapshot.node(node).pacemaker else (start,))
+    return Plan.joined([_missed(job, node), starts, back])
+
+
+def bring_back(job: Job, node: str, allowed: Allowance, command: str) -> None:
+    """Do what ``plan_return`` says; wait until the whole cluster is well."""
+    if _missed(job, node):
+        job.master.progress(f"{node}: applying what was deployed without it")
+        minions = [other.minion_id for other in job.cluster.nodes if other.name == node]
+        for sls in ("kvmha.node.packages", "kvmha.node.configured"):
+            result = run_states(job.master, minions, sls)
+            if not result["result"]:
+                raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))
+    job.master.progress(f"{node}: starting the cluster services")
+    job.call([node], "start", confirm=job.cluster.cluster.name)
+    job.wait("quorate")
+    _standby(job, node, "", allowed, command)
+    job.wait()
+
+
+def _standby(job: Job, node: str, reason: str, allowed: Allowance, command: str) -> None:
+    able = job.able(without=[node])
+    todo = job.plan(able, "standby", hosts=[node], reason=reason)
+    todo.refuse_above(allowed, command)
+    job.apply(able, "standby", todo, hosts=[node], reason=reason)
+
+
+def _missed(job: Job, node: str) -> Plan:
+    """Return the settings that deployments gave the others while ``node`` was away.
+
+    Raises Refused where the others lack them, too: the node would join with other settings.
+    """
+    listed = before_start(steps(job.cluster))
+
+    def read(known: answers.Observations) -> list[cluster_plan.Part]:
+        return cluster_plan.parts(listed, cluster_plan.planned(known))
+
+    observed, _ = preflight.observe(job.master, job.cluster, job.pillar, read)
+    own = {node: observed[node]}
+    if problems := texts([*answers.silent(own), *answers.broken(own)]):
+        raise Refused("\n".join(problems))
+    lines = cluster_plan.joined(read(observed), Allowance()).lines
+    others = [line for line in lines if set(line.who) - {node, *job.snapshot.out_of_service}]
+    if all(line in others for line in lines if node in line.who):
+        return Plan()
+    ours = {line.change.address: line.change for line in lines if node in line.who}
+    if undeployed := [line.text() for line in others if line.change.address in ours]:
+        text = "\n".join(["the pillar has changes that are not deployed:", *undeployed])
+        raise Refused(text, hint="salt-run kvmha.deploy first")
+    return Plan(tuple(ours.values()))

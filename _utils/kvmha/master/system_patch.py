@@ -1,0 +1,123 @@
+"""Updating the packages of all hosts, one host at a time."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import replace
+from datetime import datetime
+from typing import Any
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Action, Allowance, AllowanceLike, Change, Plan
+from kvmha.core.values import age
+from kvmha.core.wait import eventually
+from kvmha.maintenance.system_updates import REBOOT
+from kvmha.maintenance.window import next_time
+from kvmha.master import system_maintenance as maintenance
+from kvmha.master.system_job import Job, refuse
+from kvmha.master.system_salt import Master
+from kvmha.salt_adapter.call_minions import call_minions
+from kvmha.salt_adapter.modules import refuse_unconfirmed
+
+_REASON = "patch"
+_MOST = 5  # packages that a line names
+
+
+def apply(
+    master: Master,
+    *,
+    until: str = "",
+    allow: AllowanceLike = "",
+    confirm: str = "",
+    test: bool = False,
+) -> dict[str, Any]:
+    """Update each host that has updates or needs a reboot; see ``salt-run kvmha.patch``."""
+    deadline = next_time(until, datetime.now()).timestamp() if until else float("inf")
+    job = Job.begin(master, "the update of its hosts", test=test)
+    name, allowed = job.cluster.cluster.name, job.allowance(allow)
+    command = f"salt-run kvmha.patch confirm={name}"
+    turns = _turns(job)
+    todo = Plan.joined(turns.values())
+    if not turns:
+        return Plan(notes=("all hosts are up to date",)).to_dict()
+    todo.refuse_above(allowed, command)
+    if test:
+        again = "a VM that moves to a host whose turn is still to come moves again"
+        return todo.noted(again, f"to do it, say confirm={name}").to_dict()
+    refuse_unconfirmed(confirm, name, f"updates and may reboot {', '.join(turns)}")
+    notes, longest = [], 0.0
+    for node in turns:
+        began = time.time()
+        if began + longest > deadline:
+            notes.append(f"{node}: not begun, for lack of time; to continue: {command}")
+            continue
+        done = _patch(job, node, allowed, command)
+        longest = max(longest, time.time() - began)
+        notes.append(f"{node}: {done}, in service again after {age(time.time() - began)}")
+    return Plan(notes=tuple(notes)).to_dict()
+
+
+def _turns(job: Job) -> dict[str, Plan]:
+    """Return the plan of each host with something to do; one that a run left half-way first."""
+    snapshot, names = job.snapshot, [node.name for node in job.cluster.nodes]
+    begun = [name for name in names if snapshot.reason_of(name) == _REASON]
+    parked = [name for name in names if snapshot.is_parked(name) and name not in begun]
+    refuse([f"{name} is in standby or maintenance: end that first" for name in parked])
+    job.master.progress("asking all hosts for their updates")
+    updates = {name: Plan.from_dict(plan) for name, plan in job.call(names, "updates_plan").items()}
+    turns, reasons = {}, []
+    for name in dict.fromkeys([*begun, *filter(updates.get, names)]):
+        for vm in maintenance.foreign_vms(job, name):
+            reasons.append(f"{vm} runs on {name} outside of the cluster: shut it down, or adopt it")
+        # Until the host that was begun is back, nobody can say where the VMs of others will go.
+        is_known = not begun or name in begun
+        leave = maintenance.plan_leave(job, name, _REASON) if is_known else Plan()
+        worst = max(leave.changes, key=lambda change: change.disruption, default=None)
+        change = Change(Action.RUN, f"host:{name}", None, _summary(updates[name]))
+        if worst:
+            change = replace(change, disruption=worst.disruption, hits=worst.hits)
+        turns[name] = Plan((change,), impact=leave.impact)
+    refuse(reasons)
+    return turns
+
+
+def _summary(updates: Plan) -> str:
+    names = [
+        change.address.partition(":")[2] for change in updates.changes if change.address != REBOOT
+    ]
+    more = f" and {len(names) - _MOST} more" if len(names) > _MOST else ""
+    install = f"update {', '.join(names[:_MOST])}{more}" if names else "no updates"
+    return f"{install}; {'reboot' if _needs_reboot(updates) else 'reboot if needed'}"
+
+
+def _needs_reboot(updates: Plan) -> bool:
+    return any(change.address == REBOOT for change in updates.changes)
+
+
+def _patch(job: Job, node: str, allowed: Allowance, command: str) -> str:
+    """Take ``node`` out, update it and bring it back; return what was done, for the summary."""
+    try:
+        maintenance.plan_leave(job, node, _REASON)  # refuses what has gone wrong since the start
+        maintenance.take_out(job, node, _REASON, allowed, command)
+        job.master.progress(f"{node}: installing updates")
+        answer = job.call([node], "update", confirm=job.cluster.cluster.name)[node]
+        if answer.get("reboot"):
+            _reboot(job, node)
+        maintenance.bring_back(job, node, allowed, command)
+    except KvmhaError as error:
+        text = f"stopped at {node}; the hosts after it were not touched:\n{error}\n"
+        raise KvmhaError(f"{text}To continue: {command}") from None
+    return f"packages updated: {answer.get('updated')}" + ", rebooted" * bool(answer.get("reboot"))
+
+
+def _reboot(job: Job, node: str) -> None:
+    job.master.progress(f"{node}: rebooting")
+    before = job.call([node], "reboot", confirm=job.cluster.cluster.name)[node].get("boot")
+
+    def missing() -> str:
+        function = "kvmha_maintenance.boot"
+        answer = call_minions(job.master.cmd, job.cluster, function, {}, timeout=5, nodes={node})
+        is_back = (answer[node] or {}).get("boot", before) != before
+        return "" if is_back else f"{node} is not back from its reboot"
+
+    eventually(missing, timeout=job.cluster.deadlines.reboot / 1000, interval=5)
