@@ -52,6 +52,8 @@ class Measured:
     states: list[float] = field(default_factory=list)
     second: list[float] = field(default_factory=list)
     pings: list[float] = field(default_factory=list)
+    highstates: list[float] = field(default_factory=list)
+    bare_highstates: list[float] = field(default_factory=list)
     looks: dict[str, list[float]] = field(default_factory=lambda: {name: [] for name in LOOKS})
 
     def to_dict(self) -> dict[str, Any]:
@@ -114,6 +116,12 @@ def _look(story: Story, results: Measured, say: Say) -> None:
         seconds.append(timed("salt-run", name))
         results.pings.append(timed("salt", "*", "test.ping"))
         say(f"{name}: {seconds[-1]:.1f} s, test.ping {results.pings[-1]:.1f} s")
+    states, first = story.lab.paths.salt / "srv/salt", story.nodes[0].name  # it has most to plan
+    files.write(states / "bare_top.sls", "base: {'*': [bare]}\n")
+    files.write(states / "bare.sls", "nothing: test.nop\n")
+    results.highstates.append(timed("salt", first, "state.top", "top.sls"))
+    results.bare_highstates.append(timed("salt", first, "state.top", "bare_top.sls"))
+    say(f"highstate: {results.highstates[-1]:.1f} s, bare {results.bare_highstates[-1]:.1f} s")
 
 
 def _planned_start(story: Story) -> float:
@@ -229,8 +237,10 @@ def targets(results: Measured) -> list[Target]:
         for name, most in LOOKS.items()
     ]
     states = ratio(_median(results.states), _median(results.copies))
+    highstate = ratio(_median(results.highstates), _median(results.bare_highstates))
     return [
         *looks,
+        Target("highstate of a converged node / bare highstate", 2.0, highstate, unit="x"),
         Target("failover / floor of the configuration", 1.15, ratio(total, floor), unit="x"),
         Target(f"provisioning {VMS} VMs: states' time / copying alone", 1.2, states, unit="x"),
     ]

@@ -1170,6 +1170,12 @@ kvmha:
       $default: 60s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
       $help: Next sign of life of a guest. For example 1min.
+    reboot:
+      $name: Reboot
+      $type: text
+      $default: 1200s
+      $match: (\d+(\.\d+)? *(ms|s|min|h))?
+      $help: A host to answer again after a reboot. For example 20min.
     failover:
       $name: Failover
       $type: text

@@ -26,6 +26,7 @@ FILES = sorted(
 EXCEPTIONS = {
     "ClusterSpec.firewalld": "tests/contract/test_firewalld.py needs a real one",
     "Consent.adopt": "tests/contract/test_whose_disk.py needs real disks",
+    "Deadlines.reboot": "tests/long/test_maintenance_live.py needs a host that reboots",
     "Sbd.watchdog_device": "tests/contract/test_sbd_node.py needs a real device",
     "Time.max_skew": "tests/unit/health/test_gates.py: a limit of a gate, no part of a document",
     "Vm.state": "tests/contract/test_vm_leaves.py: a VM leaves a cluster that has it",

@@ -1,9 +1,9 @@
-"""A node that is gone leaves corosync and Pacemaker by the commands of the manual."""
+"""A node that is gone leaves corosync, Pacemaker and SBD's disk."""
 
 from __future__ import annotations
 
 import re
-import textwrap
+from dataclasses import replace
 
 import pytest
 import yaml
@@ -13,9 +13,13 @@ from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
 from kvmha.corosync import desired as corosync_conf
 from kvmha.corosync import diff as corosync_diff
-from kvmha.pillar import load
+from kvmha.corosync import system as corosync
+from kvmha.fencing.schema import Sbd
+from kvmha.maintenance import system_removal as removal
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pillar import load, load_part
 from tests.conftest import ROOT
-from tests.contract import cluster_of_one
+from tests.contract import cluster_of_one, disks
 
 MANUAL = (ROOT / "docs/how-to/nodes.md").read_text(encoding="utf-8")
 REMOVE = MANUAL[MANUAL.index("## Remove a node") :]
@@ -39,20 +43,48 @@ def test_allowing_it_for_the_node_alone_is_enough(example, changed):
     plan.refuse_above(yaml.safe_load(re.search("allow='(.*)'", REMOVE)[1]))
 
 
-def test_corosync_and_pacemaker_forget_it_while_they_run():
-    blocks = map(textwrap.dedent, re.findall(r" *```console\n(.*?)```", REMOVE, re.DOTALL))
-    (commands,) = (block for block in blocks if "corosync-cfgtool" in block)
+@pytest.fixture
+def node():
     with cluster_of_one.started(BEFORE) as pid:
-        node = cluster_of_one.Inside(pid)
+        yield cluster_of_one.Inside(pid)
 
-        def nodes():
-            return node.run(["cibadmin", "--query", "--scope=nodes"]).stdout
 
-        assert "ha-host4" in nodes()
-        write = ["sh", "-c", 'printf %s "$1" > /etc/corosync/corosync.conf', "sh"]
-        node.run([*write, cluster_of_one.CONF])
-        for command in re.findall(r"^# (.*)", commands, re.MULTILINE):
-            node.run(command.split())
-        eventually(lambda: nodes() * ("ha-host4" in nodes()), timeout=30)
-        votes = node.run(["corosync-quorumtool", "-s"], ok=None).stdout
-        assert re.search(r"Expected votes: +1\n", votes), votes
+def test_pacemaker_and_sbd_forget_it_while_they_run(node, example, tmp_path):
+
+    spec = load(example("lab"))
+    with disks.loop(disks.sparse(tmp_path / "sbd")) as device:
+        spec = replace(spec, fencing=replace(spec.fencing, sbd=Sbd(devices=(device,))))
+        node.run(["sbd", "-d", device, "create"])
+        for name in ("ha-host4", "ha-host1"):
+            node.run(["sbd", "-d", device, "allocate", name])
+        with pytest.raises(Refused, match="ha-host4 is not known to be down"):
+            removal.forget(node, spec)
+        node.run(["stonith_admin", "--confirm=ha-host4"])
+        eventually(
+            lambda: "unclean" * pacemaker.status(node)["nodes"]["ha-host4"]["unclean"], timeout=60
+        )
+        node.run(["tee", "/etc/corosync/corosync.conf"], stdin=cluster_of_one.CONF)
+        node.run(corosync.RELOAD)
+        removal.forget(node, spec)
+        assert node.run(["sbd", "-d", device, "list"]).stdout.split() == ["1", "ha-host1", "clear"]
+    assert list(pacemaker.status(node)["nodes"]) == ["ha-host1"]
+    assert corosync.quorum(node).expected_votes == 1
+
+
+class Dying(cluster_of_one.Inside):
+    """Dies right before corosync would reload."""
+
+    def run(self, argv, **options):
+        if argv == corosync.RELOAD:
+            raise SystemExit
+        return super().run(argv, **options)
+
+
+def test_a_reload_that_a_killed_run_has_missed_is_planned(node, tmp_path):
+    path, part = tmp_path / "corosync.conf", load_part({"corosync": {"token": "2s"}})
+    path.write_text(BEFORE.replace("127.0.0.2", "192.0.2.4"))  # else a package's placeholder
+    with pytest.raises(SystemExit):
+        corosync.apply_conf(Dying(node.pid), part, path=path)
+    (change,) = corosync.apply_conf(node, part, path=path).changes
+    assert change.address == "corosync:reload"
+    assert not corosync.plan_conf(node, part, path)

@@ -214,7 +214,9 @@ def trial(
 
 def did(record: dict[str, Any]) -> bool:
     """Tell whether a call changed something; what repositories offer may be asked for."""
-    return bool(set(record["programs"]) - {"apt-get update"} or record["files"])
+    return bool(
+        set(record["programs"]) - {"apt-get update", "apt-get -q update"} or record["files"]
+    )
 
 
 def is_confirmed(record: dict[str, Any]) -> bool:

@@ -10,6 +10,8 @@ from kvmha.core.plan import Disruption, Plan, at_next_start
 from kvmha.health.failover_result import FailoverResult
 from kvmha.salt_adapter.format_results import function_of, is_skipped
 
+_MOST_CHANGES = 12
+
 
 def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
     """Return a report of the state results of an orchestration.
@@ -63,6 +65,12 @@ def text(report: Mapping[str, Any]) -> str:
     lines += [_failed(report)] * bool(report["failures"])
     lines += ["The cluster is up."] * report["result"]
     return "\n".join(lines)
+
+
+def first_changes(report: Mapping[str, Any]) -> list[str]:
+    """Return as many changes as leave the summary on the screen; the report has all."""
+    more = report["changes"] - _MOST_CHANGES
+    return [*report["changed"][:_MOST_CHANGES], *[f"and {more} more"] * (more > 0)]
 
 
 def _failed(report: Mapping[str, Any]) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import json
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -99,7 +99,7 @@ def _compare(
     return Plan(tuple(changes), text or "", tuple(notes)), identities
 
 
-def _fingerprints(identity: dict[str, Any] | None) -> str | None:
+def _fingerprints(identity: Mapping[str, Any] | None) -> str | None:
     if not identity:
         return None
     keys = [identity.get("key", ""), *identity.get("host_keys", ())]

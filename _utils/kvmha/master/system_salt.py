@@ -51,7 +51,8 @@ class Master:
         """
         import salt.loader  # noqa: PLC0415 - the library loads without Salt
 
-        own = {**opts, "grains": salt.loader.grains(opts)}
+        # A master's options lack this default, and each of its addresses would be looked up in DNS.
+        own = {**opts, "grains": salt.loader.grains({"enable_fqdns_grains": False, **opts})}
         compile_pillar = functools.partial(compiled, own)
         pillar = compile_pillar(own["id"])
         if not is_given:

@@ -21,6 +21,7 @@ from kvmha.storage.validate_alone import check_storage
 # What was read last, since each state of a run asks three times for the same document. It is told
 # by its bytes: for ``==`` true is 1, and Salt's own text of a pillar hides what is secret.
 _latest: dict[bytes, ClusterSpec] = {}
+_KEPT = 4  # a plan reads it by turns with and without its passwords
 
 
 def load(data: Mapping[str, Any]) -> ClusterSpec:
@@ -45,7 +46,8 @@ def load(data: Mapping[str, Any]) -> ClusterSpec:
     spec = _latest.get(document)
     if spec is None:
         spec = _checked(data)
-        _latest.clear()
+        if len(_latest) >= _KEPT:
+            _latest.clear()
         _latest[document] = spec
     return spec
 

@@ -7,7 +7,7 @@ from datetime import datetime
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.maintenance.window import next_start
+from kvmha.maintenance.window import next_start, next_time
 
 
 def at(text: str) -> datetime:
@@ -33,3 +33,8 @@ def test_ten_minutes_of_work_end_within_the_window(window, now, start):
 def test_a_window_that_cannot_be_kept_is_refused(window):
     with pytest.raises(KvmhaError, match="window: "):
         next_start(window, at("10 12:00"), 600)
+
+
+@pytest.mark.parametrize(("clock", "end"), [("05:00", "11 05:00"), ("1320", "10 22:00")])
+def test_a_time_of_day_is_the_next_one_also_where_yaml_made_it_a_number(clock, end):
+    assert next_time(clock, at("10 12:00")) == at(end)

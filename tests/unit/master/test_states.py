@@ -152,13 +152,13 @@ def test_a_refusal_names_everything_and_leaves_nothing_to_go_on_for(deployed, no
     assert node.text() in ret["comment"] and vm.text() in ret["comment"]
 
 
-def test_a_node_that_still_runs_does_not_leave_the_pillar(deployed, nodes):
+def test_a_node_that_still_runs_and_cannot_be_asked_does_not_leave_the_pillar(deployed, nodes):
     node = ObservedNode("ha-host1", answered=True, members=("ha-host1", "ha-host4"))
     nodes.facts["ha-host1"]["node"] = to_dict(node)
     ret = deployed.planned("planned")
     assert ret["result"] is False
     assert "ha-host4: still runs in the cluster, but is not in nodes any more" in ret["comment"]
-    assert "crm_standby -N ha-host4" in ret["comment"]
+    assert "its minion cannot be asked" in ret["comment"]
 
 
 def test_what_is_done_once_is_done_by_the_node_that_is_able_to(deployed, nodes):

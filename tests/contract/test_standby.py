@@ -1,0 +1,56 @@
+"""What emptying a node costs, and when it is refused, by Pacemaker's own scheduler."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Disruption
+from kvmha.maintenance import system_standby as standby
+from kvmha.pillar import load
+from tests.contract.simulated import Simulated
+from tests.contract.test_vm_leaves import Reading
+
+LEAVE = standby.standby(["ha-host1"], "maintenance")
+
+
+@pytest.fixture
+def cluster(example, changed, tmp_path):
+    """Return a function that gives a runner for a cluster whose web1, changed, is on ha-host1."""
+
+    def make(**vm):
+        keys = {f"vms[0].{key}": value for key, value in {"prefer": ["ha-host1"], **vm}.items()}
+        simulated = Simulated(load(changed(example("lab"), keys)), tmp_path)
+        simulated.happens()
+        (tmp_path / "cib.xml").write_text(simulated.text)
+        return Reading(tmp_path / "cib.xml")
+
+    return make
+
+
+def test_a_vm_that_restarts_needs_permission_and_storage_needs_none(cluster):
+    plan = standby.plan(cluster(), LEAVE)
+    with pytest.raises(Refused, match=r"resource_restart: \[web1\]"):
+        plan.refuse_above("reload")
+    plan.refuse_above({"web1": "resource_restart"})
+
+
+def test_a_live_migration_is_named_and_free(cluster):
+    plan = standby.plan(cluster(migrate=True), LEAVE)
+    assert plan.disruption is Disruption.NONE
+    assert plan.impact[0].startswith("web1 migrates live from ha-host1")
+
+
+def test_a_vm_without_another_place_keeps_its_host_in_service(cluster):
+    with pytest.raises(Refused, match="no other node can take web1"):
+        standby.plan(
+            cluster(avoid=["ha-host2"]), standby.standby(["ha-host1", "ha-host3"], "patch")
+        )
+
+
+@pytest.mark.parametrize("switches", [LEAVE, standby.stop_all(True)], ids=["node", "cluster"])
+def test_what_pacemaker_would_leave_running_is_refused(cluster, switches):
+    runner = cluster()
+    runner.run(["crm_resource", "-r", "vm-web1", "--meta", "-p", "is-managed", "-v", "false"])
+    with pytest.raises(Refused, match="vm-web1 would stay on ha-host1"):
+        standby.plan(runner, switches)

@@ -1,0 +1,75 @@
+"""A cluster that people live with: web1 has to restart when it moves, db1 migrates live."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from lab.api import Lab
+from lab.model import CHECKOUT
+from tests.cluster.story import Story, background
+from tests.long.base import deployed
+
+
+@contextmanager
+def lived_in(name: str, folder: Path, *, members: int = 3, hosts: int = 3) -> Iterator[Story]:
+    """Yield it with ``members`` nodes, on ``hosts``; ``KVMHA_LAB`` names a lab that has it."""
+    if given := os.environ.get("KVMHA_LAB"):
+        yield Story(Lab(given))
+        return
+    document = yaml.safe_load((CHECKOUT / "pillar/examples/lab.sls").read_text())["kvmha"]
+    document["vms"].append(document["vms"][0] | {"name": "db1", "migrate": True})
+    document["storage"]["filesystems"][0]["max_nodes"] = hosts
+    document |= {"nodes": document["nodes"][:members], "validate": {}}
+    with deployed(name, {"kvmha": document}, folder, hosts) as story:
+        yield story
+
+
+@contextmanager
+def edited(story: Story) -> Iterator[dict[str, Any]]:
+    """Yield the master's document; write it back at the end of the block."""
+    path = story.lab.paths.salt / "srv/pillar/kvmha.sls"
+    pillar = yaml.safe_load(path.read_text())
+    yield pillar["kvmha"]
+    path.write_text(json.dumps(pillar))
+
+
+def run(story: Story, command: str, status: int = 0) -> str:
+    """Type ``salt-run kvmha.COMMAND``; return what it printed."""
+    began = time.monotonic()
+    done = story.lab.master.run(f"salt-run kvmha.{command} 2>&1", timeout=1800, check=False)
+    print(f"# salt-run kvmha.{command}  ({time.monotonic() - began:.0f} s)\n{done.stdout}")
+    assert done.returncode == status, done.stdout
+    return str(done.stdout)
+
+
+def log(story: Story) -> str:
+    """Return what the run in the background has printed so far."""
+    return (story.lab.paths.root / "background.log").read_text()
+
+
+def kill_at(story: Story, line: str, *words: str) -> None:
+    """Start a runner, and kill it when it prints ``line``."""
+    with background(story.start(*words)) as process:
+        story.until(lambda: line in log(story), during=process)
+        story.lab.master.run("pkill -KILL -f '[s]alt-run'", check=False)
+
+
+def starts(story: Story, vm: str) -> int:
+    """Return how often the guest has booted; fail if it has lost a count, or ran twice."""
+    counts, serial = story.counts(vm), story.serial(vm)
+    assert counts == sorted(counts) and "conflict" not in serial
+    return len(re.findall(r"^boot ", serial, re.MULTILINE))
+
+
+def boots(story: Story) -> list[int]:
+    """Return how often each host has booted."""
+    return [node.state()["boots"] for node in story.nodes]

@@ -1,0 +1,84 @@
+"""Hosts are taken out, updated and stopped beside VMs that count on; each job is killed once."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from tests.cluster.story import Story
+from tests.long.day_two import boots, edited, kill_at, lived_in, run, starts
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+
+# Installs version 1 of a package, and offers a version 2 with the script {script}.
+OFFER = r"""
+set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
+build() {{
+    printf 'Package: probe\nVersion: %s\nArchitecture: all\nMaintainer: lab\nDescription: x\n' $1 \
+        >/tmp/probe/DEBIAN/control
+    printf '#!/bin/sh\n%s\n' "$2" >/tmp/probe/DEBIAN/postinst; chmod 755 /tmp/probe/DEBIAN/postinst
+    dpkg-deb --build /tmp/probe probe.deb
+}}
+build 1 true; dpkg --install probe.deb; build 2 '{script}'
+(cat /tmp/probe/DEBIAN/control; echo Filename: probe.deb; stat -c 'Size: %s' probe.deb
+    echo SHA256: $(sha256sum <probe.deb | cut -c-64)) >Packages
+echo 'deb [trusted=yes] file:/srv/updates ./' >/etc/apt/sources.list.d/updates.list
+"""
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory) -> Iterator[Story]:
+    with lived_in("maintenance", tmp_path_factory.mktemp("pillar")) as cluster:
+        yield cluster
+
+
+def test_a_host_is_switched_off_and_gets_what_was_deployed_meanwhile(story: Story) -> None:
+    host, other, before = story.host_of("db1"), story.host_of("web1"), starts(story, "db1")
+    assert "allow='{resource_restart: [web1]}'" in run(story, f"maintenance {other} test=True", 1)
+    words = [host, f"confirm={host}", "allow=resource_restart"]
+    kill_at(story, "migrates live", "kvmha.maintenance", *words)
+    run(story, f"maintenance {' '.join(words)}")
+    assert story.highstate(host)[host][0]["__id__"] == "The node is in maintenance"
+    story.lab.off(host)
+    assert "out of service" in run(story, "status")
+    assert "no quorum" in run(story, f"maintenance {story.host_of('db1')} test=True", 1)
+    with edited(story) as document:
+        document["corosync"]["token"] = "13s"
+    assert f"{host} is left out" in run(story, "deploy")
+    story.lab.on(host)
+    story.lab.wait_minions()
+    assert not story.succeeds(host, "pgrep -x 'corosync|sbd'")
+    run(story, f"maintenance {host} end=True confirm={host}")
+    assert story.succeeds(host, "corosync-cmapctl -g totem.token | grep 13000")
+    assert "Nothing to change" in run(story, "plan")
+    assert starts(story, "db1") == before
+
+
+def test_updates_stop_at_a_problem_and_are_continued(story: Story) -> None:
+    first, second, _ = story.nodes
+    first.run(OFFER.format(script="test -e /root/mended"), timeout=300)
+    second.run(OFFER.format(script="touch /run/reboot-required"), timeout=300)
+    before, booted = starts(story, "db1"), boots(story)
+    command = "patch confirm=alpha allow=resource_restart"
+    assert "stopped at ha-host1" in run(story, command, 1)
+    assert "all is well" in run(story, "status")
+    first.run("touch /root/mended")
+    kill_at(story, "ha-host2: installing updates", *f"kvmha.{command}".split())
+    run(story, command)
+    assert list(story.everywhere("dpkg-query -Wf '${Version}' probe").values()) == ["2", "2", ""]
+    assert "up to date" in run(story, command)
+    assert boots(story) == [booted[0], booted[1] + 1, booted[2]]
+    assert starts(story, "db1") == before
+
+
+def test_the_cluster_stops_and_starts_and_nobody_is_fenced(story: Story) -> None:
+    before, booted = starts(story, "db1"), boots(story)
+    kill_at(story, "stopping the cluster services", "kvmha.stop", "confirm=alpha")
+    run(story, "stop confirm=alpha")
+    assert not any(story.everywhere("pgrep -x 'corosync|sbd|qemu-system-x86'").values())
+    assert "salt-run kvmha.start confirm=alpha" in run(story, "deploy", 1)
+    kill_at(story, "waiting for all nodes", "kvmha.start", "confirm=alpha")
+    run(story, "start confirm=alpha")
+    assert "all is well" in run(story, "status")
+    assert (starts(story, "db1") - 1, boots(story)) == (before, booted)
