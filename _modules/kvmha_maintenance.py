@@ -19,7 +19,7 @@ from kvmha.maintenance import system_standby as standby
 from kvmha.maintenance import system_updates as updates
 from kvmha.maintenance import system_vm_restart as vm_restart
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.modules import at_work, disruptive, loadable, user_errors
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_maintenance"
@@ -97,6 +97,20 @@ def standby_apply(
         salt ha-host1 kvmha_maintenance.standby_apply ha-host2 maintenance
     """
     return _switch(standby.standby(hosts, reason), spec, expect)
+
+
+@user_errors
+def turns(hosts: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return ``plans``: what moves when each of ``hosts`` in turn is taken out. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_maintenance.turns '[ha-host1, ha-host2]'
+    """
+    load_own(__pillar__, spec)
+    return {"plans": [plan.to_dict() for plan in standby.plan_turns(Runner(), hosts).values()]}
 
 
 @user_errors
@@ -215,7 +229,7 @@ def update(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 @user_errors
 @disruptive("reboots this node")
 def reboot(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Reboot a node in maintenance in a few seconds; return what ``boot`` does.
+    """Reboot a node in maintenance in a few seconds; return the id of this ``boot``.
 
     CLI Example:
 
@@ -229,16 +243,18 @@ def reboot(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 
 @user_errors
-def boot() -> dict[str, str]:
-    """Return the id of this boot. Changes nothing.
+def activity() -> dict[str, Any]:
+    """Return the id of this ``boot``, and the states and maintenance at work here: ``busy``.
+
+    Changes nothing.
 
     CLI Example:
 
     .. code-block:: bash
 
-        salt ha-host1 kvmha_maintenance.boot
+        salt ha-host1 kvmha_maintenance.activity
     """
-    return {"boot": updates.boot_id()}
+    return {"boot": updates.boot_id(), "busy": at_work(__salt__)}
 
 
 @user_errors

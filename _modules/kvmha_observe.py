@@ -25,7 +25,7 @@ from kvmha.host import desired_packages, platforms
 from kvmha.host import system as host
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PillarDiffers, own_document
-from kvmha.salt_adapter.modules import is_refusal, loadable, user_errors
+from kvmha.salt_adapter.modules import at_work, is_refusal, loadable, user_errors
 from kvmha.salt_adapter.steps import Step, steps
 from kvmha.schema.cluster import ClusterSpec
 
@@ -107,7 +107,7 @@ def _facts(cluster: ClusterSpec) -> dict[str, Any]:
         "code": code.fingerprint(),
         "platform": _platform().name,
         "corosync": corosync_version,
-        "busy": [job["jid"] for job in __salt__["saltutil.is_running"]("state.*")],
+        "busy": at_work(__salt__),
         "sbd_runs": sbd.runs(Runner()),
         "refused": [*unavailable, *disk_owners.given_up(cluster)],
         "kept": [],

@@ -90,6 +90,9 @@ def patch(
 
         salt-run kvmha.patch test=True
     """
+    for word in map(str, __opts__.get("arg") or ()):
+        if word.startswith("until=") and until.isdigit():  # as YAML 1.1, 22:00 has become 1320
+            until = word.removeprefix("until=")
     options = {"until": until, "allow": allow, "confirm": confirm}
     return _job("patch", system_patch.apply, minion, test=test, **options)
 

@@ -54,3 +54,11 @@ def test_what_pacemaker_would_leave_running_is_refused(cluster, switches):
     runner.run(["crm_resource", "-r", "vm-web1", "--meta", "-p", "is-managed", "-v", "false"])
     with pytest.raises(Refused, match="vm-web1 would stay on ha-host1"):
         standby.plan(runner, switches)
+
+
+def test_each_turn_begins_where_the_one_before_has_left_the_vms(cluster):
+    turns = standby.plan_turns(cluster(avoid=["ha-host3"], migrate=True), ["ha-host1", "ha-host2"])
+    assert [plan.impact for plan in turns.values()] == [
+        ("web1 migrates live from ha-host1 to ha-host2",),
+        ("web1 migrates live from ha-host2 to ha-host1",),
+    ]

@@ -69,8 +69,8 @@ def test_the_vm_comes_back_by_itself_when_nobody_continues(node):
 def simulated(example, changed, tmp_path):
     """Return a function that gives a runner for the example with tiers, changed."""
 
-    def make(changes):
-        cluster = Simulated(load(changed(example("ap_db"), changes)), tmp_path)
+    def make(changes, name="ap_db"):
+        cluster = Simulated(load(changed(example(name), changes)), tmp_path)
         cluster.happens()
         (tmp_path / "cib.xml").write_text(cluster.text)
         return Reading(tmp_path / "cib.xml")
@@ -88,3 +88,14 @@ def test_the_plan_names_the_vms_that_stop_with_it(simulated):
 def test_a_vm_is_not_stopped_for_a_node_that_it_may_not_run_on(simulated):
     with pytest.raises(Refused, match="would not start ap1 on ha-host3"):
         restart.plan(simulated({"vms[2].avoid": ["ha-host3"]}), "ap1", "ha-host3")
+
+
+def test_the_plan_names_a_vm_that_has_to_make_room(simulated):
+    runner = simulated({})
+    (taken,) = retries.hosts(pacemaker.status(runner), "vm-db2")
+    assert restart.plan(runner, "db1", taken).changes[0].hits[:2] == ("db1", "db2")
+
+
+def test_a_vm_is_not_started_where_it_would_not_stay(simulated):
+    with pytest.raises(Refused, match="would move erp-cache away from ha-host3 again"):
+        restart.plan(simulated({}, "placement"), "erp-cache", "ha-host3")

@@ -82,3 +82,12 @@ def test_the_cluster_stops_and_starts_and_nobody_is_fenced(story: Story) -> None
     run(story, "start confirm=alpha")
     assert "all is well" in run(story, "status")
     assert (starts(story, "db1") - 1, boots(story)) == (before, booted)
+
+
+def test_a_host_comes_back_when_another_has_died_and_quorum_is_lost(story: Story) -> None:
+    run(story, "maintenance ha-host1 confirm=ha-host1 allow=resource_restart")
+    story.lab.off("ha-host2")
+    story.until(lambda: not story.succeeds("ha-host3", "corosync-quorumtool -s | grep 'e: *Yes'"))
+    run(story, "maintenance ha-host1 end=True confirm=ha-host1 allow='{cluster_stop: [ha-host2]}'")
+    assert story.host_of("web1") and story.host_of("db1")
+    story.lab.on("ha-host2")

@@ -49,7 +49,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
 
 def text(report: Mapping[str, Any]) -> str:
     """Return the report as a summary for a person."""
-    if report["failures"] and not report["stages"]:
+    if report["failures"] and [stage["name"] for stage in report["stages"]] in ([], ["plan"]):
         return _failed(report)
     lines = [f"  {stage['name']:<14}{stage['seconds']:8.1f} s" for stage in report["stages"]]
     lines.append(f"  {'all':<14}{report['seconds']:8.1f} s")

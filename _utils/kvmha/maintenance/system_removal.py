@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -22,7 +23,7 @@ from kvmha.pacemaker.cib.address import address
 from kvmha.schema.cluster import ClusterSpec
 
 NODE = "cib:node/"
-_UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", METRICS)
+_UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", "o2cb", METRICS)
 # Copies of the CIB have the passwords of fence devices.
 _COPIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
 
@@ -52,7 +53,7 @@ def leave(runner: Runner, name: str) -> None:
     cluster_services.release(runner)
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
-    runner.run(["systemctl", "stop", METRICS], ok=None)
+    runner.run(["systemctl", "stop", "o2cb", METRICS], ok=None)
     copies = [path for folder in _COPIES for path in Path(folder).glob("*") if path.is_file()]
     for path in (*copies, corosync.AUTHKEY, corosync.CONF):
         files.remove(path)
@@ -131,8 +132,9 @@ def _about(node: Any) -> list[Any]:
 
 
 def _slots_of(spec: ClusterSpec, name: str) -> list[str]:
-    """Return the disks with a slot of ``name``; one that is left would look like a stranger's."""
-    try:
-        return [disk for disk in spec.fencing.disks if name in sbd.read_header(disk)[1]]
-    except KvmhaError as error:
-        raise Refused(f"cannot free the SBD slot of {name}: {error}") from None
+    """Return the disks with a slot of ``name``; the status tells of those that cannot be read."""
+    disks = []
+    for disk in spec.fencing.disks:
+        with suppress(KvmhaError):
+            disks += [disk] * (name in sbd.read_header(disk)[1])
+    return disks

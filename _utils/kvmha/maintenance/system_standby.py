@@ -53,7 +53,21 @@ def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
     A node that leaves standby is planned as if it had joined. Raises Refused, with all reasons,
     where a node would not get empty, a VM would find no other place, or a node would be fenced.
     """
-    base = pacemaker.require_cib(runner)
+    return _plan(runner, pacemaker.require_cib(runner), switches)[0]
+
+
+def plan_turns(runner: Runner, nodes: Sequence[str]) -> dict[str, Plan]:
+    """Return what moves when each of ``nodes`` in turn goes into standby and comes back."""
+    text, turns = pacemaker.require_cib(runner), {}
+    for node in nodes:
+        leave, text = _plan(runner, text, standby([node], "patch"))
+        back, text = _plan(runner, simulation.played(runner, text), standby([node], ""))
+        text, turns[node] = simulation.played(runner, text), Plan.joined([leave, back])
+    return turns
+
+
+def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, str]:
+    """Return the plan for the CIB ``base``, and the CIB with its changes."""
     for switch in switches:
         if switch.name == "standby" and not switch.on:
             base = simulation.with_up(base, switch.node)
@@ -69,7 +83,7 @@ def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
         if service and item.cost > Disruption.RELOAD:
             name = item.action.resource.removeprefix("vm-")
             changes = [_priced(change, name, item.cost) for change in changes]
-    return Plan(tuple(changes), impact=consequences.impact(expected, known))
+    return Plan(tuple(changes), impact=consequences.impact(expected, known)), xml_text.text_of(root)
 
 
 def apply(runner: Runner, switches: Sequence[Switch], seconds: float) -> None:

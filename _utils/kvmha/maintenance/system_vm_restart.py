@@ -8,6 +8,7 @@ node dies half-way, where ``crm_resource --restart`` would leave it stopped.
 from __future__ import annotations
 
 import time
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from lxml.builder import E
@@ -17,11 +18,12 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
+from kvmha.pacemaker import consequences, retries, services
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import retries, services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulate as simulation
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.consequences import Consequence
 from kvmha.schema.cluster import ClusterSpec
 
 
@@ -29,28 +31,29 @@ def plan(runner: Runner, vm: str, to: str = "") -> Plan:
     """Return the restart of ``vm`` on the node ``to``, by default where it runs.
 
     The change ``hits`` every VM that stops with it. Raises Refused where Pacemaker would not stop
-    the VM, or not start it there.
+    the VM, not start it there, or not leave it there.
     """
     root, resource = cib.parse(pacemaker.require_cib(runner)), f"vm-{vm}"
     leftovers = _leftovers(root, resource)
-    for constraint in leftovers:
-        constraint.getparent().remove(constraint)
     base, why = xml_text.text_of(root), f"salt-run kvmha.explain {vm}"
     hosts = retries.hosts(pacemaker.status(runner), resource)
     if not hosts and leftovers:
         return Plan((Change(Action.RUN, f"vm:{vm}", None, "start; its restart was cut short"),))
     if len(hosts) != 1:
         raise Refused(f"{vm} runs on {' and '.join(hosts) or 'no node'}", hint=why)
-    target, soon = to or hosts[0], time.time() + 600
-    root.find("configuration/constraints").append(_start_on(resource, target, soon))
-    places = crm_simulate.expected(simulation.simulate(runner, xml_text.text_of(root)))
-    root.find("configuration/constraints").append(_stop(resource, soon))
-    _, expected = simulation.preview(runner, base, xml_text.text_of(root))
-    stopped = [item.action.resource for item in expected if item.cost > Disruption.RELOAD]
-    if resource not in stopped:
+    target = to or hosts[0]
+    stopping, starting, afterwards = _rehearse(runner, base, resource, target)
+    if resource not in _interrupted(stopping):
         raise Refused(f"Pacemaker would not stop and start {vm} now", hint=why)
-    if places.get(resource) != (target,):
+    if (resource, target) not in {(item.action.resource, item.action.target) for item in starting}:
         raise Refused(f"Pacemaker would not start {vm} on {target}", hint=why)
+    if resource in {item.action.resource for item in afterwards}:
+        raise Refused(f"Pacemaker would move {vm} away from {target} again", hint=why)
+    expected = [*stopping, *starting, *afterwards]
+    stopped, live = (
+        _interrupted(expected),
+        [item for item in expected if item.action.verb == "migrate"],
+    )
     known = services.of_cib(root)
     hit = {name: known[name] for name in (resource, *sorted(stopped)) if name in known}
     names = tuple(service.name for service in hit.values() if service.is_machine)
@@ -61,8 +64,33 @@ def plan(runner: Runner, vm: str, to: str = "") -> Plan:
         impact=tuple(
             service.away(target if name == resource else "a node that Pacemaker chooses")
             for name, service in hit.items()
-        ),
+        )
+        + consequences.impact(live, known),
     )
+
+
+def _rehearse(
+    runner: Runner, text: str, resource: str, target: str
+) -> Iterator[tuple[Consequence, ...]]:
+    """Yield what the cluster does with both constraints, then with one, then with none."""
+    soon = time.time() + 600
+    stop, start = _stop(resource, soon), _start_on(resource, target, soon)
+    for constraints in ([stop, start], [start], []):
+        new = _with_only(text, resource, constraints)
+        yield consequences.compare(crm_simulate.actions(simulation.simulate(runner, new)), ())
+        text = simulation.played(runner, new)
+
+
+def _with_only(text: str, resource: str, constraints: list[Any]) -> str:
+    root = cib.parse(text)
+    for constraint in _leftovers(root, resource):
+        constraint.getparent().remove(constraint)
+    root.find("configuration/constraints").extend(constraints)
+    return xml_text.text_of(root)
+
+
+def _interrupted(expected: Iterable[Consequence]) -> set[str]:
+    return {item.action.resource for item in expected if item.cost > Disruption.RELOAD}
 
 
 def longest(spec: ClusterSpec, todo: Plan) -> float:

@@ -36,12 +36,7 @@ def next_start(window: str, now: datetime, seconds: float) -> datetime:
 
 
 def next_time(clock: str, now: datetime) -> datetime:
-    """Return when it is next ``clock``, such as ``05:00``; raise KvmhaError for other texts.
-
-    Salt reads arguments as YAML 1.1, where ``22:00`` is the number 1320.
-    """
-    if re.fullmatch(r"[1-9][0-9]+", clock) and int(clock) >= 60:
-        clock = "{}:{:02}".format(*divmod(int(clock), 60))
+    """Return when it is next ``clock``, such as ``05:00``; raise KvmhaError for other texts."""
     match = re.fullmatch(_CLOCK, clock)
     if not match:
         raise KvmhaError("until: this is not a time of day", hint="until=05:00")

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
+from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Allowance, AllowanceLike, Disruption, Plan
 from kvmha.core.wait import eventually
@@ -14,8 +15,8 @@ from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
 from kvmha.master import system_lock as lock
 from kvmha.master.system_health import observe
-from kvmha.master.system_salt import Master
-from kvmha.salt_adapter.call_minions import call_all_minions
+from kvmha.master.system_salt import OUT, Master
+from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.rule_helpers import known
@@ -42,7 +43,27 @@ class Job:
             raise KvmhaError(f"the pillar has no node {node!r}", hint=known(node, names))
         if not test:
             lock.acquire(master, cluster, title)
-        return cls(master, pillar, cluster, observe(master, cluster, pillar))
+        job = cls(master, pillar, cluster, observe(master, cluster, pillar))
+        if not test and (busy := job._busy()):
+            master.progress(f"waiting for an earlier run: {busy}")
+            eventually(job._busy, timeout=cluster.deadlines.resources / 1000, interval=3)
+            job.snapshot = observe(master, cluster, pillar)
+        return job
+
+    def activity(self, nodes: Collection[str]) -> dict[str, dict[str, Any]]:
+        """Return what ``kvmha_maintenance.activity`` says on ``nodes``; empty for a silent one."""
+        function = "kvmha_maintenance.activity"
+        answers = call_minions(self.master.cmd, self.cluster, function, {}, timeout=5, nodes=nodes)
+        return {node: answer or {} for node, answer in answers.items()}
+
+    def _busy(self) -> str:
+        answers = self.activity([node.name for node in self.snapshot.nodes if node.answered])
+        busy = [node for node, answer in answers.items() if answer.get("busy")]
+        return f"still at work on {', '.join(busy)}" if busy else ""
+
+    def leave_out(self, nodes: Collection[str]) -> None:
+        """From now on, neither ask ``nodes`` nor wait for them."""
+        self.master.context[OUT] = tuple(nodes)
 
     def able(self, *, without: Collection[str] = ()) -> str:
         """Return a node that can change the CIB; raise Refused where none has quorum."""
@@ -58,14 +79,14 @@ class Job:
 
     def plan(self, node: str, noun: str, **kwargs: Any) -> Plan:
         """Return what ``NOUN_plan`` answers on ``node``."""
-        return Plan.from_dict(self.call([node], f"{noun}_plan", **kwargs)[node])
+        return plan_of(node, self.call([node], f"{noun}_plan", **kwargs)[node])
 
     def apply(self, node: str, noun: str, todo: Plan, **kwargs: Any) -> Plan:
         """Have ``node`` carry out ``todo``, which ``plan`` has returned for the same arguments."""
         for line in todo.impact:
             self.master.progress(f"  {line}")
         done = self.call([node], f"{noun}_apply", expect=todo.digest, **kwargs)
-        return Plan.from_dict(done[node])
+        return plan_of(node, done[node])
 
     def allowance(self, allow: AllowanceLike) -> Allowance:
         """Return what ``allow`` of the command and the pillar permit; live migration always."""
@@ -74,8 +95,11 @@ class Job:
 
     def problems(self, gate: str = "vms") -> list[str]:
         """Return what keeps ``gate`` closed; what is not deployed yet is no business of a job."""
-        problems = gates.gate(gate).problems(self.cluster, self.snapshot)
-        return texts(problem for problem in problems if problem.code != NOT_DEPLOYED)
+        names = self.master.in_service(self.cluster)
+        snapshot = replace(self.snapshot, nodes=tuple(map(self.snapshot.node, names)))
+        expected = {NOT_DEPLOYED, *["NODE_AWAY"] * all(map(snapshot.is_member, names))}
+        problems = gates.gate(gate).problems(self.cluster, snapshot)
+        return texts(problem for problem in problems if problem.code not in expected)
 
     def wait(self, gate: str = "vms") -> None:
         """Look until ``gate`` is open; raise TimedOut with what keeps it closed."""
@@ -87,6 +111,16 @@ class Job:
         self.master.progress(f"  waiting for {gates.gate(gate).waits_for}")
         limit = gates.gate(gate).deadline(self.cluster.deadlines) / 1000
         eventually(missing, timeout=limit, interval=2)
+
+
+def plan_of(node: str, answer: Any) -> Plan:
+    """Return the plan that ``node`` has answered; raise KvmhaError where it is none."""
+    try:
+        plan = Plan.from_dict(printable.data(answer, printable.line))
+        plan.text()
+    except (AttributeError, LookupError, TypeError, ValueError) as error:
+        raise KvmhaError(f"{node}: its answer makes no sense: {error}") from None
+    return plan
 
 
 def refuse(reasons: Sequence[str]) -> None:

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused, texts
-from kvmha.core.plan import Action, Allowance, AllowanceLike, Change, Plan
+from kvmha.core.plan import Action, Allowance, AllowanceLike, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, report, restarts
 from kvmha.health import answers
 from kvmha.master import system_migration as migration
@@ -37,6 +37,8 @@ def apply(
     command = command_for(node, end=end)
     if end and not (job.snapshot.reason_of(node) or job.snapshot.node(node).held):
         return Plan(notes=(f"{node} is not in maintenance",)).to_dict()
+    # A host that is down must not keep another one from coming back.
+    job.leave_out(set(_away(job) if end else job.snapshot.out_of_service) - {node})
     todo = plan_return(job, node) if end else plan_leave(job, node, "maintenance")
     todo.refuse_above(allowed, command)
     if test:
@@ -72,11 +74,10 @@ def plan_leave(job: Job, node: str, reason: str) -> Plan:
     """
     observed, reasons = job.snapshot.node(node), []
     if job.snapshot.is_member(node):
-        away = [other.name for other in job.cluster.nodes if not job.snapshot.is_member(other.name)]
+        away = _away(job)
         if not restarts.keeps_quorum(job.cluster, node, *away):
             reasons.append(f"the others have no quorum without {', '.join([node, *away])}")
-        if not job.snapshot.reason_of(node):  # else an earlier run has begun, and VMs are moving
-            reasons += [*job.problems(), *_migration_problems(job, node)]
+        reasons += obstacles(job, node)
     try:
         todo = job.plan(job.able(without=[node]), "standby", hosts=[node], reason=reason)
     except KvmhaError as error:
@@ -87,12 +88,18 @@ def plan_leave(job: Job, node: str, reason: str) -> Plan:
     return replace(todo, changes=(*todo.changes, *stop * (observed.answered and not observed.held)))
 
 
-def _migration_problems(job: Job, node: str) -> list[str]:
-    """Pacemaker answers a live migration that fails by a restart, so it is checked before."""
-    moving = [
-        vm.name for vm in job.cluster.vms if vm.migrate and node in job.snapshot.hosts(vm.name)
-    ]
-    return migration.matrix(job.master, vms=moving)["problems"] if moving else []
+def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
+    """Return why the VMs of ``node`` must not move now; nothing where they are on their way.
+
+    Pacemaker answers a live migration that fails by a restart, so it is checked before.
+    """
+    if job.snapshot.is_parked(node):
+        return []
+    here = (vm for vm in job.cluster.vms if node in job.snapshot.active_on(f"vm-{vm.name}"))
+    moving = [vm.name for vm in here if vm.migrate]
+    return job.problems(gate) + (
+        migration.matrix(job.master, vms=moving)["problems"] if moving else []
+    )
 
 
 def take_out(job: Job, node: str, reason: str, allowed: Allowance, command: str) -> None:
@@ -109,10 +116,29 @@ def take_out(job: Job, node: str, reason: str, allowed: Allowance, command: str)
 
 def plan_return(job: Job, node: str) -> Plan:
     """Return what brings ``node`` back: what it has missed, its start, the end of its standby."""
-    back = job.plan(job.able(without=[node]), "standby", hosts=[node], reason="")
+    if any(other.pacemaker and other.quorate for other in job.snapshot.nodes):
+        back = job.plan(job.able(), "standby", hosts=[node], reason="")
+    else:
+        back = _regaining_quorum(job, node)
     start = Change(Action.RUN, f"cluster:{node}.start", None, "start corosync, SBD and Pacemaker")
     starts = Plan(() if job.snapshot.node(node).pacemaker else (start,))
     return Plan.joined([_missed(job, node), starts, back])
+
+
+def _regaining_quorum(job: Job, node: str) -> Plan:
+    """Return what follows when the vote of ``node`` gives the others their quorum back."""
+    if not any(other.pacemaker for other in job.snapshot.nodes):
+        hint = f"salt-run kvmha.start confirm={job.cluster.cluster.name}"
+        raise Refused("the cluster runs on no node", hint=hint)
+    text = "is fenced when the cluster has quorum again"
+    lost = [name for name in _away(job) if name != node]
+    stop = Disruption.CLUSTER_STOP
+    fenced = (Change(Action.RUN, f"host:{name}", None, text, stop, (name,)) for name in lost)
+    return Plan(tuple(fenced), impact=("the VMs that are down start",))
+
+
+def _away(job: Job) -> list[str]:
+    return [node.name for node in job.cluster.nodes if not job.snapshot.is_member(node.name)]
 
 
 def bring_back(job: Job, node: str, allowed: Allowance, command: str) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
@@ -14,9 +13,8 @@ from kvmha.core.wait import eventually
 from kvmha.maintenance.system_updates import REBOOT
 from kvmha.maintenance.window import next_time
 from kvmha.master import system_maintenance as maintenance
-from kvmha.master.system_job import Job, refuse
+from kvmha.master.system_job import Job, plan_of, refuse
 from kvmha.master.system_salt import Master
-from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 
 _REASON = "patch"
@@ -33,23 +31,23 @@ def apply(
 ) -> dict[str, Any]:
     """Update each host that has updates or needs a reboot; see ``salt-run kvmha.patch``."""
     deadline = next_time(until, datetime.now()).timestamp() if until else float("inf")
+    ends = [f"to be done by {datetime.fromtimestamp(deadline):%Y-%m-%d %H:%M}"] if until else []
     job = Job.begin(master, "the update of its hosts", test=test)
     name, allowed = job.cluster.cluster.name, job.allowance(allow)
-    command = f"salt-run kvmha.patch confirm={name}"
+    command = f"salt-run kvmha.patch confirm={name}" + f" until={until}" * bool(until)
     turns = _turns(job)
     todo = Plan.joined(turns.values())
     if not turns:
         return Plan(notes=("all hosts are up to date",)).to_dict()
     todo.refuse_above(allowed, command)
     if test:
-        again = "a VM that moves to a host whose turn is still to come moves again"
-        return todo.noted(again, f"to do it, say confirm={name}").to_dict()
+        return todo.noted(*ends, f"to do it, say confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, f"updates and may reboot {', '.join(turns)}")
-    notes, longest = [], 0.0
+    allowed, notes, longest = allowed.limited_to(todo.changes), [], 0.0
     for node in turns:
         began = time.time()
         if began + longest > deadline:
-            notes.append(f"{node}: not begun, for lack of time; to continue: {command}")
+            notes.append(f"{node}: not begun, for lack of time; the same command continues")
             continue
         done = _patch(job, node, allowed, command)
         longest = max(longest, time.time() - began)
@@ -63,22 +61,36 @@ def _turns(job: Job) -> dict[str, Plan]:
     begun = [name for name in names if snapshot.reason_of(name) == _REASON]
     parked = [name for name in names if snapshot.is_parked(name) and name not in begun]
     refuse([f"{name} is in standby or maintenance: end that first" for name in parked])
+    for name in begun:
+        if not snapshot.node(name).answered:
+            _wait_for_boot(job, name, before=None)
     job.master.progress("asking all hosts for their updates")
-    updates = {name: Plan.from_dict(plan) for name, plan in job.call(names, "updates_plan").items()}
-    turns, reasons = {}, []
-    for name in dict.fromkeys([*begun, *filter(updates.get, names)]):
-        for vm in maintenance.foreign_vms(job, name):
-            reasons.append(f"{vm} runs on {name} outside of the cluster: shut it down, or adopt it")
-        # Until the host that was begun is back, nobody can say where the VMs of others will go.
-        is_known = not begun or name in begun
-        leave = maintenance.plan_leave(job, name, _REASON) if is_known else Plan()
-        worst = max(leave.changes, key=lambda change: change.disruption, default=None)
-        change = Change(Action.RUN, f"host:{name}", None, _summary(updates[name]))
-        if worst:
-            change = replace(change, disruption=worst.disruption, hits=worst.hits)
-        turns[name] = Plan((change,), impact=leave.impact)
-    refuse(reasons)
-    return turns
+    updates = {name: plan_of(name, plan) for name, plan in job.call(names, "updates_plan").items()}
+    hosts = list(dict.fromkeys([*begun, *filter(updates.get, names)]))
+    if not hosts:
+        return {}
+    foreign = "outside of the cluster: shut it down, or adopt it"
+    refuse(
+        [
+            f"{vm} runs on {name} {foreign}"
+            for name in hosts
+            for vm in maintenance.foreign_vms(job, name)
+        ]
+    )
+    maintenance.plan_leave(job, hosts[0], _REASON)  # refuses a cluster that is not well
+    able = job.able()
+    moves = job.call([able], "turns", hosts=hosts)[able].get("plans", ())
+    return {
+        name: _turn(name, updates[name], plan_of(able, moved))
+        for name, moved in zip(hosts, moves, strict=True)
+    }
+
+
+def _turn(node: str, updates: Plan, moves: Plan) -> Plan:
+    """Return one change for all that is done to ``node``, at the price of its ``moves``."""
+    hits = tuple(sorted({name for change in moves.changes for name in change.hits}))
+    change = Change(Action.RUN, f"host:{node}", None, _summary(updates), moves.disruption, hits)
+    return Plan((change,), impact=tuple(f"for {node}: {line}" for line in moves.impact))
 
 
 def _summary(updates: Plan) -> str:
@@ -106,18 +118,20 @@ def _patch(job: Job, node: str, allowed: Allowance, command: str) -> str:
         maintenance.bring_back(job, node, allowed, command)
     except KvmhaError as error:
         text = f"stopped at {node}; the hosts after it were not touched:\n{error}\n"
-        raise KvmhaError(f"{text}To continue: {command}") from None
+        raise KvmhaError(f"{text}The same command continues.") from None
     return f"packages updated: {answer.get('updated')}" + ", rebooted" * bool(answer.get("reboot"))
 
 
 def _reboot(job: Job, node: str) -> None:
     job.master.progress(f"{node}: rebooting")
     before = job.call([node], "reboot", confirm=job.cluster.cluster.name)[node].get("boot")
+    _wait_for_boot(job, node, before)
 
+
+def _wait_for_boot(job: Job, node: str, before: str | None) -> None:
     def missing() -> str:
-        function = "kvmha_maintenance.boot"
-        answer = call_minions(job.master.cmd, job.cluster, function, {}, timeout=5, nodes={node})
-        is_back = (answer[node] or {}).get("boot", before) != before
+        is_back = job.activity([node])[node].get("boot", before) != before
         return "" if is_back else f"{node} is not back from its reboot"
 
+    job.master.progress(f"  waiting for {node} to answer")
     eventually(missing, timeout=job.cluster.deadlines.reboot / 1000, interval=5)

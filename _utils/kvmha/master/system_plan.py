@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
-from kvmha.core.plan import Plan
+from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.health import answers, gates, system_gather
@@ -46,6 +46,7 @@ def plan(
     if allow:
         master = replace(master, pillar={**master.pillar, "kvmha_allow": allow})
     pillar, cluster = master.cluster(spec)
+    master.context.pop(OUT, None)
     listed = steps(cluster)
 
     def read(known: answers.Observations) -> None:
@@ -66,16 +67,22 @@ def plan(
     later = answers.grouped((problem for problem, is_final in unknown if not is_final), observed)
     status = combined(cluster, snapshot)
     stopped = texts(problems(cluster, status, ["held"]))
+    needed = list(cluster_plan.disruptions(listed, planned))
     is_up = any(node.pacemaker for node in snapshot.nodes)
     health = problems(cluster, status, gates.gate("validated").aspects) if is_up else ()
     if is_up and not unknown:  # else not all can be planned, and what comes is no surprise
         master.context[PLAN] = None if own.later else whole
-        needed = cluster_plan.disruptions(listed, planned)
         master.context[LIMIT] = allowance(master.pillar).limited_to(needed).to_dict()
     return preview.of_plan(
         whole,
         [node.name for node in cluster.nodes],
-        problems=[*ready["problems"], *stopped, *refused, *own.problems],
+        problems=[
+            *ready["problems"],
+            *stopped,
+            *_not_without(out, needed),
+            *refused,
+            *own.problems,
+        ],
         later=[*later, *own.later],
         notes=[*ready["notes"], *status.marks, *_waiting(out), *own.notes],
         kept=ready["kept"],
@@ -171,6 +178,13 @@ class _Own:
     def _failover(self) -> dict[str, Any]:
         plan = failover.of_snapshot(self.master, self.cluster, self.snapshot, deploying=True)
         return plan.to_dict()
+
+
+def _not_without(out: Sequence[str], changes: Sequence[Change]) -> list[str]:
+    """Return what a node in maintenance would start with while the others run without it."""
+    stops = (change.address for change in changes if change.disruption is Disruption.CLUSTER_STOP)
+    hint = f"end the maintenance of {', '.join(out)} first"
+    return [f"{address} needs all nodes (hint: {hint})" for address in dict.fromkeys(stops) if out]
 
 
 def _waiting(out: Sequence[str]) -> tuple[str, ...]:

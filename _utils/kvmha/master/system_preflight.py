@@ -108,7 +108,12 @@ def _facts(
     """Return the nodes' facts, and the seconds within which they were given."""
     began, seconds = time.monotonic(), cluster.deadlines.answer / 1000
     facts = call_minions(
-        master.cmd, cluster, "kvmha_observe.plan", {"spec": pillar}, timeout=seconds
+        master.cmd,
+        cluster,
+        "kvmha_observe.plan",
+        {"spec": pillar},
+        timeout=seconds,
+        nodes=master.in_service(cluster),
     )
     window = time.monotonic() - began
 

@@ -16,13 +16,15 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import from_json
+from kvmha.core.wait import eventually
 from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import restarts
 from kvmha.deployment import system_members as members
 from kvmha.health.snapshot import Snapshot
 from kvmha.maintenance.system_removal import NODE
 from kvmha.master.system_health import observe
-from kvmha.master.system_job import Job
+from kvmha.master.system_job import Job, plan_of
+from kvmha.master.system_maintenance import obstacles
 from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.schema.cluster import ClusterSpec
@@ -74,6 +76,12 @@ def apply(
         answer = _call(job, [minion], "leave_apply", expect=leave.digest)[minion]
         if not answer or "error" in answer:
             raise KvmhaError(f"{leave.base}: {answer['error'] if answer else 'no answer'}")
+
+    def still_there() -> str:  # by the word of those that stay
+        names = ", ".join(filter(observe(master, cluster, pillar).is_member, removal.running))
+        return f"{names}: still a member of the cluster" if names else ""
+
+    eventually(still_there, timeout=cluster.deadlines.membership / 1000)
     retired = _retired(job) | {number: name for name, number in removal.ids.items()}
     text = json.dumps(retired, sort_keys=True) + "\n"
     authkey.keep(_path(job), text.encode(), mode=0o600, owner=master.opts.get("user", ""))
@@ -91,11 +99,14 @@ def _removal(job: Job) -> _Removal:
             if change.address.startswith(NODE)
         }
     for minion, answer in _call(job, minions, "leave_plan").items() if removal.ids else ():
-        if answer and answer.get("changes") and answer.get("base") in removal.ids:
-            removal.leaves[minion] = Plan.from_dict(answer)
+        if answer and answer.get("changes") and str(answer.get("base")) in removal.ids:
+            removal.leaves[minion] = plan_of(minion, answer)
     reasons = [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
+    reasons = reasons or [
+        line for name in removal.running for line in obstacles(job, name, "fencing")
+    ]
     if reasons:
-        raise Refused("\n".join(reasons))
+        raise Refused("\n".join(dict.fromkeys(reasons)))
     if removal.running:
         removal.standby = job.plan(
             job.able(), "standby", hosts=removal.running, reason="maintenance"

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import tempfile
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from kvmha.core import xml_text
+from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Result, Runner
 from kvmha.pacemaker import consequences
@@ -61,6 +62,14 @@ def _with_state(text: str, node: str, state: Mapping[str, str]) -> str:
             if state is _DOWN:
                 del element[:]  # nothing runs there
     return xml_text.text_of(root)
+
+
+def played(runner: Runner, text: str) -> str:
+    """Return the CIB in ``text`` as it is when the cluster has done what it would do now."""
+    with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
+        options = [_CARRY_OUT, f"--save-output={folder}/cib.xml"]
+        _run_simulation(runner, text, options, ok=(0, _LEFT_OVER))
+        return files.read(f"{folder}/cib.xml") or text
 
 
 def explained(runner: Runner, text: str) -> Any:

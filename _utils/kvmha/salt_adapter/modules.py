@@ -238,6 +238,17 @@ def allowance(pillar: Mapping[str, Any]) -> Allowance:
         return run  # a document with mistakes allows nothing, and its states name them
 
 
+def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
+    """Return the states and maintenance that run on this minion; ``salt`` is ``__salt__``.
+
+    They go on when the run on the master is killed.
+    """
+    names = {job["fun"] for job in salt["saltutil.is_running"]("*")} - {
+        "kvmha_maintenance.activity"
+    }
+    return sorted(name for name in names if name.startswith(("state.", "kvmha_maintenance.")))
+
+
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:
     """Raise Refused unless ``confirm`` is ``name``, what is hit by ``act`` ("stops db1")."""
     if str(confirm) != name:

@@ -35,6 +35,6 @@ def test_a_window_that_cannot_be_kept_is_refused(window):
         next_start(window, at("10 12:00"), 600)
 
 
-@pytest.mark.parametrize(("clock", "end"), [("05:00", "11 05:00"), ("1320", "10 22:00")])
-def test_a_time_of_day_is_the_next_one_also_where_yaml_made_it_a_number(clock, end):
+@pytest.mark.parametrize(("clock", "end"), [("05:00", "11 05:00"), ("22:00", "10 22:00")])
+def test_a_time_of_day_is_the_next_one(clock, end):
     assert next_time(clock, at("10 12:00")) == at(end)

@@ -220,6 +220,47 @@ def test_a_plan_names_what_is_wrong_with_the_cluster_and_what_operators_did(depl
     assert "web1 is paused on ha-host1" in comment and mark["text"] in comment
 
 
+@pytest.fixture
+def without_host3(deployed, nodes):
+    """Have ha-host3 be in maintenance, and switched off."""
+    nodes.away.add("ha-host3")
+    for name, facts in nodes.facts.items():
+        nodes.healthy[name] |= {
+            "members": ["ha-host1", "ha-host2"],
+            "flags": {"ha-host3": ["standby"]},
+        }
+        facts["node"] = nodes.healthy[name]
+    nodes.healthy["ha-host1"]["marks"] = [{"about": "ha-host3", "code": "OUT_OF_SERVICE"}]
+    return deployed
+
+
+def test_a_deployment_leaves_out_a_node_in_maintenance(without_host3):
+    assert "ha-host3 is left out" in without_host3.planned("planned")["comment"]
+    ret = without_host3.states_applied("it", ["ha-host2", "ha-host3"], "kvmha.node.configured")
+    assert ret["result"] and list(ret["changes"]["ret"]) == ["ha-host2"]
+    assert without_host3.restarted("it")["result"] and without_host3.validated("it")["result"]
+
+
+def test_one_node_cannot_have_a_member_left_out(without_host3, nodes):
+    nodes.healthy["ha-host2"]["members"].append("ha-host3")
+    assert "ha-host3: its minion does not answer" in without_host3.planned("planned")["comment"]
+
+
+def test_what_all_nodes_must_agree_on_waits_for_the_end_of_a_maintenance(without_host3, nodes):
+    key = Change(Action.UPDATE, "corosync:authkey", "a", "b", Disruption.CLUSTER_STOP)
+    nodes.plans = {"corosync.authkey_plan": Plan((key,)).to_dict()}
+    without_host3.__pillar__["kvmha_allow"] = "cluster_stop"
+    ret = without_host3.planned("planned")
+    assert ret["result"] is False and "corosync:authkey needs all nodes" in ret["comment"]
+
+
+def test_the_id_of_a_former_node_is_refused_for_another(deployed):
+    folder = Path(deployed.__opts__["conf_file"]).parent / "kvmha/alpha"
+    (folder / "retired_ids.json").write_text(json.dumps({"2": "ha-host2", "3": "old", "7": "x"}))
+    problems = deployed.planned("planned")["comment"].splitlines()[1:]
+    assert problems == ["  ha-host3: id 3 was that of old (hint: id: 8)"]
+
+
 def test_states_are_applied_on_the_nodes(states):
     ret = states.states_applied("it", ["ha-host1"], "kvmha.node.packages")
     assert ret["name"] == "it" and ret["result"] is True
