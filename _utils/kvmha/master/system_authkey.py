@@ -44,6 +44,6 @@ def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
         replies = call_minions(
             master.cmd, cluster, "corosync.authkey_proof", kwargs, timeout=seconds
         )
-        return {minions[node]: answer["proof"] for node, answer in answers.values(replies, "proof")}
+        return {minions[node]: proof for node, proof in answers.values(replies, "proof")}
 
     return members.plan(master.config_folder, cluster, master.pillar, proofs)

@@ -14,6 +14,7 @@ from kvmha.core import fingerprint as code
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
+from kvmha.corosync.system_authkey import sign
 from kvmha.health.snapshot import ObservedNode
 from kvmha.master.system_salt import Master
 from kvmha.pillar import load_own
@@ -252,6 +253,15 @@ def test_what_all_nodes_must_agree_on_waits_for_the_end_of_a_maintenance(without
     without_host3.__pillar__["kvmha_allow"] = "cluster_stop"
     ret = without_host3.planned("planned")
     assert ret["result"] is False and "corosync:authkey needs all nodes" in ret["comment"]
+
+
+def test_a_node_is_added_to_a_cluster_that_has_its_key(deployed, nodes):
+    folder = Path(deployed.__opts__["conf_file"]).parent / "kvmha/alpha"
+    (folder / "members.json").write_text(json.dumps(["ha-host1", "ha-host2"]))
+    nodes.authkey_proof = lambda _name, asked: {
+        "proof": sign(folder / "authkey", asked["challenge"])
+    }
+    assert "master:members[alpha]" in deployed.planned("planned")["changes"]
 
 
 def test_the_id_of_a_former_node_is_refused_for_another(deployed):
