@@ -330,7 +330,8 @@ def _switch(
 
 def _restart(vm: str, to: str, spec: dict[str, Any] | None) -> Plan:
     plan = vm_restart.plan(Runner(), vm, to)
-    if plan.disruption and __salt__["libvirt_domain.plan"](vm=vm, spec=spec)["changes"]:
-        text = f"the pillar has changes for {vm} that are not deployed: a restart would miss them"
-        raise Refused(text, hint="salt-run kvmha.deploy")
+    if plan.disruption and (missing := Plan.from_dict(__salt__["libvirt_domain.plan"](spec, vm))):
+        lines = "; ".join(change.text() for change in missing.changes)
+        text = f"{vm} would start without what is missing or not deployed: {lines}"
+        raise Refused(text, hint="salt-run kvmha.plan")
     return plan

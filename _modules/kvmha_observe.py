@@ -23,11 +23,14 @@ from kvmha.health import system_host as host_facts
 from kvmha.health.snapshot import ObservedNode
 from kvmha.host import desired_packages, platforms
 from kvmha.host import system as host
+from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load_own
-from kvmha.pillar.document import PillarDiffers, own_document
+from kvmha.pillar.document import DIFFERS, PillarDiffers, own_document
+from kvmha.pillar.system_salt import is_outdated
 from kvmha.salt_adapter.modules import at_work, is_refusal, loadable, user_errors
-from kvmha.salt_adapter.steps import Step, steps
+from kvmha.salt_adapter.steps import DOMAIN, Step, steps
 from kvmha.schema.cluster import ClusterSpec
+from kvmha.vms.domain import desired as domain
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_observe"
@@ -65,6 +68,8 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
         "kept": _kept(document, cluster) if is_able else [],
         "node": _with_marks(observed, document),
         "is_able": is_able,
+        # The master then has this node read its pillar anew, and asks once more.
+        "errors": {"pillar": DIFFERS} if is_outdated(__opts__, __pillar__) else {},
         "ssh": _catch_error(lambda: __salt__["libvirt_migration.identity"](document)),
         "plans": [
             {}
@@ -93,9 +98,20 @@ def _plan_step(step: Step, document: Mapping[str, Any], gone: set[str]) -> dict[
     if missing:
         return {"later": f"what is on {', '.join(sorted(missing))}"}
     try:
-        return dict(__salt__[step.function](spec=document, **step.arguments))
+        planned = dict(__salt__[step.function](spec=document, **step.arguments))
+        if step.function == DOMAIN and (images := _missing_images(step, document, planned)):
+            planned |= {"error": f"the Salt master has no {', '.join(images)}", "is_refused": False}
+        return planned
     except Exception as error:  # the master tells all of them at once
         return {"error": str(error), "is_refused": is_refusal(error)}
+
+
+def _missing_images(step: Step, document: Mapping[str, Any], planned: Any) -> list[str]:
+    """Return the images that the plan of a VM would copy from the master, and that it lacks."""
+    vm = domain.find(load_own(__pillar__, document), step.arguments["vm"])
+    new = " ".join(str(change["new"]) for change in planned["changes"])
+    sources = {disk.source for disk in vm.disks if str(disk.source).startswith("salt://")}
+    return [url for url in sorted(sources) if url in new and not __salt__["cp.stat_file"](url)]
 
 
 def _facts(cluster: ClusterSpec) -> dict[str, Any]:
@@ -128,6 +144,25 @@ def _kept(spec: Any, cluster: ClusterSpec) -> list[str]:
     """Return the addresses of what is in the cluster, not in the pillar, and stays."""
     unmanaged = _catch_error(lambda: __salt__["pacemaker.unmanaged"](spec))
     return [*unmanaged, *corosync.unmanaged(cluster)] if isinstance(unmanaged, list) else []
+
+
+@user_errors
+def acts_for_cluster(spec: dict[str, Any] | None = None) -> bool:
+    """Tell whether this node's highstate does what is done once for the cluster. Changes nothing.
+
+    That is the first node which is neither in standby nor in maintenance. One that is just offline
+    keeps its turn: in a new cluster it may be about to format the disks.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' kvmha_observe.acts_for_cluster
+    """
+    cluster, states = load_own(__pillar__, spec), pacemaker.status(Runner())["nodes"]
+    parked = {name for name, state in states.items() if state["standby"] or state["maintenance"]}
+    acting = next((node for node in cluster.nodes if node.name not in parked), cluster.nodes[0])
+    return bool(acting.minion_id == __opts__["id"])
 
 
 @user_errors

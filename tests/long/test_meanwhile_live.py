@@ -51,6 +51,7 @@ def test_more_memory_waits_for_a_restart_beside_a_host_in_standby(story: Story) 
     assert "not deployed" in run(story, "restart_vm web1 confirm=web1", 1)
     idle.run("crm_standby -v on && crm_resource --wait", timeout=300)
     assert "salt-run kvmha.restart_vm web1 confirm=web1" in run(story, "deploy")
+    assert not any(story.highstate_changes().values())
     idle.run("crm_standby -D && crm_resource --wait", timeout=300)
     run(story, f"restart_vm web1 confirm=web1 to={idle.name}")
     assert "49152" in idle.run("virsh -c qemu:///system dominfo web1").stdout

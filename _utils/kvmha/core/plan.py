@@ -39,7 +39,10 @@ class Disruption(IntEnum):
             return cls[str(name).upper()]
         except KeyError:
             known = ", ".join(level.pillar_name for level in cls)
-            raise KvmhaError(f"allow: {name!r} is no level of disruption", hint=known) from None
+            raise KvmhaError(
+                f"allow: {name!r} is no level of disruption",
+                hint=f"{known}; names go in a list: {{resource_restart: [db1]}}",
+            ) from None
 
 
 class Action(str, Enum):
@@ -312,11 +315,11 @@ class Plan:
         changes = (
             Change(
                 Action(item["action"]),
-                item["address"],
+                str(item["address"]),
                 item["old"],
                 item["new"],
                 Disruption.from_name(item["disruption"]),
-                tuple(item["hits"]),
+                tuple(map(str, item["hits"])),
             )
             for item in data["changes"]
         )
@@ -360,7 +363,10 @@ def permission(refused: Sequence[Change], command: str = DEPLOY) -> str:
         level: [name for name, cost in worst.items() if cost is level]
         for level in sorted(set(worst.values()))
     }
-    listed = (f"{level.pillar_name}: [{', '.join(names)}]" for level, names in levels.items())
+    listed = (
+        f"{level.pillar_name}: [{', '.join(map(_in_yaml, names))}]"
+        for level, names in levels.items()
+    )
     text = f"{{{', '.join(listed)}}}"
     if [*worst] == ["all"]:
         text = worst["all"].pillar_name
@@ -368,6 +374,12 @@ def permission(refused: Sequence[Change], command: str = DEPLOY) -> str:
         f"permit it for one run: {command} allow={shlex.quote(text)};"
         f" or for good, in the pillar below kvmha: allow: {text}"
     )
+
+
+def _in_yaml(name: str) -> str:
+    """Return ``name`` so that YAML reads it back as this one text."""
+    is_plain = re.fullmatch(r"(?i)(?!(yes|no|on|off|true|false|null)$)[a-z][\w.-]*", name)
+    return name if is_plain else json.dumps(name)
 
 
 def _needed(changes: Iterable[Change]) -> dict[str, Disruption]:

@@ -10,10 +10,11 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import Allowance, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pacemaker import desired as pacemaker
-from kvmha.salt_adapter.steps import PACEMAKER, RESTART, Step
+from kvmha.salt_adapter.steps import DOMAIN, PACEMAKER, RESTART, Step
 from kvmha.schema.cluster import ClusterSpec
 
 CLUSTER = "cluster"  # who has what is done once
+REFUSED, LATER, VM_BROKEN = "REFUSED", "LATER", "VM_BROKEN"  # see ``unplanned``
 
 Answers = Mapping[str, Mapping[str, Any]]
 
@@ -138,25 +139,38 @@ def disruptions(steps: Sequence[Step], answers: Answers) -> Iterator[Change]:
         yield from (change for change in changes if not own.covers(change))
 
 
-def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[tuple[Problem, bool]]:
-    """Yield what could not be planned, and whether that keeps a deployment from starting.
+def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[Problem]:
+    """Yield what could not be planned; the code says what follows: REFUSED, LATER or VM_BROKEN.
 
-    It does not where something comes before on that node, which may bring what is missing. What a
-    node refuses stays refused.
+    It is known LATER where something comes before on that node, which may bring what is missing.
+    What a node refuses stays refused. One VM neither brings anything to another, nor blocks it.
     """
     able = chosen(answers)
     is_touched = dict.fromkeys(answers, False)
     for number, step in enumerate(steps):
         for node, answer in answers.items():
             plan = answer["plans"][number]
-            is_touched[node] |= bool(plan.get("changes"))
+            is_touched[node] |= bool(plan.get("changes")) and step.function != DOMAIN
             if step.is_once and node != able:
                 continue
             if "later" in plan:
-                yield Problem(node, plan["later"]), False
+                yield Problem(node, str(plan["later"]), code=LATER)
             if "error" in plan:
                 before = any(is_touched.values()) if step.is_once else is_touched[node]
-                yield Problem(node, plan["error"]), plan["is_refused"] or not before
+                code = LATER if before else VM_BROKEN if step.function == DOMAIN else REFUSED
+                yield Problem(
+                    node, str(plan["error"]), code=REFUSED if plan["is_refused"] else code
+                )
+
+
+def unplanned_vms(steps: Sequence[Step], answers: Answers) -> set[str]:
+    """Return the VMs whose disks or domain XML could not be planned."""
+    return {
+        step.arguments["vm"]
+        for answer in answers.values()
+        for step, plan in zip(steps, answer["plans"], strict=False)
+        if step.function == DOMAIN and "error" in plan
+    }
 
 
 def joined(listed: Iterable[Part], allow: Allowance) -> ClusterPlan:

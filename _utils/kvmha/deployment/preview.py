@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from kvmha.core import printable
@@ -20,6 +20,7 @@ def of_plan(
     kept: Sequence[str] = (),
     pending: Sequence[str] = (),
     health: Sequence[str] = (),
+    unsure: Collection[str] = (),
 ) -> dict[str, Any]:
     """Return plain data of ``plan`` for the cluster of ``nodes``.
 
@@ -30,7 +31,7 @@ def of_plan(
     that is away), ``starts`` ({VM: host} of new ones), ``pending`` ([VMs] that take a change when
     they next start), ``later`` (what is known only when something before it was done), and what is
     handed over: ``problems`` (why it is refused), ``health`` (what is wrong with the cluster now),
-    ``notes``, ``kept``.
+    ``notes``, ``kept``. No start is promised for the VMs that are ``unsure``.
     """
     refused = [printable.line(line.text(nodes)) for line in plan.refused]
     return {
@@ -43,13 +44,15 @@ def of_plan(
         if refused
         else "",
         "impact": list(dict.fromkeys(map(printable.line, plan.whole.impact))),
-        "starts": starts(plan.whole.placement),
+        "starts": {
+            vm: host for vm, host in starts(plan.whole.placement).items() if vm not in unsure
+        },
         "pending": list(dict.fromkeys(map(printable.line, [*pending, *plan.whole.pending]))),
-        "later": list(later),
+        "later": list(map(printable.line, later)),
         "problems": list(problems),
-        "health": list(health),
-        "notes": list(notes),
-        "kept": list(kept),
+        "health": list(map(printable.line, health)),
+        "notes": list(map(printable.line, notes)),
+        "kept": list(map(printable.line, kept)),
     }
 
 

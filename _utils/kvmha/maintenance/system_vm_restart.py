@@ -15,7 +15,7 @@ from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
 from kvmha.pacemaker import consequences, retries, services
@@ -38,6 +38,9 @@ def plan(runner: Runner, vm: str, to: str = "") -> Plan:
     base, why = xml_text.text_of(root), f"salt-run kvmha.explain {vm}"
     hosts = retries.hosts(pacemaker.status(runner), resource)
     if not hosts and leftovers:
+        begun = [node for item in leftovers for node in item.xpath("rule/expression/@value")]
+        if to and to not in begun:
+            raise Refused(f"another restart of {vm} was cut short", hint=restart_command(vm))
         return Plan((Change(Action.RUN, f"vm:{vm}", None, "start; its restart was cut short"),))
     if len(hosts) != 1:
         raise Refused(f"{vm} runs on {' and '.join(hosts) or 'no node'}", hint=why)
@@ -106,17 +109,16 @@ def apply(runner: Runner, vm: str, todo: Plan, seconds: float) -> str:
     not stop or did not start.
     """
     resource, why = f"vm-{vm}", f"salt-run kvmha.explain {vm}"
-    _clear(runner, resource)
     try:
         if todo.placement:
+            _clear(runner, resource)
             (target,), now = todo.placement[resource][1], time.time()
-            stop = _stop(resource, now + seconds)
-            _edit(runner, "--create", stop)
+            _edit(runner, "--create", _stop(resource, now + seconds))
             _edit(runner, "--create", _start_on(resource, target, now + 2 * seconds))
             pacemaker.settle(runner, seconds)
             if retries.hosts(pacemaker.status(runner), resource):
                 raise KvmhaError(f"{vm} did not stop", hint=why)
-            _edit(runner, "--delete", stop)
+        _edit(runner, "--delete", E.rsc_location(id=f"kvmha-stop-{resource}"))
         pacemaker.settle(runner, seconds)
     finally:
         _clear(runner, resource)

@@ -22,7 +22,7 @@ def next_start(window: str, now: datetime, seconds: float) -> datetime:
         return now
     match = re.fullmatch(f"{_CLOCK}-{_CLOCK}", window)
     if not match:
-        raise KvmhaError(f"window: {window!r} is not two times of day", hint="window=22:00-02:00")
+        raise KvmhaError("window: this is not two times of day", hint="window=22:00-02:00")
     opens, closes = (
         now.replace(hour=int(match[group]), minute=int(match[group + 1]), second=0, microsecond=0)
         for group in (1, 3)

@@ -9,8 +9,8 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
-from kvmha.core.plan import Change, Disruption, Plan
-from kvmha.deployment import cluster_plan, preview
+from kvmha.core.plan import Allowance, Change, Disruption, Plan
+from kvmha.deployment import cluster_plan, kept, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.health import answers, gates, system_gather
 from kvmha.health.problems import problems
@@ -48,11 +48,7 @@ def plan(
     pillar, cluster = master.cluster(spec)
     master.context.pop(OUT, None)
     listed = steps(cluster)
-
-    def read(known: answers.Observations) -> None:
-        cluster_plan.parts(listed, cluster_plan.planned(known))
-
-    observed, window = preflight.observe(master, cluster, pillar, read)
+    observed, window = preflight.observe(master, cluster, pillar, partial(_rehearse, cluster))
     snapshot = _snapshot(cluster, observed)
     out = master.context[OUT] = snapshot.out_of_service
     observed = {node: answer for node, answer in observed.items() if node not in out}
@@ -63,15 +59,17 @@ def plan(
     unknown = list(cluster_plan.unplanned(listed, planned))
     own = _Own(master, cluster, pillar, snapshot)
     whole = cluster_plan.joined(own.between(listed, planned), allowance(master.pillar))
-    refused = answers.grouped((problem for problem, is_final in unknown if is_final), observed)
-    later = answers.grouped((problem for problem, is_final in unknown if not is_final), observed)
+    refused, later, broken = (
+        answers.grouped((problem for problem in unknown if problem.code == kind), observed)
+        for kind in (cluster_plan.REFUSED, cluster_plan.LATER, cluster_plan.VM_BROKEN)
+    )
     status = combined(cluster, snapshot)
     stopped = texts(problems(cluster, status, ["held"]))
     needed = list(cluster_plan.disruptions(listed, planned))
     is_up = any(node.pacemaker for node in snapshot.nodes)
     health = problems(cluster, status, gates.gate("validated").aspects) if is_up else ()
-    if is_up and not unknown:  # else not all can be planned, and what comes is no surprise
-        master.context[PLAN] = None if own.later else whole
+    if is_up:  # where not all can be planned, more changes are no surprise; more disruption is
+        master.context[PLAN] = None if later or own.later else whole
         master.context[LIMIT] = allowance(master.pillar).limited_to(needed).to_dict()
     return preview.of_plan(
         whole,
@@ -87,8 +85,18 @@ def plan(
         notes=[*ready["notes"], *status.marks, *_waiting(out), *own.notes],
         kept=ready["kept"],
         pending=[vm for node in snapshot.nodes for vm in node.pending],
-        health=texts(problem for problem in health if problem.code != NOT_DEPLOYED),
+        unsure=cluster_plan.unplanned_vms(listed, planned),
+        health=broken + texts(problem for problem in health if problem.code != NOT_DEPLOYED),
     )
+
+
+def _rehearse(cluster: ClusterSpec, observed: answers.Observations) -> None:
+    """Read all that a plan reads of the answers, so that nonsense is put down to its node."""
+    listed, planned = steps(cluster), cluster_plan.planned(observed)
+    list(cluster_plan.unplanned(listed, planned))
+    whole = cluster_plan.joined(cluster_plan.parts(listed, planned), Allowance())
+    preview.text(preview.of_plan(whole, []))
+    kept.lines(address for answer in planned.values() for address in answer.get("kept", ()))
 
 
 def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:

@@ -44,7 +44,11 @@ def apply(
         pause(max(start.timestamp() - datetime.now().timestamp(), 0))
     job, node, todo = _plan(master, vm, to, test=False)
     _refuse_unconfirmed(confirm, vm, todo)
-    done = job.apply(node, "restart_vm", todo, vm=vm, to=to)
+    try:
+        done = job.apply(node, "restart_vm", todo, vm=vm, to=to)
+    except KvmhaError as error:
+        hint = "salt-run kvmha.status; if the restart was cut short, the same command continues it"
+        raise KvmhaError(f"{error}\n{vm} may be down", hint=hint) from None
     return Plan(todo.changes, notes=done.notes).to_dict()
 
 

@@ -13,6 +13,7 @@ from kvmha.salt_adapter import sls
 from kvmha.schema.cluster import ClusterSpec
 
 RESTART = "kvmha.restart_plan"
+DOMAIN = "libvirt_domain.plan"
 PACEMAKER = "pacemaker.plan"
 _OBJECTS = {
     ("network", "defined"): "libvirt_network.plan",
@@ -104,7 +105,7 @@ def _vms(spec: ClusterSpec) -> Iterator[Step]:
     if layout["lockspace"]:
         yield Step("virtlockd.lockspace_plan", is_once=True)
     for vm in layout["vms"]:
-        yield Step("libvirt_domain.plan", {"vm": vm}, is_once=True)
+        yield Step(DOMAIN, {"vm": vm}, is_once=True)
     yield Step(PACEMAKER, {"part": "vms"}, is_once=True)
     for vm in layout["former_vms"]:
         yield Step("pacemaker.vm_absent_plan", {"vm": vm}, is_once=True)

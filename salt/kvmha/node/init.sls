@@ -1,9 +1,9 @@
 # What one node does by itself, in a highstate. What is done once for the cluster is done by
-# its first node; each stage waits for the one before.
+# its first node that is not in standby; each stage waits for the one before.
 # Nodes of a new cluster start their highstate when they like, so they wait for each other.
 # A pillar with mistakes gives one state, which names them.
 {%- set layout = salt["kvmha.layout"]() %}
-{%- set first = layout.first %}
+{%- set first = layout.valid and salt["kvmha_observe.acts_for_cluster"]() %}
 {%- if layout.held %}
 
 The node is in maintenance:
@@ -34,7 +34,7 @@ All nodes have joined the new cluster:
     - require:
       - sls: kvmha.node.running
 
-{%- if not first %}
+{%- if not layout.first %}
 
 SBD's disks are prepared:
   sbd.header_present:

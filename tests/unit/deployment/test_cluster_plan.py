@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 
 import pytest
+import yaml
 
 from kvmha.core.plan import Action, Allowance, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, preview
@@ -88,7 +89,8 @@ def test_an_error_stops_a_deployment_unless_something_comes_before_it():
     refusing = answer(Plan((HOSTS,)).to_dict(), error | {"is_refused": True})
     answers = {"ha-host1": new, "ha-host2": old, "ha-host3": refusing}
     finality = {
-        problem.place: is_final for problem, is_final in cluster_plan.unplanned(steps, answers)
+        problem.place: problem.code == cluster_plan.REFUSED
+        for problem in cluster_plan.unplanned(steps, answers)
     }
     assert finality == {"ha-host1": False, "ha-host2": True, "ha-host3": True}
 
@@ -117,13 +119,14 @@ def test_each_change_of_pacemaker_stands_where_it_is_made(example):
     assert plan.whole.notes == ("it starts",)
 
 
-def test_a_node_cannot_put_words_of_its_own_into_a_command():
-    name = "x]}' && reboot '"
+@pytest.mark.parametrize("name", ["x]}' && reboot '", "db1], data_loss: [all", "no", "010"])
+def test_a_node_cannot_put_words_of_its_own_into_a_command(name):
     plan = Plan((VM.hitting(name, Disruption.RESOURCE_RESTART),), pending=(name,))
     commands = shown(Part({CLUSTER: plan})).split("salt-run ")[1:]
     restart, deploy = (shlex.split(text.splitlines()[0].partition(";")[0]) for text in commands)
     assert restart == ["kvmha.restart_vm", name, f"confirm={name}"]
-    assert deploy == ["kvmha.deploy", f"allow={{resource_restart: [{name}]}}"]
+    _, allow = deploy
+    assert yaml.safe_load(allow.removeprefix("allow=")) == {"resource_restart": [name]}
 
 
 def test_a_restart_is_for_after_the_deployment_that_writes_the_change():

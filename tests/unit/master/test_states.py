@@ -204,7 +204,7 @@ def test_nodes_refuse_a_pillar_that_was_edited_after_the_plan(deployed, nodes, c
 def test_permission_for_anything_covers_only_what_was_planned(deployed, nodes):
     change = Change(Action.UPDATE, "cib:primitive/vm-db1", "a", "b")
     planned = change.hitting("db1", Disruption.RESOURCE_RESTART)
-    nodes.plans = {"pacemaker.plan": Plan((planned,)).to_dict()}
+    nodes.plans = {"pacemaker.plan": Plan((planned,)).to_dict(), "ocfs2.plan": {"later": "a disk"}}
     deployed.__pillar__["kvmha_allow"] = "cluster_stop"
     allowed = allowance(pillar_of_nodes(deployed, nodes))
     assert allowed.covers(planned)

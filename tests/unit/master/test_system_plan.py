@@ -7,6 +7,7 @@ import pytest
 from kvmha.core import fingerprint as code
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
+from kvmha.deployment import preview
 from kvmha.health.snapshot import ObservedNode
 from kvmha.master import system_plan
 from kvmha.master.system_salt import Master
@@ -69,3 +70,23 @@ def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
 def test_an_answer_that_makes_no_sense_is_named(plan, nodes):
     nodes.planned["corosync.plan"] = {"changes": [{"action": "explode"}]}
     assert "its answer makes no sense" in plan()["problems"][0]
+
+
+@pytest.mark.parametrize("junk", [5, [[1]], ["x\nFORGED"], "x\nFORGED", {"a": 1}])
+@pytest.mark.parametrize(
+    "key", ["error", "later", "base", "impact", "pending", "notes", "placement", "kept"]
+)
+def test_no_answer_of_a_node_ends_in_a_traceback_or_begins_a_line(plan, nodes, key, junk):
+    nodes.planned["corosync.plan"][key] = junk
+    if key == "kept":
+        nodes.facts["ha-host1"][key] = junk
+    assert "\nFORGED" not in preview.text(plan())
+
+
+def test_a_vm_that_cannot_be_planned_blocks_nothing_and_is_promised_no_start(plan, nodes):
+    starting = Plan(placement={"vm-web1": ((), ("ha-host2",))}).to_dict()
+    broken = {"error": "web1.xml is no XML", "is_refused": False}
+    nodes.planned = {"libvirt_domain.plan": broken, "pacemaker.plan": starting}
+    data = plan()
+    assert data["result"] and not data["starts"]
+    assert data["health"] == ["ha-host1: web1.xml is no XML"]

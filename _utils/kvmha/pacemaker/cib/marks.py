@@ -38,6 +38,7 @@ _VERBS = {
     "BANNED": "banned from",
     "MOVED": "moved to",
     "MOVED_AWAY": "moved away from",
+    "RESTARTING": "stopped by kvmha.restart_vm",
     "PLACED": "given a place for a time",
 }
 # What a role, or the truth of a value, means of the resource that has it.
@@ -62,6 +63,7 @@ _PROPERTIES = {
 _NAMES = {"target-role", *_META, *_NODE, *_PROPERTIES}
 # How crm_resource (--ban, --move) and crmsh (migrate) call the constraints that they make.
 _CONSTRAINTS = {"cli-ban-": "BANNED", "cli-prefer-": "MOVED", "cli-standby-": "MOVED_AWAY"}
+_CONSTRAINTS["kvmha-stop-"] = "RESTARTING"
 _LIMITS = ("lt", "gt", "in_range")  # of a date, other than a schedule that recurs
 
 
