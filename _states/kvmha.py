@@ -241,6 +241,7 @@ def migration_possible(name: str, spec: dict[str, Any] | None = None) -> dict[st
     def problems() -> list[str]:
         matrix = _master().call(migration.matrix, spec=spec)
         table[:] = matrix["table"]
+        _say("  hosts that VMs with migrate: true can migrate to")
         for line in table:
             _say(f"    {line}")
         return [*table, *matrix["problems"]] if matrix["problems"] else []
@@ -342,7 +343,7 @@ def _wait_for_gate(
         verdict.update(master.call(health.check_gate, name=gate, spec=spec, writing=writing))
         return _say_first(verdict["problems"])
 
-    _say(f"  waiting for {facts['waits_for']}")
+    _say(f"  waiting for {facts['waits_for']} (up to {facts['timeout']:.0f} s)")
     return checked(
         name,
         missing=missing,

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.core.plan import Allowance, Change, Plan
+from kvmha.core.plan import Action, Allowance, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pacemaker import desired as pacemaker
 from kvmha.salt_adapter.steps import DOMAIN, PACEMAKER, RESTART, Step
@@ -15,6 +15,8 @@ from kvmha.schema.cluster import ClusterSpec
 
 CLUSTER = "cluster"  # who has what is done once
 REFUSED, LATER, VM_BROKEN = "REFUSED", "LATER", "VM_BROKEN"  # see ``unplanned``
+
+_LONG = 160  # characters of a line
 
 Answers = Mapping[str, Mapping[str, Any]]
 
@@ -37,7 +39,20 @@ class Line:
     def text(self, nodes: Collection[str] = ()) -> str:
         """Return it for a person; ``nodes`` are those of the cluster."""
         everybody = len(nodes) > 1 and set(self.who) == set(nodes)
-        return f"{'all nodes' if everybody else ', '.join(self.who)}: {self.change.text()}"
+        return f"{'all nodes' if everybody else ', '.join(self.who)}: {brief(self.change)}"
+
+
+def brief(change: Change) -> str:
+    """Return ``change`` without what two long values have in common at their start and end."""
+    old, new = str(change.old).split(), str(change.new).split()
+    if change.action is not Action.UPDATE or len(change.text()) <= _LONG or old == new:
+        return change.text()
+    for _ in ("start", "end"):
+        pairs = zip([*old, ""], [*new, ""], strict=False)
+        same = next(place for place, (left, right) in enumerate(pairs) if left != right)
+        old, new = (["..."] * bool(same) + words[same:] for words in (old, new))
+        old, new = old[::-1], new[::-1]
+    return replace(change, old=" ".join(old), new=" ".join(new)).text()
 
 
 @dataclass(frozen=True)

@@ -7,6 +7,7 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.plan import Disruption, Plan, at_next_start
+from kvmha.deployment.cluster_plan import brief
 from kvmha.health.failover_result import FailoverResult
 from kvmha.salt_adapter.format_results import function_of, is_skipped
 
@@ -129,7 +130,7 @@ def _changes(state: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     for who, result in _results(state):
         if plan := result.get("plan"):
             for change in Plan.from_dict(plan).changes:
-                yield who, printable.line(change.text())
+                yield who, printable.line(brief(change))
             continue
         for address, change in (result.get("changes") or {}).items():
             is_pair = isinstance(change, Mapping) and {"old", "new"} <= change.keys()

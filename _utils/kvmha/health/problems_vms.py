@@ -110,7 +110,7 @@ def restarts_pending(status: Status) -> Iterator[Problem]:
     """Yield the VMs that run with less than is written for them."""
     for node in status.snapshot.nodes:
         for vm, changes in node.pending.items():
-            text = f"restart pending: {vm} runs without {', '.join(changes)}"
+            text = f"restart pending: {vm} takes at its next start: {', '.join(changes)}"
             hint = restart_command(vm)
             yield Problem("", text, hint, "RESTART_PENDING")
 

@@ -144,7 +144,7 @@ def _away(job: Job) -> list[str]:
 def bring_back(job: Job, node: str, allowed: Allowance, command: str) -> None:
     """Do what ``plan_return`` says; wait until the whole cluster is well."""
     if _missed(job, node):
-        job.master.progress(f"{node}: applying what was deployed without it")
+        job.master.progress(f"{node}: bringing its settings up to date")
         minions = [other.minion_id for other in job.cluster.nodes if other.name == node]
         for sls in ("kvmha.node.packages", "kvmha.node.configured"):
             result = run_states(job.master, minions, sls)

@@ -132,7 +132,9 @@ def _plan(job: Job, removal: _Removal) -> Plan:
         for name in new
         if name not in reached
     ]
-    return Plan(tuple(changes), notes=tuple(notes), impact=removal.standby.impact)
+    text = "leaves without being fenced: the cluster stops on this host only"
+    impact = (*removal.standby.impact, *(f"{name} {text}" for name in removal.running))
+    return Plan(tuple(changes), notes=tuple(notes), impact=impact)
 
 
 def _objections(job: Job, removal: _Removal) -> Iterator[str]:

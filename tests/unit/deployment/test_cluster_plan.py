@@ -139,3 +139,8 @@ def test_a_value_that_somebody_changed_after_the_plan_is_noticed():
     assert plan.unplanned("ha-host1", Plan((TOKEN,))) == []
     other = Change(Action.UPDATE, TOKEN.address, "7000", TOKEN.new)
     assert plan.unplanned("ha-host1", Plan((other,))) == [f"ha-host1: {other.text()}"]
+
+
+def test_of_long_values_only_what_differs_is_shown():
+    change = Change(Action.UPDATE, "file:x", *(f"{'same ' * 30}wait={n} end" for n in (90, 111)))
+    assert cluster_plan.brief(change) == "~ file:x: ... wait=90 ... -> ... wait=111 ..."
