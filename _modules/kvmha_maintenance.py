@@ -330,7 +330,8 @@ def _switch(
 
 def _restart(vm: str, to: str, spec: dict[str, Any] | None) -> Plan:
     plan = vm_restart.plan(Runner(), vm, to)
-    if plan.disruption and (missing := Plan.from_dict(__salt__["libvirt_domain.plan"](spec, vm))):
+    missing = Plan.from_dict(__salt__["libvirt_domain.plan"](spec, vm))
+    if plan.disruption and missing:
         lines = "; ".join(change.text() for change in missing.changes)
         text = f"{vm} would start without what is missing or not deployed: {lines}"
         raise Refused(text, hint="salt-run kvmha.plan")

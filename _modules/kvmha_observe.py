@@ -99,7 +99,8 @@ def _plan_step(step: Step, document: Mapping[str, Any], gone: set[str]) -> dict[
         return {"later": f"what is on {', '.join(sorted(missing))}"}
     try:
         planned = dict(__salt__[step.function](spec=document, **step.arguments))
-        if step.function == DOMAIN and (images := _missing_images(step, document, planned)):
+        images = _missing_images(step, document, planned) if step.function == DOMAIN else []
+        if images:
             planned |= {"error": f"the Salt master has no {', '.join(images)}", "is_refused": False}
         return planned
     except Exception as error:  # the master tells all of them at once

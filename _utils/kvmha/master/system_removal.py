@@ -29,6 +29,8 @@ from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.schema.cluster import ClusterSpec
 
+_SILENT = "kvmha_silent"  # in the context: former minions that this run has waited for in vain
+
 
 @dataclass
 class _Removal:
@@ -98,8 +100,12 @@ def _removal(job: Job) -> _Removal:
             for change in job.plan(job.able(), "forget").changes
             if change.address.startswith(NODE)
         }
-    for minion, answer in _call(job, minions, "leave_plan").items() if removal.ids else ():
-        if answer and answer.get("changes") and str(answer.get("base")) in removal.ids:
+    silent = job.master.context.setdefault(_SILENT, set())
+    asked = [minion for minion in minions if removal.ids and minion not in silent]
+    for minion, answer in _call(job, asked, "leave_plan").items() if asked else ():
+        if answer is None:
+            silent.add(minion)
+        elif answer.get("changes") and str(answer.get("base")) in removal.ids:
             removal.leaves[minion] = plan_of(minion, answer)
     reasons = [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
     reasons = reasons or [
