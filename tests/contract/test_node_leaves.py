@@ -14,6 +14,7 @@ from kvmha.core.wait import eventually
 from kvmha.corosync import desired as corosync_conf
 from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import system as corosync
+from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing.schema import Sbd
 from kvmha.maintenance import system_removal as removal
 from kvmha.pacemaker import system as pacemaker
@@ -66,6 +67,9 @@ def test_pacemaker_and_sbd_forget_it_while_they_run(node, example, tmp_path):
         node.run(["tee", "/etc/corosync/corosync.conf"], stdin=cluster_of_one.CONF)
         node.run(corosync.RELOAD)
         removal.forget(node, spec)
+        is_kept = "ha-host4" in node.run(["crm_node", "--list"]).stdout
+        assert not is_kept or "ha-host4" in sbd.read_header(device)[1]
+        sbd.free_slot(device, "ha-host4")
         assert node.run(["sbd", "-d", device, "list"]).stdout.split() == ["1", "ha-host1", "clear"]
     assert list(pacemaker.status(node)["nodes"]) == ["ha-host1"]
     assert corosync.quorum(node).expected_votes == 1

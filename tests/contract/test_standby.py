@@ -7,7 +7,9 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
 from kvmha.maintenance import system_standby as standby
+from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load
+from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 
@@ -62,3 +64,15 @@ def test_each_turn_begins_where_the_one_before_has_left_the_vms(cluster):
         ("web1 migrates live from ha-host1 to ha-host2",),
         ("web1 migrates live from ha-host2 to ha-host1",),
     ]
+
+
+def test_a_running_cluster_takes_each_switch_on_and_off():
+    with started() as pid:
+        node = Inside(pid)
+        for reason in ("patch", "maintenance", "", "patch", ""):
+            switches = [*standby.standby(["ha-host1"], reason), *standby.stop_all(bool(reason))]
+            standby.apply(node, switches, 60)
+            status = pacemaker.status(node)
+            assert status["nodes"]["ha-host1"]["standby"] is bool(reason)
+            assert status["options"]["stop_all_resources"] is bool(reason)
+            assert not standby.plan(node, switches)

@@ -13,11 +13,11 @@ from tests.long.day_two import boots, edited, kill_at, lived_in, run, starts
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 
-# Not `crm_node --list`: the controller of Pacemaker 2.1.5 keeps a node after `crm_node --remove`.
+# Neither `crm_node --list` nor SBD's slots: the controller of Pacemaker 2.1.5 keeps a removed node.
 TRACES = """
 corosync-cmapctl nodelist; cibadmin --query --xpath '//nodes|//node_state[@id]' |
     grep -o ' uname="[^"]*"'
-sbd -d /dev/disk/by-id/scsi-lab-sbd list; sed -n '/kvmha/,/kvmha/p' /etc/hosts
+sed -n '/kvmha/,/kvmha/p' /etc/hosts
 """
 
 

@@ -87,16 +87,16 @@ def plan_forget(runner: Runner, spec: ClusterSpec) -> Plan:
     changes = []
     for node in _former(runner, spec):
         name = node.get("uname")
-        changes += [
-            Change(Action.DELETE, f"sbd:{disk}:slot", name) for disk in _slots_of(spec, name)
-        ]
         changes += [Change(Action.DELETE, address(item), f"for {name}") for item in _about(node)]
         changes.append(Change(Action.DELETE, f"{NODE}{name}", node.get("id")))
+        text = "free it, unless Pacemaker's controller keeps the node"
+        slots = (f"sbd:{disk}:slot[{name}]" for disk in _slots_of(spec, name))
+        changes += [Change(Action.RUN, slot, None, text) for slot in slots]
     return Plan(tuple(changes))
 
 
 def forget(runner: Runner, spec: ClusterSpec) -> None:
-    """Do what ``plan_forget`` says. The CIB's node goes last: by it the next run continues.
+    """Do what ``plan_forget`` says.
 
     Raises Refused unless the cluster has quorum and knows that these nodes are down.
     """
@@ -107,12 +107,22 @@ def forget(runner: Runner, spec: ClusterSpec) -> None:
             raise Refused(f"{name} is not known to be down", hint="salt-run kvmha.plan")
     for node in former:
         name = node.get("uname")
-        for disk in _slots_of(spec, name):
-            sbd.free_slot(disk, name)
         for item in _about(node):
             runner.run(["cibadmin", "--delete", "--xml-pipe"], stdin=xml_text.text_of(item))
         runner.run(["crm_node", "--force", "--remove", name])
+        if not _is_remembered(runner, name):
+            for disk in _slots_of(spec, name):
+                sbd.free_slot(disk, name)
     eventually(lambda: plan_forget(runner, spec).text(), timeout=30)
+
+
+def _is_remembered(runner: Runner, name: str) -> bool:
+    """Tell whether Pacemaker's controller keeps a removed node, as that of 2.1.5 was seen to.
+
+    The next DC then writes it into the CIB again, and a cold start has to fence it: without its
+    slot that fails, and no VM starts.
+    """
+    return name in runner.run(["crm_node", "--list"]).stdout.split()
 
 
 def _former(runner: Runner, spec: ClusterSpec) -> list[Any]:

@@ -32,7 +32,7 @@ class Switch:
 def standby(nodes: Sequence[str], reason: str) -> list[Switch]:
     """Return what puts ``nodes`` into standby for one of REASONS; an empty ``reason`` ends that.
 
-    The reason is set first and removed last: by it the next run knows what a killed one began.
+    By the reason the next run knows what a killed one began.
     """
     if reason and reason not in REASONS:
         raise KvmhaError(f"reason: {reason!r} is unknown", hint=", ".join(REASONS))
@@ -87,13 +87,16 @@ def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, 
 
 
 def apply(runner: Runner, switches: Sequence[Switch], seconds: float) -> None:
-    """Set ``switches``, and wait at most ``seconds`` until the cluster has done what follows."""
-    root = cib.parse(pacemaker.require_cib(runner))
-    for switch in switches:
-        if _set(root, switch):
-            scope = ["--type=nodes", f"--node={switch.node}"] if switch.node else []
-            verb = "--update=true" if switch.on else "--delete"
-            runner.run(["crm_attribute", *scope, f"--name={switch.name}", verb])
+    """Set ``switches`` at once, and wait at most ``seconds`` until the cluster has followed.
+
+    One after the other, a VM could move to a node that is emptied next.
+    """
+
+    def edit(root: Any) -> None:
+        for switch in switches:
+            _set(root, switch)
+
+    pacemaker.edit(runner, edit)
     pacemaker.settle(runner, seconds)
 
 
@@ -123,9 +126,12 @@ def _set(root: Any, switch: Switch) -> Change | None:
     for pair in pairs:
         pair.getparent().remove(pair)
     if new:
-        identity = f"preview-{switch.node}-{switch.name}"
-        pair = E.nvpair(id=f"{identity}-value", name=switch.name, value=new)
-        owners[0].append(E(tag, pair, id=identity))
+        # The sets and ids that crm_attribute uses.
+        identity = f"nodes-{owners[0].get('id')}" if switch.node else "cib-bootstrap-options"
+        if not owners[0].xpath("*[@id=$id]", id=identity):
+            owners[0].append(E(tag, id=identity))
+        (values,) = owners[0].xpath("*[@id=$id]", id=identity)
+        values.append(E.nvpair(id=f"{identity}-{switch.name}", name=switch.name, value=new))
     return Change.between(f"cib:{where}/{switch.name}", old, new)
 
 

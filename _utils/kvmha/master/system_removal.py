@@ -74,6 +74,8 @@ def apply(
             job.able(), "standby", removal.standby, hosts=removal.running, reason="maintenance"
         )
     for minion, leave in removal.leaves.items():
+        if not leave:
+            continue
         master.progress(f"removal: {leave.base} leaves the cluster")
         answer = _call(job, [minion], "leave_apply", expect=leave.digest)[minion]
         if not answer or "error" in answer:
@@ -105,7 +107,7 @@ def _removal(job: Job) -> _Removal:
     for minion, answer in _call(job, asked, "leave_plan").items() if asked else ():
         if answer is None:
             silent.add(minion)
-        elif answer.get("changes") and str(answer.get("base")) in removal.ids:
+        elif "changes" in answer and str(answer.get("base")) in removal.ids:
             removal.leaves[minion] = plan_of(minion, answer)
     reasons = [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
     reasons = reasons or [
@@ -144,7 +146,7 @@ def _plan(job: Job, removal: _Removal) -> Plan:
 
 
 def _objections(job: Job, removal: _Removal) -> Iterator[str]:
-    reached = {leave.base for leave in removal.leaves.values()}
+    reached = {leave.base for leave in removal.leaves.values() if leave}
     for name in sorted(set(removal.running) - reached):
         yield (
             f"{name}: still runs in the cluster, but is not in nodes any more, and its minion"

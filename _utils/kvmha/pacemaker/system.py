@@ -188,6 +188,17 @@ def apply(
     )
 
 
+def edit(runner: Runner, change: Callable[[Any], None]) -> None:
+    """Have ``change`` edit the CIB's root, and send that as one patch; unplanned and unpriced."""
+    for _ in range(TRIES):
+        root = cib.parse(require_cib(runner))
+        base = xml_text.text_of(root)
+        change(root)
+        if (new := xml_text.text_of(root)) == base or _patch(runner, base, new, None):
+            return
+    raise KvmhaError(f"the CIB was changed by others {TRIES} times while a change was made")
+
+
 def settle(
     runner: Runner, seconds: float, on_progress: Callable[[str], None] = lambda _: None
 ) -> None:
