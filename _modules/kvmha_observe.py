@@ -63,7 +63,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     facts = _facts(cluster)
     observed = look_tool.observe(Runner(), cluster, name, planned=True)
     is_able = cluster_plan.able_node(cluster, observed) == name
-    gone = _gone(cluster, facts)
+    gone, frozen = _gone(cluster, facts), cluster_plan.frozen(cluster, observed)
     return facts | {
         "kept": _kept(document, cluster) if is_able else [],
         "node": _with_marks(observed, document),
@@ -74,7 +74,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
         "plans": [
             {}
             if step.is_share or (step.is_once and not is_able)
-            else _plan_step(step, document, gone)
+            else _plan_step(step, document, gone, frozen)
             for step in steps(cluster)
         ],
     }
@@ -92,9 +92,14 @@ def _with_marks(observed: ObservedNode, document: Mapping[str, Any]) -> dict[str
     return data
 
 
-def _plan_step(step: Step, document: Mapping[str, Any], gone: set[str]) -> dict[str, Any]:
-    """Return the plan of ``step``; ``gone`` are the disks that are not there."""
-    missing = gone & set(step.disks)
+def _plan_step(
+    step: Step, document: Mapping[str, Any], gone: set[str], frozen: set[str]
+) -> dict[str, Any]:
+    """Return the plan of ``step``; ``gone`` are the disks that are not there.
+
+    ``frozen`` are the filesystems that do not answer, as without quorum: a read would never end.
+    """
+    missing = (gone & set(step.disks)) | (frozen if step.reads_storage else set())
     if missing:
         return {"later": f"what is on {', '.join(sorted(missing))}"}
     try:

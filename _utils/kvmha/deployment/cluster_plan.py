@@ -98,6 +98,19 @@ def able_node(spec: ClusterSpec, observed: ObservedNode) -> str:
     return next(fit, names[0])
 
 
+def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
+    """Return the mount points below which a read may never end.
+
+    DLM grants no lock without quorum, or until a lost node is fenced. A filesystem may answer all
+    the same, by the locks that this node holds already.
+    """
+    is_blocked = not observed.quorate or any(
+        "unclean" in flags for flags in observed.flags.values()
+    )
+    shared = {item.mount for item in spec.storage.filesystems if item.is_shared and is_blocked}
+    return set(observed.failing_mounts) | (shared & set(observed.mounts))
+
+
 def planned(observed: Mapping[str, Mapping[str, Any] | None]) -> Answers:
     """Return the answers of the nodes that have planned."""
     return {node: answer for node, answer in observed.items() if answer and "plans" in answer}

@@ -15,6 +15,15 @@ from kvmha.schema.cluster import ClusterSpec
 RESTART = "kvmha.restart_plan"
 DOMAIN = "libvirt_domain.plan"
 PACEMAKER = "pacemaker.plan"
+_ON_STORAGE = (
+    DOMAIN,
+    "libvirt_pool.",
+    "virtlockd.",
+    "pacemaker.vm_absent",
+    "clvm.vg",
+    "clvm.lv",
+    "clvm.held",
+)
 _OBJECTS = {
     ("network", "defined"): "libvirt_network.plan",
     ("network", "absent"): "libvirt_network.absent_plan",
@@ -39,6 +48,11 @@ class Step:
     is_once: bool = False
     disks: tuple[str, ...] = ()
     is_share: bool = False
+
+    @property
+    def reads_storage(self) -> bool:
+        """Whether planning it may read a shared filesystem, or wait for a lock of DLM."""
+        return self.function.startswith(_ON_STORAGE)
 
 
 def steps(spec: ClusterSpec) -> tuple[Step, ...]:

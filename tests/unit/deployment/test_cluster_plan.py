@@ -144,3 +144,14 @@ def test_a_value_that_somebody_changed_after_the_plan_is_noticed():
 def test_of_long_values_only_what_differs_is_shown():
     change = Change(Action.UPDATE, "file:x", *(f"{'same ' * 30}wait={n} end" for n in (90, 111)))
     assert cluster_plan.brief(change) == "~ file:x: ... wait=90 ... -> ... wait=111 ..."
+
+
+@pytest.mark.parametrize(
+    ("quorate", "flag", "is_frozen"),
+    [(True, "standby", False), (False, "standby", True), (True, "unclean", True)],
+)
+def test_shared_storage_is_not_read_while_dlm_waits(example, quorate, flag, is_frozen):
+    node = ObservedNode(
+        "ha-host1", quorate=quorate, flags={"ha-host2": (flag,)}, mounts=("/", "/srv/vmstore")
+    )
+    assert list(cluster_plan.frozen(load(example("lab")), node)) == ["/srv/vmstore"] * is_frozen
