@@ -150,7 +150,7 @@ def fencing(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield from _unreadable(spec, node)
             text = f"{node.name} can fence nobody over SBD: too few of its disks are left"
             yield Problem("", text, code="SBD_DISKS_LOST")
-        yield from _slots(node)
+        yield from _slots(node, {other.name for other in status.snapshot.nodes})
 
 
 def fencing_failed(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -182,13 +182,14 @@ def _unreadable(spec: ClusterSpec, node: ObservedNode) -> Iterator[Problem]:
         yield Problem(node.name, text, code="SBD_DISK_UNREADABLE")
 
 
-def _slots(node: ObservedNode) -> Iterator[Problem]:
+def _slots(node: ObservedNode, judged: set[str]) -> Iterator[Problem]:
+    """A fenced host that was removed, or is out of service, keeps its message: that is no fault."""
     for disk, slots in node.slots.items():
         if node.name not in slots:
             text = f"{node.name} has no slot on SBD disk {disk}"
             yield Problem("", text, code="SBD_SLOT_MISSING")
         for name, message in slots.items():
-            if message != "clear":
+            if message != "clear" and name in judged:
                 text = f"SBD slot of {name} on {disk} says {message}"
                 yield Problem("", text, code="SBD_MESSAGE")
 

@@ -152,7 +152,7 @@ def bring_back(job: Job, node: str, allowed: Allowance, command: str) -> None:
                 raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))
     job.master.progress(f"{node}: starting the cluster services")
     job.call([node], "start", confirm=job.cluster.cluster.name)
-    job.wait("quorate")
+    job.wait("fencing" if set(_away(job)) - {node} else "quorate")  # a dead host is fenced first
     _standby(job, node, "", allowed, command)
     job.wait()
 

@@ -223,9 +223,11 @@ def test_a_plan_names_what_is_wrong_with_the_cluster_and_what_operators_did(depl
 
 @pytest.fixture
 def without_host3(deployed, nodes):
-    """Have ha-host3 be in maintenance, and switched off."""
+    """Have ha-host3 be in maintenance, fenced and switched off."""
     nodes.away.add("ha-host3")
     for name, facts in nodes.facts.items():
+        for slots in nodes.healthy[name]["slots"].values():
+            slots["ha-host3"] = "reset"
         nodes.healthy[name] |= {
             "members": ["ha-host1", "ha-host2"],
             "flags": {"ha-host3": ["standby"]},
