@@ -34,6 +34,7 @@ from kvmha.vms.domain import desired as domain
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_observe"
+_WRITTEN = ("/etc", "/etc/corosync", "/var/lib", "/var/lib/pacemaker", "/var/cache", "/tmp")
 
 
 def __virtual__():
@@ -131,7 +132,7 @@ def _facts(cluster: ClusterSpec) -> dict[str, Any]:
         "corosync": corosync_version,
         "busy": at_work(__salt__),
         "sbd_runs": sbd.runs(Runner()),
-        "refused": [*unavailable, *disk_owners.given_up(cluster)],
+        "refused": [*unavailable, *disk_owners.given_up(cluster), *host.unwritable(*_WRITTEN)],
         "kept": [],
         **host_facts.facts(cluster),
     }

@@ -172,6 +172,7 @@ def _parser() -> argparse.ArgumentParser:
         "on": "power on, and wait for ssh",
         "freeze": "stop a node in its tracks",
         "thaw": "let a frozen node go on",
+        "reinstall": "replace a node by a new machine of the same name",
     }.items():
         verb(name, _simple(name, "node"), text, "node")
     verb("cut", _simple("cut", "one", "two"), "drop traffic between two nodes", "one", "two")

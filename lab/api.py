@@ -236,6 +236,11 @@ class Lab:
         if wait:
             self.node(node).wait()
 
+    def reinstall(self, node: str) -> None:
+        """Replace a node by a new machine of the same name; wait until ssh answers."""
+        self.ask("power", node=node, to="reinstall")
+        self.on(node)
+
     def freeze(self, node: str) -> None:
         """Stop a node in its tracks; it neither answers nor resets its connections."""
         self.ask("power", node=node, to="freeze")

@@ -71,7 +71,7 @@ class Daemon:
             return False
 
     def power(self, node: str, to: str) -> dict[str, Any]:
-        """Do ``on``, ``off``, ``kill``, ``freeze`` or ``thaw`` to a node."""
+        """Do ``on``, ``off``, ``kill``, ``freeze``, ``thaw`` or ``reinstall`` to a node."""
         supervisor = self._node(node)
         {
             "on": supervisor.on,
@@ -79,6 +79,7 @@ class Daemon:
             "kill": supervisor.kill,
             "freeze": supervisor.freeze,
             "thaw": supervisor.thaw,
+            "reinstall": supervisor.reinstall,
         }[to]()
         return supervisor.state()
 

@@ -41,16 +41,27 @@ def start(spec: LabSpec) -> subprocess.Popen[bytes]:
         disk = spec.paths.disk(name)
         with files.opened(disk, "create") as stream:
             stream.truncate(LUN_MIB * 1024 * 1024)
-        lun = ("--tid=1", f"--lun={number}")
-        _admin(spec, "logicalunit", "new", *lun, f"--backing-store={disk}")
-        names = f"vendor_id=KVMHA,product_id=LAB,scsi_sn=lab-{name}"
-        _admin(spec, "logicalunit", "update", *lun, f"--params={names}")
+        _export(spec, number)
     for user, password in ((USER, PASSWORD), (MUTUAL_USER, MUTUAL_PASSWORD)):
         _admin(spec, "account", "new", f"--user={user}", f"--password={password}")
     _admin(spec, "account", "bind", "--tid=1", f"--user={USER}")
     _admin(spec, "account", "bind", "--tid=1", f"--user={MUTUAL_USER}", "--outgoing")
     _admin(spec, "target", "bind", "--tid=1", "--initiator-address=ALL")
     return process
+
+
+def grow(spec: LabSpec, number: int, mebibytes: int) -> None:
+    """Enlarge an idle disk. tgtd reads the size once, so the disk is away for a moment."""
+    files.resize(spec.paths.disk(LUNS[number]), mebibytes * 1024 * 1024)
+    _admin(spec, "logicalunit", "delete", "--tid=1", f"--lun={number}")
+    _export(spec, number)
+
+
+def _export(spec: LabSpec, number: int) -> None:
+    lun, name = ("--tid=1", f"--lun={number}"), LUNS[number]
+    _admin(spec, "logicalunit", "new", *lun, f"--backing-store={spec.paths.disk(name)}")
+    names = f"vendor_id=KVMHA,product_id=LAB,scsi_sn=lab-{name}"
+    _admin(spec, "logicalunit", "update", *lun, f"--params={names}")
 
 
 def path_down() -> None:

@@ -55,6 +55,11 @@ class Supervisor:
             self._kill()
             self._changed.wait_for(lambda: self._process is None, timeout=10)
 
+    def reinstall(self) -> None:
+        """Cut the power, and give the node a root disk as it was before its first boot."""
+        self.off()
+        files.remove(self._spec.paths.cow(self.name))
+
     def kill(self) -> None:
         """Cut the power for a moment; returns when the node's process is gone."""
         with self._changed:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import errno
+import posixpath
 import re
+import shlex
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
@@ -60,6 +63,23 @@ class KvmhaError(Exception):
 
     def __str__(self) -> str:
         return f"{self.message} (hint: {self.hint})" if self.hint else self.message
+
+
+def of_system(error: OSError) -> KvmhaError:
+    """Return an error of the operating system with its path, and the command that shows why."""
+    if isinstance(error, KvmhaError):
+        return error
+    path = str(error.filename or "")
+    folder = shlex.quote(posixpath.dirname(path) or "/")
+    hints = {
+        errno.ENOSPC: f"free some space; see: df -h {folder}; df -i {folder}",
+        errno.EROFS: f"did the disk have errors? see: findmnt -T {folder}; dmesg",
+        errno.EIO: "see: dmesg",
+        errno.EACCES: f"see: namei -l {shlex.quote(path)}",
+        errno.EPERM: f"is it immutable? see: lsattr -a {folder}",
+    }
+    text = ": ".join(filter(None, [path, error.strerror or str(error)]))
+    return KvmhaError(text, hint=hints.get(error.errno or 0, ""))
 
 
 class InvalidInput(KvmhaError):

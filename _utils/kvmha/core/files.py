@@ -238,6 +238,10 @@ def _parent(path: str | Path, *, make: int | None = None) -> Iterator[tuple[int,
     handle = _walk(path.parent, make=make)
     try:
         yield handle, path.name
+    except OSError as error:
+        if error.errno and not str(error.filename).startswith("/"):  # a name in the folder, or none
+            error.filename = str(path)
+        raise
     finally:
         os.close(handle)
 

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import logging
 import os
+import selectors
 import shlex
 import subprocess
 import tempfile
-import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
+from typing import Any
 
 from kvmha.core.cost import program_started
 from kvmha.core.errors import CommandFailed
@@ -18,6 +20,7 @@ from kvmha.core.errors import CommandFailed
 log = logging.getLogger(__name__)
 
 _NO_PROGRAM = 127
+_DYING_SECONDS = 1.0
 _SBIN = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # SUSE's venv-salt-minion leads its own Python to its own libraries. A fence agent is a program of
 # the host, and ends at once with those (https://github.com/openSUSE/salt/pull/379).
@@ -70,29 +73,31 @@ class Runner:
         began = time.monotonic()
         environment = {**_host_environment(), **(env or {})}
         try:
-            done = subprocess.run(
+            process = subprocess.Popen(
                 list(argv),
-                input=stdin,
-                stdin=subprocess.DEVNULL if stdin is None else None,
-                capture_output=True,
+                stdin=subprocess.DEVNULL if stdin is None else subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
                 text=True,
                 errors="replace",
-                timeout=timeout,
                 env=environment,
                 pass_fds=descriptors,
-                check=False,
             )
         except FileNotFoundError:
             raise CommandFailed(
                 argv, _NO_PROGRAM, "no such program", hint=hint or f"install {argv[0]}"
             ) from None
+        try:
+            stdout, stderr = process.communicate(stdin, timeout)
         except subprocess.TimeoutExpired:
-            raise CommandFailed(argv, None, f"stopped after {timeout:g} s", hint=hint) from None
+            raise _late(process, argv, timeout, hint) from None
+        finally:
+            _end(process)
         seconds = time.monotonic() - began
-        log.debug("%s -> %d in %.3f s", shlex.join(argv), done.returncode, seconds)
-        result = Result(tuple(argv), done.returncode, done.stdout, done.stderr, seconds)
-        if ok is not None and done.returncode not in ok:
-            raise CommandFailed(argv, done.returncode, result.output, hint=hint)
+        log.debug("%s -> %d in %.3f s", shlex.join(argv), process.returncode, seconds)
+        result = Result(tuple(argv), process.returncode, stdout, stderr, seconds)
+        if ok is not None and process.returncode not in ok:
+            raise CommandFailed(argv, process.returncode, result.output, hint=hint)
         return result
 
     def attempt(
@@ -147,24 +152,53 @@ class Runner:
                 raise CommandFailed(
                     bound, _NO_PROGRAM, "no such program", hint="util-linux"
                 ) from None
-            timer = threading.Timer(timeout, process.kill)
-            timer.start()
             try:
-                assert process.stdout is not None
-                while chunk := os.read(process.stdout.fileno(), 4096):
-                    on_output(chunk.decode(errors="replace"))
-                process.wait()
+                _read(process, on_output, time.monotonic() + timeout)
+            except subprocess.TimeoutExpired:
+                raise _late(process, argv, timeout, hint) from None
             finally:
-                late = timer.finished.is_set()
-                timer.cancel()
-                process.kill()
-                process.wait()
+                _end(process)
             errors.seek(0)
             output = errors.read().decode(errors="replace")
-        if late:
-            raise CommandFailed(argv, None, f"stopped after {timeout:g} s", hint=hint)
         if process.returncode:
             raise CommandFailed(argv, process.returncode, output, hint=hint)
+
+
+def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], end: float) -> None:
+    """Hand on the output until the program ends; TimeoutExpired at the monotonic time ``end``."""
+    assert process.stdout is not None
+    with selectors.DefaultSelector() as selector:
+        selector.register(process.stdout, selectors.EVENT_READ)
+        while (left := end - time.monotonic()) > 0 and selector.select(left):
+            if not (chunk := os.read(process.stdout.fileno(), 4096)):
+                break
+            on_output(chunk.decode(errors="replace"))
+    process.wait(max(end - time.monotonic(), 0))
+
+
+def _end(process: subprocess.Popen[Any]) -> None:
+    """Kill the program if it still runs, without waiting for ever as ``subprocess.run`` does.
+
+    One that waits for a dead disk, or for a lock of DLM, takes no signal until it gets an answer.
+    """
+    process.kill()
+    with suppress(subprocess.TimeoutExpired):
+        process.wait(_DYING_SECONDS)
+    for stream in filter(None, (process.stdin, process.stdout, process.stderr)):
+        with suppress(BrokenPipeError):
+            stream.close()
+
+
+def _late(
+    process: subprocess.Popen[Any], argv: Sequence[str], timeout: float, hint: str
+) -> CommandFailed:
+    _end(process)
+    if process.returncode is None:
+        text = f"after {timeout:g} s it waits in the kernel, and cannot be killed"
+        hint = f"a disk or filesystem does not answer; see: dmesg; cat /proc/{process.pid}/stack"
+        return CommandFailed(argv, None, text, hint=hint)
+    hint = hint or "does a daemon hang? see: ps axo stat,pid,comm | grep '^[DT]'"
+    return CommandFailed(argv, None, f"stopped after {timeout:g} s", hint=hint)
 
 
 def _host_environment() -> dict[str, str]:

@@ -28,13 +28,6 @@ def cluster_name_fits(spec: ClusterSpec) -> Iterator[Problem]:
         yield Problem("cluster.name", message, hint, "CLUSTER_NAME_LONG")
 
 
-@rule("nodes")
-def nodes_are_enough(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want two nodes: a virtual machine needs somewhere else to go."""
-    if len(spec.nodes) < 2:
-        yield Problem("nodes", "one node is no cluster", "name two or more", "NODES_TOO_FEW")
-
-
 @rule()
 def node_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
     """Want a name per node: Pacemaker knows nodes by name (corosync.conf(5), nodelist)."""

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import socket
+from collections.abc import Iterator
 from pathlib import Path
 
 from kvmha.core import files, marked_block, secrets, values
@@ -14,6 +16,26 @@ from kvmha.schema.cluster import ClusterSpec
 
 HOSTS = "/etc/hosts"
 _CIB = "/var/lib/pacemaker/cib/cib.xml"
+
+
+def unwritable(*folders: str, least: int = 16 * values.MIB) -> Iterator[str]:
+    """Yield why files cannot be written in ``folders``, once for each filesystem.
+
+    ``least`` is the free space that is needed, in bytes, without root's reserve: Pacemaker writes
+    the CIB as another user. Writes nothing.
+    """
+    existing = [folder for folder in folders if Path(folder).is_dir()]
+    problems: dict[int, str] = {}
+    for folder in existing:
+        status = os.statvfs(folder)
+        if status.f_flag & os.ST_RDONLY:
+            text = f"{folder} is read-only (hint: see: findmnt -T {folder}; dmesg)"
+        elif status.f_bavail * status.f_frsize < least or (status.f_files and not status.f_favail):
+            text = f"the disk of {folder} is full (hint: see: df -h {folder}; df -i {folder})"
+        else:
+            continue
+        problems.setdefault(status.f_fsid, text)
+    yield from problems.values()
 
 
 def was_node() -> bool:

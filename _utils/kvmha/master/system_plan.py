@@ -24,6 +24,7 @@ from kvmha.master import system_migration as migration
 from kvmha.master import system_preflight as preflight
 from kvmha.master import system_removal as removal
 from kvmha.master import system_restart as restart
+from kvmha.master import system_silence as silence
 from kvmha.master.system_salt import OUT, Master
 from kvmha.master.system_states import ABLE, LIMIT, PLAN
 from kvmha.salt_adapter import sls
@@ -76,6 +77,7 @@ def plan(
         [node.name for node in cluster.nodes],
         problems=[
             *ready["problems"],
+            *texts(silence.causes(master, cluster, snapshot)),
             *stopped,
             *_not_without(out, needed),
             *refused,

@@ -17,6 +17,7 @@ from kvmha.health import support as support_report
 from kvmha.health import system_fencing_history, system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import status as status_of
+from kvmha.master import system_silence as silence
 from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.call_minions import call_minions_fast, doubtful
 from kvmha.schema.cluster import ClusterSpec
@@ -59,7 +60,10 @@ def status(
     if not troubles:
         troubles += _write_history(path, {proof.node: proof for proof in cluster_status.ledger})
     data: dict[str, Any] = serialize.to_dict(cluster_status)
-    notes = doubtful(master.pillar, spec)
+    notes = [
+        *silence.causes(master, cluster, cluster_status.snapshot),
+        *doubtful(master.pillar, spec),
+    ]
     return data | {
         "problems": [*data["problems"], *troubles],
         "problem_codes": [*data["problem_codes"], *["LEDGER_UNUSABLE"] * len(troubles)],

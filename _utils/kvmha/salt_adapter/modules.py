@@ -13,7 +13,7 @@ import lxml  # noqa: F401 - all modules import this file: without lxml none is l
 
 import kvmha
 from kvmha.core.cost import meter
-from kvmha.core.errors import InvalidInput, KvmhaError, Refused
+from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system
 from kvmha.core.plan import Allowance, Disruption
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
@@ -135,10 +135,11 @@ def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Cal
                 result["allow"] = allowance(pillar).to_dict()
                 result["notes"] = [without_values(note, hidden) for note in result["notes"]]
             return result
-        except KvmhaError as error:
+        except (KvmhaError, OSError) as error:
             from salt.exceptions import CommandExecutionError  # noqa: PLC0415
 
-            raise CommandExecutionError(without_values(str(error), hidden)) from None
+            text = str(of_system(error) if isinstance(error, OSError) else error)
+            raise CommandExecutionError(without_values(text, hidden)) from None
         except RecursionError:
             from salt.exceptions import CommandExecutionError  # noqa: PLC0415
 

@@ -19,7 +19,14 @@ _STOP_WITH_AGENT = 90_000  # the 60 s of ``_stops``, and time for ending it by f
 
 def warnings(spec: ClusterSpec) -> list[Problem]:
     """Return what a person should look at; nothing of it keeps a run from starting."""
-    return [*_names(spec), *_consent(spec), *_paths(spec), *_stops(spec), *_times(spec)]
+    checks = (_single_node, _names, _consent, _paths, _stops, _times)
+    return [problem for check in checks for problem in check(spec)]
+
+
+def _single_node(spec: ClusterSpec) -> Iterator[Problem]:
+    if len(spec.nodes) == 1:
+        message = "with one node, no VM survives the loss of its host"
+        yield Problem("nodes", message, "add a second one", "NODES_TOO_FEW")
 
 
 def _names(spec: ClusterSpec) -> Iterator[Problem]:
