@@ -11,6 +11,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_authkey as authkey
+from kvmha.corosync import system_node_key as node_key
+from kvmha.corosync import system_running as running
 from kvmha.pillar import load_own, load_part
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import loadable, own_path, user_errors
@@ -88,6 +90,51 @@ def apply(
 
 
 @user_errors
+def running_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return where the running corosync has other votes, nodes or timeouts than its file.
+
+    Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' corosync.running_plan
+    """
+    return running.plan(Runner(), corosync.fitted(Runner(), _member(spec), __grains__)).to_dict()
+
+
+@user_errors
+def running_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
+    """Undo what ``running_plan`` shows, by a reload on all nodes.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 corosync.running_apply
+    """
+    runner = Runner()
+    cluster = corosync.fitted(runner, _member(spec), __grains__)
+    todo = running.plan(runner, cluster)
+    return todo.carry_out(expect, lambda: running.reload(runner, cluster)).to_dict()
+
+
+@user_errors
+def rotation(spec: dict[str, Any] | None = None) -> dict[str, bool]:
+    """Return whether this corosync can take a new key ``live``. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' corosync.rotation
+    """
+    _member(spec)
+    return {"live": running.can_switch(Runner())}
+
+
+@user_errors
 def authkey_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return whether this node's ``authkey`` would change, by fingerprints. Changes nothing.
 
@@ -99,7 +146,7 @@ def authkey_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' corosync.authkey_plan
     """
-    return corosync.plan_authkey(Runner(), _member(spec), _authkey()).to_dict()
+    return node_key.plan_authkey(Runner(), _member(spec), _authkey()).to_dict()
 
 
 @user_errors
@@ -116,7 +163,7 @@ def authkey_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
 
         salt ha-host1 corosync.authkey_apply
     """
-    return corosync.apply_authkey(Runner(), _member(spec), _authkey(), expect).to_dict()
+    return node_key.apply_authkey(Runner(), _member(spec), _authkey(), expect).to_dict()
 
 
 @user_errors

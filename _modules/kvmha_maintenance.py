@@ -174,8 +174,11 @@ def hold(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 @disruptive("starts the cluster services on this node, which may fence nodes that they do not see")
-def start(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+def start(spec: dict[str, Any] | None = None, delay: bool = True) -> dict[str, Any]:
     """Unmask and start the cluster services; return when this node is online.
+
+    Without ``delay`` SBD does not first wait for a fencing of this node to end. That is safe only
+    when all nodes were stopped cleanly.
 
     CLI Example:
 
@@ -184,8 +187,8 @@ def start(spec: dict[str, Any] | None = None) -> dict[str, Any]:
         salt ha-host1 kvmha_maintenance.start confirm=alpha
     """
     name = _name(spec)
-    services.release(Runner())
-    __salt__["kvmha.services_apply"](spec)
+    with services.released(Runner(), delay=delay):
+        __salt__["kvmha.services_apply"](spec)
     restart.wait_online(Runner(), load_own(__pillar__, spec), name)
     return {"held": False}
 

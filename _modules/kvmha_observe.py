@@ -13,7 +13,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system as corosync
-from kvmha.deployment import cluster_plan
+from kvmha.deployment import cluster_plan, cluster_wide
 from kvmha.disks import system_owners as disk_owners
 from kvmha.drills import system_readiness as fitness
 from kvmha.fencing import system_sbd as sbd
@@ -65,7 +65,10 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     observed = look_tool.observe(Runner(), cluster, name, planned=True)
     is_able = cluster_plan.able_node(cluster, observed) == name
     gone, frozen = _gone(cluster, facts), cluster_plan.frozen(cluster, observed)
+    together = _catch_error(lambda: __salt__["kvmha_cluster_wide.plan"](document))
+    gone |= cluster_wide.disks(together)
     return facts | {
+        "cluster_wide": together,
         "kept": _kept(document, cluster) if is_able else [],
         "node": _with_marks(observed, document),
         "is_able": is_able,
@@ -281,6 +284,7 @@ def _plans(
         return {}
     plans = {
         "corosync": call("corosync.plan"),
+        "running corosync": call("corosync.running_plan"),
         "hosts": lambda: host.plan_names(cluster).to_dict(),
         "firewall": call("kvmha.firewall_plan"),
         "sbd": call("sbd.plan"),

@@ -3,11 +3,10 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.core.plan import Plan
-from kvmha.master import system_maintenance, system_patch, system_shutdown
+from kvmha.master import system_maintenance, system_patch, system_rotation, system_shutdown
 from kvmha.master import system_vm_restart as vm_restart
-from kvmha.master.system_salt_run import answer_of, is_for_people
-from kvmha.salt_adapter.modules import ended, loadable, typed
+from kvmha.master.system_salt_run import job
+from kvmha.salt_adapter.modules import loadable, typed
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
@@ -127,12 +126,23 @@ def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, 
     return _job("start", system_shutdown.start, minion, test=test, confirm=confirm)
 
 
+@typed
+def rotate_key(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Give corosync a new random key on all nodes, without an outage; needs corosync 3.1.
+
+    ``test=True`` checks that it can be done, ``confirm=CLUSTERNAME`` does it. The same command, or
+    a deployment, continues a run that was killed.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.rotate_key test=True
+    """
+    return _job("rotate_key", system_rotation.apply, minion, test=test, confirm=confirm)
+
+
 def _job(
-    function: str, job: Callable[..., dict[str, Any]], minion: str, **options: Any
+    function: str, work: Callable[..., dict[str, Any]], minion: str, **options: Any
 ) -> dict[str, Any]:
-    """Run ``job``, which returns a plan; return that as data, for people as a text."""
-    answer = answer_of(__opts__, job, None, minion, **options)
-    status = ended(__context__, "changes" in answer)
-    if "changes" not in answer or not is_for_people(__opts__, function):
-        return status | answer
-    return status | {"plan" if options["test"] else "done": Plan.from_dict(answer).text()}
+    return job(__opts__, __context__, function, work, minion, **options)

@@ -47,3 +47,16 @@ def authkey_managed(
           corosync.authkey_managed: []
     """
     return converged(__salt__, __opts__, name, "corosync.authkey_plan", spec, allow=allow)
+
+
+def reloaded(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
+    """Ensure that the running corosync has the votes, nodes and timeouts of its file.
+
+    .. code-block:: yaml
+
+        corosync runs as its file says:
+          corosync.reloaded: []
+    """
+    return converged(__salt__, __opts__, name, "corosync.running_plan", spec, allow=allow)

@@ -1,7 +1,9 @@
-"""States for nodes that have left the pillar."""
+"""States for a cluster in use: nodes that leave, its qdevice, what all nodes change at once."""
 
 from typing import Any
 
+from kvmha.master import system_cluster_wide as cluster_wide
+from kvmha.master import system_qdevice as qdevice
 from kvmha.master import system_removal as removal
 from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.modules import loadable
@@ -43,3 +45,31 @@ def nodes_forgotten(
           kvmha_maintenance.nodes_forgotten: []
     """
     return converged(__salt__, __opts__, name, "kvmha_maintenance.forget_plan", spec, allow=allow)
+
+
+@user_errors
+def qdevice_certified(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
+    """Ensure that qnetd runs on ``qdevice.minion``, and has certified each node. On the master.
+
+    .. code-block:: yaml
+
+        The nodes may ask their qnetd server:
+          kvmha_maintenance.qdevice_certified: []
+    """
+    master = Master(__opts__, __pillar__, __context__)
+    return master.converged(name, qdevice.plan, qdevice.apply, spec=spec, allow=allow)
+
+
+@user_errors
+def changed_together(name: str, allow: str = "reload") -> dict[str, Any]:
+    """Make the changes that no node can make alone, as ``kvmha.planned`` found them. On the master.
+
+    .. code-block:: yaml
+
+        Cluster-wide settings are changed on all nodes at once:
+          kvmha_maintenance.changed_together: []
+    """
+    master = Master(__opts__, __pillar__, __context__)
+    return master.converged(name, cluster_wide.plan, cluster_wide.apply, allow=allow)

@@ -15,6 +15,7 @@ from kvmha.core.runner import Result, Runner
 from kvmha.corosync import desired as build
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
+from kvmha.corosync import system_node_key as node_key
 from kvmha.pillar import load
 from tests.domain_leaves import ways, without
 
@@ -197,19 +198,19 @@ def test_another_plan_than_the_one_shown_is_refused(example, changed, lab, conf)
 
 def test_the_key_is_written_for_root_alone_and_never_shown(lab, tmp_path):
     path = tmp_path / "authkey"
-    plan = corosync.apply_authkey(AsNode(), lab, ENCODED, path=path)
+    plan = node_key.apply_authkey(AsNode(), lab, ENCODED, path=path)
     assert path.read_bytes() == KEY
     assert stat.S_IMODE(path.stat().st_mode) == 0o400
     assert ENCODED not in str(plan.to_dict()) and ENCODED[:12] not in str(plan.to_dict())
-    assert plan.changes[0].new == corosync.fingerprint(KEY) and len(plan.changes[0].new) == 8
-    assert not corosync.plan_authkey(AsNode(), lab, ENCODED, path)
+    assert plan.changes[0].new == node_key.fingerprint(KEY) and len(plan.changes[0].new) == 8
+    assert not node_key.plan_authkey(AsNode(), lab, ENCODED, path)
 
 
 def test_a_key_that_others_can_read_is_put_right(lab, tmp_path):
     path = tmp_path / "authkey"
     path.write_bytes(KEY)
     path.chmod(0o644)
-    plan = corosync.apply_authkey(AsNode(), lab, ENCODED, path=path)
+    plan = node_key.apply_authkey(AsNode(), lab, ENCODED, path=path)
     assert plan.text() == "~ corosync:authkey@mode: 0644 -> 0400"
     assert stat.S_IMODE(path.stat().st_mode) == 0o400
 
@@ -217,24 +218,24 @@ def test_a_key_that_others_can_read_is_put_right(lab, tmp_path):
 def test_another_key_under_a_running_corosync_needs_a_stop(lab, tmp_path):
     path = tmp_path / "authkey"
     path.write_bytes(bytes(128))
-    assert corosync.plan_authkey(AsNode(), lab, ENCODED, path).disruption is Disruption.NONE
-    running = corosync.plan_authkey(Running(), lab, ENCODED, path)
+    assert node_key.plan_authkey(AsNode(), lab, ENCODED, path).disruption is Disruption.NONE
+    running = node_key.plan_authkey(Running(), lab, ENCODED, path)
     assert running.disruption is Disruption.CLUSTER_STOP
 
 
 def test_without_a_key_in_pillar_the_plan_says_where_it_comes_from(lab, tmp_path):
     path = tmp_path / "authkey"
-    plan = corosync.plan_authkey(AsNode(), lab, None, path)
+    plan = node_key.plan_authkey(AsNode(), lab, None, path)
     assert plan.changes[0].new == "made on the master at the first run"
     with pytest.raises(KvmhaError, match=r"kvmha_authkey.*hint"):
-        corosync.apply_authkey(AsNode(), lab, None, path=path)
+        node_key.apply_authkey(AsNode(), lab, None, path=path)
     assert not path.exists()
 
 
 @pytest.mark.parametrize("text, message", [("?", "no base64"), ("QUJD", "3 bytes")])
 def test_a_key_that_corosync_would_not_take_is_refused(lab, tmp_path, text, message):
     with pytest.raises(KvmhaError, match=message):
-        corosync.plan_authkey(AsNode(), lab, text, tmp_path / "authkey")
+        node_key.plan_authkey(AsNode(), lab, text, tmp_path / "authkey")
 
 
 # --- status ------------------------------------------------------------------------------------

@@ -16,20 +16,26 @@ import yaml
 from lab.api import Lab
 from lab.model import CHECKOUT
 from tests.cluster.story import Story, background
-from tests.long.base import deployed
+from tests.long.base import LINK, deployed
+
+DISK = "/dev/disk/by-id/scsi-lab-"
 
 
 @contextmanager
-def lived_in(name: str, folder: Path, *, members: int = 3, hosts: int = 3) -> Iterator[Story]:
+def lived_in(
+    name: str, folder: Path, *, members: int = 3, hosts: int = 3, slots: int = 0, **more: Any
+) -> Iterator[Story]:
     """Yield it with ``members`` nodes, on ``hosts``; ``KVMHA_LAB`` names a lab that has it."""
     if given := os.environ.get("KVMHA_LAB"):
         yield Story(Lab(given))
         return
     document = yaml.safe_load((CHECKOUT / "pillar/examples/lab.sls").read_text())["kvmha"]
     document["vms"].append(document["vms"][0] | {"name": "db1", "migrate": True})
-    document["storage"]["filesystems"][0]["max_nodes"] = hosts
+    document["storage"]["filesystems"][0]["max_nodes"] = slots or hosts
+    fast = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}
+    document["storage"]["filesystems"].append(fast | {"max_nodes": slots or hosts})
     document |= {"nodes": document["nodes"][:members], "validate": {}}
-    with deployed(name, {"kvmha": document}, folder, hosts) as story:
+    with deployed(name, {"kvmha": document}, folder, hosts, **more) as story:
         yield story
 
 
@@ -42,11 +48,34 @@ def edited(story: Story) -> Iterator[dict[str, Any]]:
     path.write_text(json.dumps(pillar))
 
 
+def nodes(*numbers: int) -> list[dict[str, Any]]:
+    """Return the pillar's ``nodes`` for these hosts."""
+    return [{"name": f"ha-host{n}", "id": n, "links": [f"{LINK}{n}"]} for n in numbers]
+
+
+def confirm(story: Story) -> str:
+    """Return the argument that confirms a job on the whole cluster."""
+    pillar = yaml.safe_load((story.lab.paths.salt / "srv/pillar/kvmha.sls").read_text())
+    return f"confirm={pillar['kvmha']['cluster']['name']}"
+
+
+@contextmanager
+def undisturbed(story: Story, *vms: str) -> Iterator[None]:
+    """Fail if, within the block, a host is reset, or one of ``vms`` boots or stands still."""
+    before = boots(story), [starts(story, vm) for vm in vms]
+    counts = {vm: story.counts(vm)[-1] for vm in vms}
+    yield
+    assert (boots(story), [starts(story, vm) for vm in vms]) == before
+    assert all(story.counts(vm)[-1] > count for vm, count in counts.items())
+
+
 def run(story: Story, command: str, status: int = 0) -> str:
     """Type ``salt-run kvmha.COMMAND``; return what it printed."""
     began = time.monotonic()
     done = story.lab.master.run(f"salt-run kvmha.{command} 2>&1", timeout=1800, check=False)
-    print(f"# salt-run kvmha.{command}  ({time.monotonic() - began:.0f} s)\n{done.stdout}")
+    print(
+        f"# salt-run kvmha.{command}  ({time.monotonic() - began:.0f} s)\n{done.stdout}", flush=True
+    )
     assert done.returncode == status, done.stdout
     return str(done.stdout)
 

@@ -50,9 +50,8 @@ def disruption(address: str, action: Action, transport: str) -> Disruption:
         # corosync.conf(5), "To add a new node". Who leaves must be stopped first.
         is_reloaded = action is Action.CREATE
     elif _LINK.match(path):
-        # knet's links can be added and removed. An address that moves cuts the nodes that have
-        # read it from those that have not.
-        is_reloaded = transport == "knet" and action in (Action.CREATE, Action.DELETE)
+        # knet's links can be added and removed; one whose address moves is first removed.
+        is_reloaded = transport == "knet"
     else:
         is_reloaded = path in _reloadable() or any(
             f"{path}.".startswith(f"{section}.") for section in _RELOADABLE_SECTIONS

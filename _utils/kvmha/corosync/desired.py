@@ -172,6 +172,9 @@ def _decide(builder: _Builder, spec: ClusterSpec) -> None:
     builder.set("totem.version", "2")
     builder.set("totem.cluster_name", spec.cluster.name)
     _nodelist(builder, spec.nodes)
+    for quorum in () if spec.qdevice.present else builder.document.sections("quorum"):
+        for device in quorum.sections("device"):
+            quorum.drop(device)
     settings: Any = dataclasses.replace(corosync, nodelist=(), transport=transport)
     if not (corosync.knet or corosync.encrypts or corosync.totem.secauth):
         # corosync 3 encrypts over knet only; corosync 2 is told by secauth.

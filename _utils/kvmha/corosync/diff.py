@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable
 from dataclasses import replace
+from itertools import product
 
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.secrets import HIDDEN
@@ -15,6 +18,8 @@ from kvmha.corosync.format_conf import (
     identity,
     is_placeholder,
     nodes,
+    parse,
+    render,
     same_node,
 )
 
@@ -67,6 +72,33 @@ def is_departure(change: Change) -> bool:
     """Tell whether ``change`` takes a whole node out of the nodelist."""
     is_node = corosync_cost.bare(change.address) == f"{FILE}:nodelist.node"
     return is_node and change.action is Action.DELETE
+
+
+def is_of_device(change: Change) -> bool:
+    """Tell whether ``change`` is one of the qdevice."""
+    return change.address.startswith(f"{FILE}:quorum.device.")
+
+
+def links_leaving(changes: Iterable[Change]) -> set[int]:
+    """Return the links beside link 0 that ``changes`` take away, or give other addresses."""
+    addresses = " ".join(change.address for change in changes if change.old)
+    return set(map(int, re.findall(r"\.ring([1-7])_addr", addresses)))
+
+
+def without_moved_links(text: str, changes: Iterable[Change]) -> str:
+    """Return corosync.conf without the links whose addresses change; nothing if there are none.
+
+    A running corosync refuses another address, but lets a link go and come.
+    """
+    moved = links_leaving(change for change in changes if change.action is Action.UPDATE)
+    document = parse(text)
+    for node, number in product(nodes(document), moved):
+        node.set(f"ring{number}_addr", None)
+    for totem in document.sections("totem"):
+        for interface in totem.sections("interface"):
+            if interface.get("linknumber") in set(map(str, moved)):
+                totem.drop(interface)
+    return render(document) if moved else ""
 
 
 def leaves_2(change: Change) -> bool:

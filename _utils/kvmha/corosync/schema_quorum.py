@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.corosync.schema_parts import Free, more
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import optional_field, reloadable_field
+from kvmha.schema.fields import Removable, field, optional_field, reloadable_field, state
 
 
 @vocabulary(frozen=True)
@@ -115,3 +115,17 @@ class Quorum:
     )
     device: Device = optional_field("object", "A qdevice.", of=Device)
     more: Free = more({"quorumdev_poll": "10000"})
+
+
+@vocabulary(frozen=True)
+class Qdevice(Removable):
+    """``qdevice``: what a quorum device needs beside `corosync.quorum.device`."""
+
+    minion: str = field(
+        "text",
+        "Salt minion of the qnetd server: deployments set it up, and get the nodes their"
+        " certificates. Its own pillar must list the cluster under `kvmha_qnetd`.",
+        default="",
+        example="qnetd.example.org",
+    )
+    state: str = state("`absent` removes the qdevice from the cluster.", example="present")

@@ -2,26 +2,26 @@
 
 from __future__ import annotations
 
-import base64
-import binascii
 import hashlib
 import re
-import stat
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
-from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.corosync import desired as build
 from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import export
+from kvmha.corosync import format_cmap as corosync_cmap
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import format_tools as corosync_tools
+from kvmha.corosync import system_qdevice as qdevice
 from kvmha.corosync import system_started_with as started_with
 from kvmha.corosync import validate_version as corosync_version
 from kvmha.host import platforms
@@ -37,7 +37,7 @@ _UPGRADE = (
     "nodes that still have corosync 2 form no cluster with this one: first upgrade them all, with"
     " the cluster stopped on every node"
 )
-MADE_ON_MASTER = "made on the master at the first run"
+SWITCHING = "kvmha.switching"  # in corosync's map while it has not read its new key
 
 
 def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
@@ -98,20 +98,84 @@ def apply_conf(
         return plan
     if live:
         accepts(runner, text)
-    if plan.disruption is Disruption.RELOAD:
-        files.write(_unread(path), "")
-    files.write(path, text)
-    if plan.disruption is Disruption.RELOAD:
-        try:
-            runner.run(RELOAD, hint="the file was put back; see the log of corosync")
-        except CommandFailed:
-            if before is not None:
-                files.write(path, before)
-            if before != text:
-                files.remove(_unread(path))
-            raise
-        files.remove(_unread(path))
+    if plan.disruption is not Disruption.RELOAD:
+        files.write(path, text)
+        return plan
+    if between := corosync_diff.without_moved_links(before or "", plan.changes):
+        write_and_reload(runner, between, before, path)
+    has_device = bool(corosync_conf.at(corosync_conf.parse(text), "quorum.device"))
+    of_device = any(map(corosync_diff.is_of_device, plan.changes))
+    with qdevice.restarted(runner, is_wanted=has_device) if of_device else nullcontext():
+        write_and_reload(runner, text, between or before, path)
     return plan
+
+
+def write_and_reload(runner: Runner, text: str, before: str | None, path: Path = CONF) -> None:
+    """Write ``text``, and have corosync read it; put ``before`` back when it refuses."""
+    refuse_while_switching(runner)
+    files.write(_unread(path), "")
+    files.write(path, text)
+    try:
+        runner.run(RELOAD, hint="the file was put back; see the log of corosync")
+    except CommandFailed:
+        if before is not None:
+            files.write(path, before)
+        if before != text:
+            files.remove(_unread(path))
+        raise
+    files.remove(_unread(path))
+
+
+def is_switching(runner: Runner) -> bool:
+    """Tell whether this node has a new key or cipher on its disk that corosync has not read."""
+    return SWITCHING in corosync_cmap.values(_map(runner, SWITCHING))
+
+
+def refuse_while_switching(runner: Runner) -> None:
+    """Raise Refused then: every node takes part in a reload, and some may have the old key."""
+    if is_switching(runner):
+        raise Refused("a change of corosync's key was cut short", hint="salt-run kvmha.deploy")
+
+
+def running(runner: Runner) -> corosync_conf.Section:
+    """Return the corosync.conf that corosync runs with; an empty one where it does not run."""
+    return corosync_cmap.parse(_map(runner, *corosync_cmap.KEYS))
+
+
+def _map(runner: Runner, *prefixes: str) -> str:
+    done = runner.attempt(["corosync-cmapctl", *prefixes])
+    return done.stdout if done and done.returncode == 0 else ""
+
+
+def _refuse_risks(runner: Runner, changes: Sequence[Change], path: Path) -> None:
+    """Refuse to take a vote or a link away, even for a moment, that the cluster depends on now."""
+    names = node_names(files.read(path))
+    staying = set(names.values()) - {c.hits[0] for c in changes if corosync_diff.is_departure(c)}
+    now = quorum(runner, path) if any(map(corosync_diff.is_of_device, changes)) else None
+    if now and now.quorate and (away := ", ".join(sorted(staying - set(now.members)))):
+        text = f"the qdevice is not changed while {away} is away: the cluster could lose quorum"
+        raise Refused(text, hint="bring it back first")
+    if leaving := corosync_diff.links_leaving(changes):
+        links = corosync_tools.links(runner.run(["corosync-cfgtool", "-s"], ok=None).stdout, names)
+        reached = {peer for _, peer, is_up in links if is_up}
+        kept = {peer for number, peer, is_up in links if is_up and number not in leaving}
+        if cut := ", ".join(sorted(reached - kept)):
+            text = f"{cut} is reached only over a link that is to change"
+            raise Refused(text, hint="repair link 0 first; see: corosync-cfgtool -s")
+
+
+def _as_running(runner: Runner, changes: tuple[Change, ...]) -> tuple[Change, ...]:
+    """Take the stop off values that were edited in the file alone: corosync has the right ones."""
+    stops = [change for change in changes if change.disruption is Disruption.CLUSTER_STOP]
+    in_use = corosync_conf.flatten(running(runner)) if stops else {}
+    return tuple(
+        replace(change, disruption=Disruption.RELOAD)
+        if change in stops
+        and change.new
+        and in_use.get(change.address.partition(":")[2]) == change.new
+        else change
+        for change in changes
+    )
 
 
 def _unread(path: Path) -> Path:
@@ -150,13 +214,15 @@ def _observe_conf(
     changes = corosync_diff.diff(old, new, running=False)
     if changes and old is not None and live and is_running(runner):
         changes = _with_departures(runner, corosync_diff.diff(old, new, running=True), path)
+        changes = _as_running(runner, changes)
+        _refuse_risks(runner, changes, path)
         worst = max(change.disruption for change in changes)
         if worst is Disruption.NONE:
             notes.append("corosync runs with its package's placeholder: restart it afterwards")
         elif worst is Disruption.CLUSTER_STOP:
             notes.append("takes effect when corosync starts again, on all nodes together")
-        if any(f"{corosync_conf.FILE}:quorum.device." in change.address for change in changes):
-            notes.append("corosync-qdevice reads its part when it is restarted")
+        if any(map(corosync_diff.is_of_device, changes)):
+            notes.append("corosync-qdevice is restarted: its votes are missing for some seconds")
     elif live and any(map(corosync_diff.leaves_2, changes)):
         changes, impact = corosync_diff.with_upgrade(changes), (_UPGRADE,)
     elif live and _unread(path).exists() and is_running(runner):
@@ -233,83 +299,6 @@ def sha256(data: str | bytes) -> str:
     """Return the SHA-256 of ``data`` in hexadecimal digits."""
     raw = data.encode(errors="surrogateescape") if isinstance(data, str) else data
     return hashlib.sha256(raw).hexdigest()
-
-
-# --- authkey -----------------------------------------------------------------------------------
-
-
-def plan_authkey(
-    runner: Runner, spec: ClusterSpec, encoded: str | None, path: Path = AUTHKEY
-) -> Plan:
-    """Return what would change in ``authkey``; only fingerprints of keys are shown."""
-    current = path.read_bytes() if path.exists() else None
-    base = fingerprint(current) if current else "no key"
-    if not needs_key(spec):
-        return Plan((), base, ("the transport is not encrypted: no key is needed",))
-    if not encoded:
-        if current:
-            return Plan((), base, (f"pillar has no kvmha_authkey: the key here stays ({base})",))
-        return Plan((Change(Action.CREATE, "corosync:authkey", None, MADE_ON_MASTER),), base)
-    desired = decoded(encoded)
-    changes = []
-    if current != desired:
-        live = current is not None and is_running(runner) and not _is_placeholder(path)
-        cost = Disruption.CLUSTER_STOP if live else Disruption.NONE
-        old = base if current else None
-        changes.append(Change.between("corosync:authkey", old, fingerprint(desired), cost))
-    elif (mode := stat.S_IMODE(path.stat().st_mode)) != 0o400:
-        changes.append(Change(Action.UPDATE, "corosync:authkey@mode", f"{mode:04o}", "0400"))
-    return Plan(tuple(changes), base)
-
-
-def apply_authkey(
-    runner: Runner,
-    spec: ClusterSpec,
-    encoded: str | None,
-    expect: str | None = None,
-    path: Path = AUTHKEY,
-) -> Plan:
-    """Write ``authkey``, readable by root alone; a running corosync keeps the one it has read."""
-    plan = plan_authkey(runner, spec, encoded, path)
-    plan.refuse_stale(expect)
-    if not plan:
-        return plan
-    if not encoded:
-        raise KvmhaError(
-            "pillar has no kvmha_authkey: there is no key to write",
-            hint="salt-run state.orchestrate kvmha makes one; or put 128 random bytes as base64",
-        )
-    files.write(path, decoded(encoded), mode=0o400)
-    return plan
-
-
-def needs_key(spec: ClusterSpec) -> bool:
-    """Tell whether the transport that ``spec`` describes uses a key."""
-    return spec.corosync.encrypts
-
-
-def decoded(encoded: str) -> bytes:
-    """Return the key in base64 text; raise KvmhaError when it is none that corosync takes."""
-    try:
-        key = base64.b64decode("".join(encoded.split()), validate=True)
-    except binascii.Error:
-        raise KvmhaError("kvmha_authkey is no base64 text", hint="base64 -w0 authkey") from None
-    if not 128 <= len(key) <= 4096:  # TOTEM_PRIVATE_KEY_LEN_MIN and _MAX of corosync 3
-        raise KvmhaError(
-            f"kvmha_authkey holds {len(key)} bytes, corosync takes 128 to 4096",
-            hint="make one with corosync-keygen",
-        )
-    return key
-
-
-def fingerprint(key: bytes) -> str:
-    """Return what may be shown of a key: 8 hexadecimal digits of its SHA-256."""
-    return sha256(key)[:8]
-
-
-def _is_placeholder(authkey: Path) -> bool:
-    text = files.read(authkey.with_name("corosync.conf"))
-    return text is not None and corosync_conf.is_placeholder(corosync_conf.parse(text))
 
 
 # --- status ------------------------------------------------------------------------------------

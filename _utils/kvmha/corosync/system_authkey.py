@@ -45,7 +45,12 @@ def make(path: Path, *, owner: str = "") -> None:
     ``owner`` is the user the master runs as, who must be able to read it.
     """
     if not path.exists():
-        keep(path, secrets.token_bytes(_LENGTH), mode=0o600, owner=owner)
+        renew(path, owner=owner)
+
+
+def renew(path: Path, *, owner: str = "") -> None:
+    """Write a new random key in any case."""
+    keep(path, secrets.token_bytes(_LENGTH), mode=0o600, owner=owner)
 
 
 def sign(path: Path, challenge: str) -> str:

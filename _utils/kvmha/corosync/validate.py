@@ -28,6 +28,14 @@ def cluster_name_fits(spec: ClusterSpec) -> Iterator[Problem]:
         yield Problem("cluster.name", message, hint, "CLUSTER_NAME_LONG")
 
 
+@rule("nodes", "validate.failover")
+def nodes_are_enough(spec: ClusterSpec) -> Iterator[Problem]:
+    """Want two nodes for a test of failover: the virtual machine needs somewhere else to go."""
+    if len(spec.nodes) < 2 and spec.validate.failover:
+        hint = "add one, or set validate.failover: false"
+        yield Problem("nodes", "a failover needs a second node", hint, "NODES_TOO_FEW")
+
+
 @rule()
 def node_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
     """Want a name per node: Pacemaker knows nodes by name (corosync.conf(5), nodelist)."""

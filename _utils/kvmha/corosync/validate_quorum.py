@@ -67,6 +67,21 @@ def qdevice_decides_alone(spec: ClusterSpec) -> Iterator[Problem]:
             yield Problem(f"corosync.quorum.{key}", message, hint, "QDEVICE_DISABLED")
 
 
+@rule(f"{_DEVICE}.model", "qdevice.minion", "qdevice.state", "nodes[].name", "nodes[].minion")
+def qdevice_keys_agree(spec: ClusterSpec) -> Iterator[Problem]:
+    """Want ``qdevice`` to fit corosync's part, and its server outside (corosync-qnetd(8))."""
+    model, server = spec.corosync.quorum.device.model, spec.qdevice.minion
+    if model and not spec.qdevice.present:
+        message = f"is absent, but {_DEVICE} describes one"
+        yield Problem("qdevice.state", message, "take one of them out", "QDEVICE_DISAGREES")
+    if server and not model:
+        message = f"names a server, but there is no {_DEVICE}"
+        yield Problem("qdevice.minion", message, "add that, or take this out", "QDEVICE_DISAGREES")
+    elif any(node.minion_id == server for node in spec.nodes):
+        message = f"{server} is a node: two votes would be lost with it"
+        yield Problem("qdevice.minion", message, "name another host", "QDEVICE_ON_NODE")
+
+
 @rule(f"{_DEVICE}.model", f"{_NET}.host")
 def qdevice_is_complete(spec: ClusterSpec) -> Iterator[Problem]:
     """Want a model for a qdevice, and a server for model net (corosync-qdevice(8))."""

@@ -20,6 +20,7 @@ def of_plan(
     kept: Sequence[str] = (),
     pending: Sequence[str] = (),
     health: Sequence[str] = (),
+    running: Sequence[str] = (),
     unsure: Collection[str] = (),
 ) -> dict[str, Any]:
     """Return plain data of ``plan`` for the cluster of ``nodes``.
@@ -31,7 +32,8 @@ def of_plan(
     that is away), ``starts`` ({VM: host} of new ones), ``pending`` ([VMs] that take a change when
     they next start), ``later`` (what is known only when something before it was done), and what is
     handed over: ``problems`` (why it is refused), ``health`` (what is wrong with the cluster now),
-    ``notes``, ``kept``. No start is promised for the VMs that are ``unsure``.
+    ``notes``, ``kept``, ``running`` (values in use that only a restart changes).
+    No start is promised for the VMs that are ``unsure``.
     """
     refused = [printable.line(line.text(nodes)) for line in plan.refused]
     return {
@@ -48,6 +50,7 @@ def of_plan(
             vm: host for vm, host in starts(plan.whole.placement).items() if vm not in unsure
         },
         "pending": list(dict.fromkeys(map(printable.line, [*pending, *plan.whole.pending]))),
+        "running": list(map(printable.line, running)),
         "later": list(map(printable.line, later)),
         "problems": list(problems),
         "health": list(map(printable.line, health)),

@@ -20,7 +20,7 @@ from kvmha.schema.cluster import ClusterSpec
 
 STOP = Disruption.CLUSTER_STOP
 COMMAND = "salt-run kvmha.deploy allow=cluster_stop"
-ALL = "all nodes have to stop before one starts: see docs/how-to/fencing.md, Stop the whole cluster"
+ALL = "all nodes have to stop before one starts: salt-run kvmha.stop, then kvmha.start"
 _WATCHDOG = "SBD_WATCHDOG_TIMEOUT"
 
 

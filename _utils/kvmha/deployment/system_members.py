@@ -35,11 +35,11 @@ def plan(
     Refused when none of them was a node before or has that key: then they are another cluster of
     the same name. Raises it for nodes of another cluster, too.
     """
-    name, known = spec.cluster.name, read(config_dir)
+    name, known = folder_of(config_dir, spec).name, read(config_dir)
     path = authkey.path_of(config_dir, name)
     minions, before = _minions(spec), known.get(name, frozenset())
     _refuse_foreign(config_dir, name, minions, known)
-    if path.exists() and not minions <= before:
+    if name != spec.cluster.name or (path.exists() and not minions <= before):
         _refuse_strangers(name, path, before, proofs)
     changes = []
     if before != minions:
@@ -47,7 +47,23 @@ def plan(
         changes.append(Change.between(f"master:members[{name}]", old, new))
     if "kvmha_authkey" not in pillar and not path.exists():
         changes.append(Change(Action.CREATE, f"master:{path}", None, "a random key"))
+    if name != spec.cluster.name:
+        changes.append(Change(Action.UPDATE, "master:cluster", name, spec.cluster.name))
     return Plan(tuple(changes))
+
+
+def folder_of(config_dir: Path, spec: ClusterSpec) -> Path:
+    """Return the master's folder of ``spec``: under a former name until ``apply`` has renamed it.
+
+    That one must have the very same minions, or any pillar could claim the key of another cluster.
+    """
+    own = authkey.path_of(config_dir, spec.cluster.name).parent
+    if spec.cluster.former_names and not own.exists():
+        known = read(config_dir)
+        for name in spec.cluster.former_names:
+            if known.get(name) == _minions(spec):
+                return own.with_name(name)
+    return own
 
 
 def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -> None:
@@ -56,6 +72,8 @@ def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -
     if not todo:
         return
     with authkey.alone(config_dir, owner=owner):
+        if (former := folder_of(config_dir, spec)) != path.parent:
+            files.rename(former, path.parent)
         # Before the key: a run that ends between the two must not take the nodes for strangers.
         text = json.dumps(sorted(_minions(spec))) + "\n"
         authkey.keep(path.with_name(_FILE), text.encode(), mode=0o600, owner=owner)
@@ -99,7 +117,7 @@ def _refuse_foreign(
             lines.append(
                 f"{', '.join(taken)}: belongs to cluster {other} of this master (hint: deploy"
                 f" {other} without it first; if {other} is no more: rm -r {folder}; if it was"
-                f" renamed: mv {folder} {folder.with_name(name)})"
+                f" renamed: cluster.former_names: [{other}], with the same nodes)"
             )
     if lines:
         raise Refused("\n".join(lines))

@@ -11,7 +11,6 @@ from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.corosync import desired as corosync_desired
-from kvmha.corosync import format_cmap as corosync_cmap
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_started_with as started_with
@@ -45,13 +44,8 @@ def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tu
     desired = corosync_desired.build(spec, corosync_conf.parse(text) if text is not None else None)
     return (
         *restarts.of_sbd(spec, started_with.variables(root / "proc"), timeout),
-        *restarts.of_corosync(_running(runner), desired),
+        *restarts.of_corosync(corosync.running(runner), desired),
     )
-
-
-def _running(runner: Runner) -> corosync_conf.Section:
-    done = runner.attempt(["corosync-cmapctl", *corosync_cmap.KEYS])
-    return corosync_cmap.parse(done.stdout if done and done.returncode == 0 else "")
 
 
 def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], None]) -> None:

@@ -200,6 +200,8 @@ def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> build.Obs
     is_noted = blockdev.read_note(device) == consent.owner(spec.cluster.name)
     known = is_noted or f'name="cluster-name" value="{spec.cluster.name}"' in host.cib()
     serves = (bool(others) or not known) and " sbd (pid " in openers.opener(device)
+    # While kvmha holds the cluster stopped, sbd cannot vouch for the disk that it has just used.
+    serves |= is_noted and services.is_masked("corosync")
     return build.ObservedDevice(
         signatures,
         header,

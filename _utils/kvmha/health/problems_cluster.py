@@ -63,6 +63,15 @@ def held(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         yield Problem(", ".join(names), "the cluster services are masked", hint, "CLUSTER_STOPPED")
 
 
+def erased(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield that Pacemaker has nothing but orphans: new fencing devices would reset their hosts."""
+    for node in status.snapshot.trusted:
+        orphans = {name for name, states in node.troubles.items() if "orphaned" in states}
+        if orphans and orphans == set(node.resources):
+            text = "the CIB has no resources, and Pacemaker stops all that ran: was it erased?"
+            yield Problem("", text, "docs/how-to/backup.md#the-cib-was-erased", "CIB_ERASED")
+
+
 def _partitioned(partitions: tuple[Partition, ...]) -> Problem:
     listed = " | ".join(map(cluster_text, partitions))
     names = [name for part in partitions for name in part.members]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core.plan import Plan
+from kvmha.corosync import system_node_key as node_key
 from kvmha.deployment import system_members as members
 from kvmha.health import answers
 from kvmha.master.system_salt import Master
@@ -33,6 +34,14 @@ def apply(
     todo.refuse_stale(expect)
     members.apply(master.config_folder, cluster, todo, owner=master.opts.get("user", ""))
     return todo.to_dict()
+
+
+def current(master: Master, cluster: ClusterSpec) -> bytes | None:
+    """Return the key that the nodes get; None where the master does not have it."""
+    if encoded := master.pillar.get("kvmha_authkey"):
+        return node_key.decoded(encoded)
+    path = master.folder_of(cluster) / "authkey"
+    return path.read_bytes() if path.exists() else None
 
 
 def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:

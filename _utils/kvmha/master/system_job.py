@@ -73,8 +73,9 @@ class Job:
         raise Refused("no node that answers has quorum", hint="salt-run kvmha.status")
 
     def call(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
-        """Call ``kvmha_maintenance.FUNCTION`` on ``nodes`` at once; return node -> answer."""
-        function, kwargs = f"kvmha_maintenance.{function}", {"spec": self.pillar, **kwargs}
+        """Call ``function``, by default one of ``kvmha_maintenance``; return node -> answer."""
+        function = function if "." in function else f"kvmha_maintenance.{function}"
+        kwargs = {"spec": self.pillar, **kwargs}
         return call_all_minions(self.master.cmd, self.cluster, function, kwargs, nodes=nodes)
 
     def plan(self, node: str, noun: str, **kwargs: Any) -> Plan:

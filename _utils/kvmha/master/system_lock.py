@@ -29,23 +29,44 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
     user saw in a preview no longer holds after that job.
     """
     name = cluster.cluster.name
-    path = Path(master.opts["cachedir"], "kvmha", f"{name}.lock")
+    path = _path(master, cluster)
     if path in _held:
         return
-    holder = path.with_suffix(".job")
     try:
         files.make_folder(path.parent, mode=0o700)
         is_ours = _try_lock(path)
         if is_ours:
-            files.write(holder, f"{job} since {utc(time.time())} (PID {os.getpid()})")
+            files.write(
+                path.with_suffix(".job"), f"{job} since {utc(time.time())} (PID {os.getpid()})"
+            )
     except OSError as error:
         raise KvmhaError(f"cannot lock cluster {name} in {path.parent}: {error.strerror}") from None
     if not is_ours:
-        other = printable.line(files.read(holder) or "another job")
         raise Refused(
-            f"cluster {name} is busy with {other}; nothing was changed",
+            f"cluster {name} is busy with {_job(path)}; nothing was changed",
             hint="repeat the command when that has ended; salt-run kvmha.watch follows the cluster",
         )
+
+
+def holder(master: Master, cluster: ClusterSpec) -> str:
+    """Return the job of another process that has locked ``cluster``; nothing if there is none."""
+    path = _path(master, cluster)
+    if path in _held or not path.exists():
+        return ""
+    with files.opened(path, "append") as stream:
+        try:
+            os.lockf(stream.fileno(), os.F_TEST, 0)
+        except (BlockingIOError, PermissionError):
+            return _job(path)
+    return ""
+
+
+def _path(master: Master, cluster: ClusterSpec) -> Path:
+    return Path(master.opts["cachedir"], "kvmha", f"{cluster.cluster.first_name}.lock")
+
+
+def _job(path: Path) -> str:
+    return printable.line(files.read(path.with_suffix(".job")) or "another job")
 
 
 def _try_lock(path: Path) -> bool:

@@ -11,13 +11,13 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Allowance, AllowanceLike, Change, Disruption, Plan
-from kvmha.deployment import cluster_plan, report, restarts
+from kvmha.deployment import cluster_plan, restarts
 from kvmha.health import answers
 from kvmha.master import system_migration as migration
 from kvmha.master import system_preflight as preflight
 from kvmha.master.system_job import Job, refuse
 from kvmha.master.system_salt import Master
-from kvmha.master.system_states import run_states
+from kvmha.master.system_states import require_states
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.steps import before_start, steps
 
@@ -147,9 +147,7 @@ def bring_back(job: Job, node: str, allowed: Allowance, command: str) -> None:
         job.master.progress(f"{node}: bringing its settings up to date")
         minions = [other.minion_id for other in job.cluster.nodes if other.name == node]
         for sls in ("kvmha.node.packages", "kvmha.node.configured"):
-            result = run_states(job.master, minions, sls)
-            if not result["result"]:
-                raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))
+            require_states(job.master, minions, sls)
     job.master.progress(f"{node}: starting the cluster services")
     job.call([node], "start", confirm=job.cluster.cluster.name)
     job.wait("fencing" if set(_away(job)) - {node} else "quorate")  # a dead host is fenced first

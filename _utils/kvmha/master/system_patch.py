@@ -12,6 +12,7 @@ from kvmha.core.values import age
 from kvmha.core.wait import eventually
 from kvmha.maintenance.system_updates import REBOOT
 from kvmha.maintenance.window import next_time
+from kvmha.master import system_backup as backups
 from kvmha.master import system_maintenance as maintenance
 from kvmha.master.system_job import Job, plan_of, refuse
 from kvmha.master.system_salt import Master
@@ -43,7 +44,8 @@ def apply(
     if test:
         return todo.noted(*ends, f"to do it, say confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, f"updates and may reboot {', '.join(turns)}")
-    allowed, notes, longest = allowed.limited_to(todo.changes), [], 0.0
+    allowed, longest = allowed.limited_to(todo.changes), 0.0
+    notes = list(backups.around_change(master, "before package updates").notes)
     for node in turns:
         began = time.time()
         if began + longest > deadline:

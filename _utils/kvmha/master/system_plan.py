@@ -10,7 +10,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Allowance, Change, Disruption, Plan
-from kvmha.deployment import cluster_plan, kept, preview
+from kvmha.deployment import cluster_plan, cluster_wide, kept, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.health import answers, gates, system_gather
 from kvmha.health.problems import problems
@@ -18,13 +18,16 @@ from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.master import system_authkey as authkey
+from kvmha.master import system_cluster_wide as together
 from kvmha.master import system_failover as failover
 from kvmha.master import system_lock as lock
 from kvmha.master import system_migration as migration
 from kvmha.master import system_preflight as preflight
+from kvmha.master import system_qdevice as qdevice
 from kvmha.master import system_removal as removal
 from kvmha.master import system_restart as restart
 from kvmha.master import system_silence as silence
+from kvmha.master.system_job import Job
 from kvmha.master.system_salt import OUT, Master
 from kvmha.master.system_states import ABLE, LIMIT, PLAN
 from kvmha.salt_adapter import sls
@@ -54,7 +57,11 @@ def plan(
     out = master.context[OUT] = snapshot.out_of_service
     observed = {node: answer for node, answer in observed.items() if node not in out}
     ready = preflight.check(master, spec, observed, window)
-    planned = cluster_plan.planned(observed)
+    ready["problems"] += texts(silence.causes(master, cluster, snapshot))
+    job = Job(master, pillar, cluster, snapshot)
+    if rest := together.unfinished(job):
+        return _continuation(job, rest, ready["problems"])
+    planned, obstacles = _after_cluster_wide(job, listed, cluster_plan.planned(observed))
     able = cluster.node(cluster_plan.chosen(planned))
     master.context[ABLE] = able.minion_id if able else ""
     unknown = list(cluster_plan.unplanned(listed, planned))
@@ -65,7 +72,7 @@ def plan(
         for kind in (cluster_plan.REFUSED, cluster_plan.LATER, cluster_plan.VM_BROKEN)
     )
     status = combined(cluster, snapshot)
-    stopped = texts(problems(cluster, status, ["held"]))
+    stopped = texts(problems(cluster, status, ["held", "erased"]))
     needed = list(cluster_plan.disruptions(listed, planned))
     is_up = any(node.pacemaker for node in snapshot.nodes)
     health = problems(cluster, status, gates.gate("validated").aspects) if is_up else ()
@@ -77,7 +84,7 @@ def plan(
         [node.name for node in cluster.nodes],
         problems=[
             *ready["problems"],
-            *texts(silence.causes(master, cluster, snapshot)),
+            *obstacles,
             *stopped,
             *_not_without(out, needed),
             *refused,
@@ -87,15 +94,46 @@ def plan(
         notes=[*ready["notes"], *status.marks, *_waiting(out), *own.notes],
         kept=ready["kept"],
         pending=[vm for node in snapshot.nodes for vm in node.pending],
+        running=list(_running(listed, planned, snapshot)),
         unsure=cluster_plan.unplanned_vms(listed, planned),
         health=broken + texts(problem for problem in health if problem.code != NOT_DEPLOYED),
     )
+
+
+def _after_cluster_wide(
+    job: Job, listed: Sequence[Step], planned: cluster_plan.Answers
+) -> tuple[cluster_plan.Answers, list[str]]:
+    """Plan what all nodes take together; return what is left for each, and the obstacles."""
+    todo, reasons = together.priced(job, cluster_wide.of_answers(planned))
+    job.master.context[together.TODO] = todo
+    reasons += answers.grouped(answers.broken(planned, "cluster_wide"), planned)
+    return cluster_wide.remaining(listed, planned, todo), reasons
+
+
+def _continuation(job: Job, rest: Plan, problems: Sequence[str]) -> dict[str, Any]:
+    """Return the plan for a cluster that a deployment has left stopped: little else can be seen."""
+    allowed = allowance(job.master.pillar)
+    job.master.context.update({together.TODO: rest, LIMIT: allowed.limited_to(()).to_dict()})
+    whole = cluster_plan.joined([Part({CLUSTER: rest})], allowed)
+    later = ["all other changes; those that interrupt a VM need another run"]
+    return preview.of_plan(whole, [], problems=problems, later=later)
+
+
+def _running(
+    listed: Sequence[Step], planned: cluster_plan.Answers, snapshot: Snapshot
+) -> Iterator[str]:
+    """Yield what services and guests run with, and take from the pillar only when they restart."""
+    restarts = cluster_plan.parts(listed, planned)[listed.index(Step(RESTART))]
+    yield from (line.text(planned) for line in cluster_plan.joined([restarts], Allowance()).lines)
+    for node in snapshot.nodes:
+        yield from (f"running VM: {line}" for lines in node.pending.values() for line in lines)
 
 
 def _rehearse(cluster: ClusterSpec, observed: answers.Observations) -> None:
     """Read all that a plan reads of the answers, so that nonsense is put down to its node."""
     listed, planned = steps(cluster), cluster_plan.planned(observed)
     list(cluster_plan.unplanned(listed, planned))
+    cluster_wide.remaining(listed, planned, Plan(cluster_wide.of_answers(planned)))
     whole = cluster_plan.joined(cluster_plan.parts(listed, planned), Allowance())
     preview.text(preview.of_plan(whole, []))
     kept.lines(address for answer in planned.values() for address in answer.get("kept", ()))
@@ -148,6 +186,8 @@ class _Own:
         """Yield the plans of the nodes' steps, and those of the master at their places."""
         yield self._part(CLUSTER, self._removal)
         yield self._keys(authkey.plan)
+        yield self._part(CLUSTER, lambda: qdevice.plan(self.master, self.pillar))
+        yield self._part(CLUSTER, lambda: together.plan(self.master))
         parts = cluster_plan.in_order(self.cluster, listed, cluster_plan.parts(listed, planned))
         for step, part in zip(listed, parts, strict=True):
             if step.function != RESTART:

@@ -6,18 +6,13 @@ stay forget them afterwards, by their own states.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 from typing import Any
 
-from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.core.serialize import from_json
 from kvmha.core.wait import eventually
-from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import restarts
 from kvmha.deployment import system_members as members
 from kvmha.health.snapshot import Snapshot
@@ -29,6 +24,7 @@ from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.schema.cluster import ClusterSpec
 
+_RETIRED = "retired_ids.json"
 _SILENT = "kvmha_silent"  # in the context: former minions that this run has waited for in vain
 
 
@@ -48,7 +44,7 @@ class _Removal:
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return what is to be done to the nodes that have left the pillar; mostly nothing."""
     pillar, cluster = master.cluster(spec)
-    if not _minions(master, cluster):
+    if not former_minions(master, cluster):
         return Plan().to_dict()
     return of_snapshot(master, pillar, cluster, observe(master, cluster, pillar)).to_dict()
 
@@ -86,14 +82,13 @@ def apply(
         return f"{names}: still a member of the cluster" if names else ""
 
     eventually(still_there, timeout=cluster.deadlines.membership / 1000)
-    retired = _retired(job) | {number: name for name, number in removal.ids.items()}
-    text = json.dumps(retired, sort_keys=True) + "\n"
-    authkey.keep(_path(job), text.encode(), mode=0o600, owner=master.opts.get("user", ""))
+    retired = retired_ids(job) | {number: name for name, number in removal.ids.items()}
+    master.keep(cluster, _RETIRED, retired)
     return todo.to_dict()
 
 
 def _removal(job: Job) -> _Removal:
-    removal, minions = _Removal(), _minions(job.master, job.cluster)
+    removal, minions = _Removal(), former_minions(job.master, job.cluster)
     present = {name for node in job.snapshot.nodes for name in node.members}
     removal.running = sorted(present - {node.name for node in job.cluster.nodes})
     if minions and any(node.pacemaker for node in job.snapshot.nodes):
@@ -129,7 +124,7 @@ def _plan(job: Job, removal: _Removal) -> Plan:
         changes += [
             replace(change, disruption=cost, hits=(leave.base,)) for change in leave.changes
         ]
-    retired, reached = _retired(job), {leave.base for leave in removal.leaves.values()}
+    retired, reached = retired_ids(job), {leave.base for leave in removal.leaves.values()}
     new = {name: number for name, number in removal.ids.items() if number not in retired}
     changes += [
         Change(Action.CREATE, f"master:retired_id[{number}]", None, name)
@@ -165,9 +160,9 @@ def _objections(job: Job, removal: _Removal) -> Iterator[str]:
 
 def _reused_ids(job: Job, leaving: Mapping[str, str]) -> Iterator[str]:
     """DLM and Pacemaker know nodes by id, and would take a new host for the old one."""
-    taken = _retired(job) | {number: name for name, number in leaving.items()}
+    taken = retired_ids(job) | {number: name for name, number in leaving.items()}
     used = [int(number) for number in taken if number.isdigit()]
-    free = max(*used, *(node.id for node in job.cluster.nodes)) + 1
+    free = max([*used, *(node.id for node in job.cluster.nodes)]) + 1
     for node in job.cluster.nodes:
         if (former := taken.get(str(node.id), node.name)) != node.name:
             yield f"{node.name}: id {node.id} was that of {former} (hint: id: {free})"
@@ -184,7 +179,8 @@ def _too_many(job: Job) -> Iterator[str]:
         )
 
 
-def _minions(master: Master, cluster: ClusterSpec) -> list[str]:
+def former_minions(master: Master, cluster: ClusterSpec) -> list[str]:
+    """Return the minions that the master knows as nodes, and the pillar no longer does."""
     known = members.read(master.config_folder).get(cluster.cluster.name, frozenset())
     return sorted(known - {node.minion_id for node in cluster.nodes})
 
@@ -198,10 +194,6 @@ def _call(job: Job, minions: list[str], function: str, **kwargs: Any) -> dict[st
     )
 
 
-def _path(job: Job) -> Path:
-    key = authkey.path_of(job.master.config_folder, job.cluster.cluster.name)
-    return key.with_name("retired_ids.json")
-
-
-def _retired(job: Job) -> dict[str, str]:
-    return dict(from_json(files.read(_path(job))))
+def retired_ids(job: Job) -> dict[str, str]:
+    """Return the names of the nodes that were removed, by their ids."""
+    return job.master.record(job.cluster, _RETIRED)

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import functools
+import json
 import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
 
+from kvmha.core import files
 from kvmha.core.converge import converge
 from kvmha.core.errors import KvmhaError
+from kvmha.core.serialize import from_json
+from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import progress
+from kvmha.deployment import system_members as members
 from kvmha.master.system_salt_pillar import DOCUMENT, compiled, document_of_node
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter import signed_client
@@ -110,6 +115,19 @@ class Master:
         """The folder of the master's configuration, where keys and names of nodes are kept."""
         return Path(self.opts["conf_file"]).parent
 
+    def folder_of(self, cluster: ClusterSpec) -> Path:
+        """Return the folder with the key, the backups and the records of ``cluster``."""
+        return members.folder_of(self.config_folder, cluster)
+
+    def keep(self, cluster: ClusterSpec, name: str, record: Mapping[str, Any]) -> None:
+        """Write ``record`` as the file ``name`` into that folder."""
+        data, owner = f"{json.dumps(record, sort_keys=True)}\n".encode(), self.opts.get("user", "")
+        authkey.keep(self.folder_of(cluster) / name, data, mode=0o600, owner=owner)
+
+    def record(self, cluster: ClusterSpec, name: str) -> dict[str, Any]:
+        """Return what ``keep`` has written; nothing where the file is missing or damaged."""
+        return from_json(files.read(self.folder_of(cluster) / name))
+
     def cmd(self, minions: list[str], function: str, **options: Any) -> dict[str, dict[str, Any]]:
         """Call a function on minions, as ``saltutil.cmd``; take signed answers alone.
 
@@ -121,7 +139,10 @@ class Master:
 
     def sync(self, cluster: ClusterSpec, nodes: Collection[str]) -> None:
         """Have ``nodes`` fetch our modules. A process keeps the library that it loaded before."""
-        minions = [node.minion_id for node in cluster.nodes if node.name in nodes]
+        self.sync_minions(cluster, [node.minion_id for node in cluster.nodes if node.name in nodes])
+
+    def sync_minions(self, cluster: ClusterSpec, minions: list[str]) -> None:
+        """Do the same for minions by their ids."""
         if minions:
             seconds = cluster.deadlines.answer // 1000
             signed_client.sync(self.opts["conf_file"], minions, timeout=seconds)
@@ -145,7 +166,11 @@ class Master:
         if not self.opts.get("quiet"):
             progress.say(text, time.monotonic() - began)
         if jid:
-            from salt.utils.event import get_master_event  # noqa: PLC0415
+            self.send_event(f"salt/run/{jid}/progress", {"message": text})
 
-            with get_master_event(self.opts, self.opts["sock_dir"], listen=False) as bus:
-                bus.fire_event({"message": text}, f"salt/run/{jid}/progress")
+    def send_event(self, tag: str, data: dict[str, Any]) -> None:
+        """Put an event on the master's bus."""
+        from salt.utils.event import get_master_event  # noqa: PLC0415
+
+        with get_master_event(self.opts, self.opts["sock_dir"], listen=False) as bus:
+            bus.fire_event(data, tag)

@@ -8,10 +8,12 @@ from typing import Any
 from salt.exceptions import SaltException
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
 from kvmha.master import system_lock as lock
 from kvmha.master.system_salt import Master
 from kvmha.pillar import system as pillar_files
 from kvmha.salt_adapter.log import keep_quiet
+from kvmha.salt_adapter.modules import ended
 
 
 def answer_of(
@@ -29,6 +31,23 @@ def answer_of(
         return {"problems": [with_file(opts, str(error))]}
     finally:
         lock.release()
+
+
+def job(
+    opts: Mapping[str, Any],
+    context: dict[str, Any],
+    function: str,
+    work: Callable[..., dict[str, Any]],
+    minion: str,
+    **options: Any,
+) -> dict[str, Any]:
+    """Return the plan that ``work`` returns for the runner's ``function``; for people as a text."""
+    answer = answer_of(opts, work, None, minion, **options)
+    status = ended(context, "changes" in answer)
+    if "changes" not in answer or not is_for_people(opts, function):
+        return status | answer
+    title = {True: "plan", False: "done", None: function}[options.get("test")]
+    return status | {title: Plan.from_dict(answer).text()}
 
 
 def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:

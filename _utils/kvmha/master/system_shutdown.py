@@ -6,13 +6,17 @@ fenced. All resources stop first, then Pacemaker on all nodes, and only then cor
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Any
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.deployment import restarts
 from kvmha.master.system_job import Job, refuse
 from kvmha.master.system_maintenance import command_for
 from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.modules import refuse_unconfirmed
+
+CHANGING = "stop.json"  # the record of a deployment's stop, on the master
 
 
 def stop(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
@@ -33,11 +37,8 @@ def stop(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, 
         return todo.noted(f"to do it, say confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, "shuts down all VMs and stops the cluster")
     if able:
-        master.progress("shutting down the VMs, and unmounting the shared storage")
-        job.apply(able, "stop_all", resources)
-    master.progress("stopping the cluster services")
-    job.call(names, "stop_pacemaker", confirm=name)
-    job.call(names, "hold", confirm=name)
+        stop_resources(job, resources)
+    stop_services(job, names)
     return Plan(todo.changes, notes=("the hosts may be switched off", again)).to_dict()
 
 
@@ -54,21 +55,52 @@ def start(master: Master, *, confirm: str = "", test: bool = False) -> dict[str,
     if test:
         return todo.noted(f"to do it, say confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, "starts the cluster and all VMs")
-    if names:
-        master.progress("starting the cluster services")
-        job.call(names, "start", confirm=name)
-    job.wait("quorate")
-    master.progress("mounting the shared storage, and starting the VMs")
-    able = job.able()
-    job.apply(able, "stop_all", job.plan(able, "stop_all", stopped=False), stopped=False)
+    start_services(job)
+    start_resources(job)
     job.wait()
     places = (f"{vm} runs on {', '.join(hosts)}" for vm, hosts in job.snapshot.places.items())
     return todo.noted(*places).to_dict()
 
 
+def stop_resources(job: Job, todo: Plan) -> None:
+    """Carry out the plan ``stop_all``."""
+    job.master.progress("shutting down the VMs, and unmounting the shared storage")
+    job.apply(job.able(), "stop_all", todo)
+
+
+def stop_services(job: Job, nodes: Collection[str]) -> None:
+    """Stop and mask the cluster services of ``nodes``, on which no resource is active."""
+    job.master.progress("stopping the cluster services")
+    job.call(nodes, "stop_pacemaker", confirm=job.cluster.cluster.name)
+    job.call(nodes, "hold", confirm=job.cluster.cluster.name)
+
+
+def start_services(job: Job) -> None:
+    """Start the cluster services wherever they do not run; wait until all nodes are members."""
+    nodes = job.snapshot.nodes
+    if names := [node.name for node in nodes if node.held or not node.pacemaker]:
+        job.master.progress("starting the cluster services")
+        delay = not all(node.held for node in nodes)  # else nobody can be fencing anybody
+        job.call(names, "start", delay=delay, confirm=job.cluster.cluster.name)
+    job.wait("quorate")
+
+
+def start_resources(job: Job) -> None:
+    """Let all resources start, and wait until Pacemaker has nothing left to do."""
+    job.master.progress("mounting the shared storage, and starting the VMs")
+    able = job.able()
+    job.apply(able, "stop_all", job.plan(able, "stop_all", stopped=False), stopped=False)
+
+
+def is_changing(job: Job) -> bool:
+    """Tell whether a deployment has begun to stop the cluster, and not started it again."""
+    return (job.master.folder_of(job.cluster) / CHANGING).exists()
+
+
 def _refuse_missing(job: Job) -> None:
     """A cluster that starts fences the nodes that it does not see."""
-    reasons = []
+    half = f"a deployment stopped the cluster, and was cut short (hint: {restarts.COMMAND})"
+    reasons = [half] * is_changing(job)
     for node in job.snapshot.nodes:
         if job.snapshot.reason_of(node.name):
             reasons.append(

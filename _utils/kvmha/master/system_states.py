@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core import printable
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.deployment import report
 from kvmha.deployment.cluster_plan import ClusterPlan
 from kvmha.master.system_salt import Master
 from kvmha.pillar.document import PLANNED
@@ -46,6 +48,13 @@ def run_states(
     for note in notes:
         master.progress(f"  {note}")
     return joined | {"plan": Plan(notes=tuple(notes)).to_dict()}
+
+
+def require_states(master: Master, minions: list[str] | None, sls: str) -> None:
+    """Do the same within a job; raise KvmhaError with the states that failed."""
+    result = run_states(master, minions, sls)
+    if not result["result"]:
+        raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))
 
 
 def _unplanned(master: Master, node: str, done: Plan) -> list[str]:

@@ -20,6 +20,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
+from kvmha.corosync import system_running as corosync_running
+from kvmha.deployment import system_restart as restart
 from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system_services as services
 from kvmha.host.platforms import Platform
@@ -136,6 +138,7 @@ def observe(runner: Runner, spec: ClusterSpec, settings: dict[str, Any]) -> metr
         for part, read in {
             "corosync": lambda: _conf_drift(runner, spec),
             "sbd": lambda: len(sbd.plan_node(runner, spec, settings["sbd_config"]).changes),
+            "running": lambda: _running_drift(runner, spec),
             "cib": lambda: _cib_drift(runner, spec, settings["fencing_agent"]),
         }.items()
     }
@@ -164,6 +167,11 @@ def _disk(path: str) -> tuple[str, dict[str, str]]:
 
 def _conf_drift(runner: Runner, spec: ClusterSpec) -> int:
     return len(corosync.plan_conf(runner, corosync.fitted(runner, spec, {}), live=False).changes)
+
+
+def _running_drift(runner: Runner, spec: ClusterSpec) -> int:
+    spec = corosync.fitted(runner, spec, {})
+    return len(corosync_running.plan(runner, spec).changes) + len(restart.outstanding(runner, spec))
 
 
 def _cib_drift(runner: Runner, spec: ClusterSpec, agent: str) -> int | None:

@@ -256,14 +256,21 @@ def _propose(
         plan = plan.noted(f"{NOT_RUNNING_HERE}: planned from an empty CIB")
     elif changes:
         is_priced = always or cib.anything_started(base)
-        # The scheduler needs seconds for a large CIB, once to verify and twice to simulate it.
-        with ThreadPoolExecutor(max_workers=1) as pool:
-            preview = pool.submit(simulation.preview, runner, base, new) if is_priced else None
-            plan = plan.noted(*_check_faults(runner, new, base))
-            before = cib.parse(base)
-            about = cib_about.resources_of(before, cib.parse(new))
-        plan = _with_costs(plan, preview, before, about, desired.owners) if preview else plan
+        plan = priced(runner, plan, base, new, desired.owners if is_priced else None)
     return Proposal(plan, base, new, changes)
+
+
+def priced(
+    runner: Runner, plan: Plan, base: str, new: str, owners: Mapping[str, str] | None
+) -> Plan:
+    """Verify the CIB ``new``; with ``owners``, add to ``plan`` what the way from ``base`` costs."""
+    # The scheduler needs seconds for a large CIB, once to verify and twice to simulate it.
+    with ThreadPoolExecutor(max_workers=1) as pool:
+        preview = None if owners is None else pool.submit(simulation.preview, runner, base, new)
+        plan = plan.noted(*_check_faults(runner, new, base))
+        before = cib.parse(base)
+        about = cib_about.resources_of(before, cib.parse(new))
+    return _with_costs(plan, preview, before, about, owners or {}) if preview else plan
 
 
 def _with_marks(proposal: Proposal, desired: DesiredCib, cib_file: str | None) -> Plan:
@@ -294,13 +301,13 @@ def _with_costs(
         return plan.noted(f"what the cluster would do is unknown: {error}")
     expected = masking.caused(expected, plan.changes)
     changes = consequences.with_costs(plan.changes, expected, about, owners)
-    priced = replace(
+    costed = replace(
         plan,
         changes=changes,
         placement=crm_simulate.placement(root),
         impact=consequences.impact(expected, services.of_cib(before)),
     )
-    return priced.noted(*consequences.lines(expected))
+    return costed.noted(*consequences.lines(expected))
 
 
 def _check_faults(runner: Runner, new: str, base: str) -> list[str]:

@@ -12,16 +12,19 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass
-from itertools import dropwhile
+from itertools import dropwhile, pairwise, takewhile
 from pathlib import Path
 from typing import Any
 
 from lxml import etree
 
+from kvmha.core.errors import KvmhaError
 from kvmha.core.values import timestamp, utc
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import marks as cib_marks
+from kvmha.pacemaker.cib import versions
 from kvmha.pacemaker.cib.marks import Mark, Since
 
 FOLDER = Path("/var/lib/pacemaker/cib")
@@ -100,6 +103,33 @@ def ages(root: Any, text: str, marks: Iterable[Mark], folder: Path) -> dict[Mark
         written = version.written
         since[mark] = Since() if written is None else Since("there", written)
     return {mark: since.get(mark) or _since_stop(root, mark) for mark in marks}
+
+
+def authors(addresses: Iterable[str], folder: Path = FOLDER) -> dict[str, tuple[float, str]]:
+    """Return when and by whom each of ``addresses`` was last changed, if the archive has that."""
+    left, known = set(addresses), {}
+    with suppress(OSError, ValueError, KvmhaError):
+        for newer, older in takewhile(lambda _: left, pairwise(_versions(folder))):
+            was, now = (cib.parse(side.data).find("configuration") for side in (older, newer))
+            changed = [change.address for change in versions.diff(was, now)]
+            for address in [name for name in left if any(_overlap(name, to) for to in changed)]:
+                left.remove(address)
+                known[address] = (newer.written or 0.0, _author(newer, older))
+    return known
+
+
+def _overlap(first: str, second: str) -> bool:
+    """Tell whether two addresses are the same, or one is a part of the other."""
+    short, long = sorted((first, second), key=len)
+    return f"{long}/".startswith((f"{short}/", f"{short}@"))
+
+
+def _author(newer: _Version, older: _Version) -> str:
+    user, client, node = (
+        newer.root.get(f"update-{key}", "?") for key in ("user", "client", "origin")
+    )
+    doubt = "" if newer.follows(older) else ", or whoever wrote just before"
+    return f"{user} with {client} on {node}{doubt}"
 
 
 def _since(newer: _Version, older: _Version) -> Since:

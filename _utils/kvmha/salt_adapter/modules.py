@@ -24,6 +24,7 @@ from kvmha.salt_adapter.arguments import by_name
 
 P = ParamSpec("P")
 R = TypeVar("R")
+_AT_WORK = ("state.", "kvmha_maintenance.", "kvmha_cluster_wide.", "kvmha_backup.restore")
 Name = TypeVar("Name", str, str | None)
 
 # salt-run of Salt 3008 leaves objects of its own open and warns of each when its log is closed
@@ -247,7 +248,7 @@ def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
     names = {job["fun"] for job in salt["saltutil.is_running"]("*")} - {
         "kvmha_maintenance.activity"
     }
-    return sorted(name for name in names if name.startswith(("state.", "kvmha_maintenance.")))
+    return sorted(name for name in names if name.startswith(_AT_WORK))
 
 
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:

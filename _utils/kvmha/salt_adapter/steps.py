@@ -86,6 +86,7 @@ def _own(spec: ClusterSpec) -> Iterator[Step]:
         allow = "data_loss" if (kind, state) == ("volume", "absent") else "reload"
         yield Step(_OBJECTS[kind, state], {kind: item["name"]}, allow)
     yield from map(Step, ("libvirt_migration.plan", "kvmha_metrics.plan", "kvmha.services_plan"))
+    yield Step("corosync.running_plan")
     yield Step(RESTART)
     yield _share("fencing")
     yield Step("kvmha_maintenance.forget_plan", is_once=True)

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 
 from kvmha.core.errors import KvmhaError
 from kvmha.corosync.schema import Corosync
+from kvmha.corosync.schema_quorum import Qdevice
 from kvmha.drills.schema import Drill
 from kvmha.fencing.schema import Fencing
 from kvmha.monitoring.schema import Monitoring
@@ -27,6 +28,19 @@ class Cluster:
     """``cluster``: the cluster as a whole."""
 
     name: str = field("name", "Name of the cluster, at most 15 characters.", example="alpha")
+    former_names: tuple[str, ...] = field(
+        "name",
+        "Earlier names of a renamed cluster, oldest first. Keep them: the VMs' UUIDs and MAC"
+        " addresses are derived from the first.",
+        many=True,
+        default=(),
+        example=["test"],
+    )
+
+    @property
+    def first_name(self) -> str:
+        """The name under which the cluster was built."""
+        return (*self.former_names, self.name)[0]
 
 
 @vocabulary(frozen=True)
@@ -162,6 +176,9 @@ class ClusterSpec:
     corosync: Corosync = field(
         "object", "The membership, and all of corosync.conf.", of=Corosync, default=Corosync
     )
+    qdevice: Qdevice = field(
+        "object", "The server of the quorum device, and its removal.", of=Qdevice, default=Qdevice
+    )
     storage: Storage = field(
         "object", "Shared storage for the virtual machines.", of=Storage, default=Storage
     )
@@ -212,6 +229,13 @@ class ClusterSpec:
         "How long a deployment waits before it reports what is missing.",
         of=Deadlines,
         default=Deadlines,
+    )
+    backups: int = field(
+        "integer",
+        "Number of backups of the configuration that the master keeps.",
+        default=200,
+        minimum=10,
+        example=500,
     )
     former_vms: tuple[Vm, ...] = ()  # no key of the pillar
 

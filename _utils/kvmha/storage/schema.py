@@ -73,6 +73,14 @@ class Storage:
     )
     lvm: Lvm = field("object", "How the nodes agree on changes of them.", of=Lvm, default=Lvm)
     ocfs2: Ocfs2 = field("object", "How OCFS2's nodes know of each other.", of=Ocfs2, default=Ocfs2)
+    dlm_protocol: str = field(
+        "text",
+        "Protocol of the lock manager; `sctp` uses all links. A change stops all VMs. `auto`: what"
+        " the cluster has; for a new one with several links, `sctp`.",
+        default="auto",
+        choices=("auto", "tcp", "sctp"),
+        example="sctp",
+    )
 
     @property
     def has_san(self) -> bool:

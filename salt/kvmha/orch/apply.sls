@@ -6,8 +6,13 @@
 {%- set allowed = ({"kvmha_allow": allow} if allow else {}) | json %}
 {#- States without minions run on one node, for the whole cluster. #}
 
+The cluster is backed up before it changes:
+  kvmha_backup.taken: []
+
 Nodes that left the pillar have stopped:
-  kvmha_maintenance.nodes_retired: []
+  kvmha_maintenance.nodes_retired:
+    - require:
+      - kvmha_backup: The cluster is backed up before it changes
 
 corosync has a key:
   kvmha.authkey_made:
@@ -36,13 +41,23 @@ Packages are on all nodes:
     - require:
       - kvmha: Packages are on all nodes
 
+The nodes may ask their qnetd server:
+  kvmha_maintenance.qdevice_certified:
+    - require:
+      - kvmha: "Stage: configuration"
+
+Cluster-wide settings are changed on all nodes at once:
+  kvmha_maintenance.changed_together:
+    - require:
+      - kvmha_maintenance: The nodes may ask their qnetd server
+
 All nodes are configured:
   kvmha.states_applied:
     - minions: {{ nodes }}
     - sls: kvmha.node.configured
     - pillar: {{ allowed }}
     - require:
-      - kvmha: "Stage: configuration"
+      - kvmha_maintenance: Cluster-wide settings are changed on all nodes at once
 
 {%- if layout.san %}
 
@@ -200,6 +215,12 @@ The cluster is validated:
   kvmha.validated:
     - require:
       - kvmha: "Stage: validation"
+
+The result is backed up:
+  kvmha_backup.taken:
+    - deployed: true
+    - require:
+      - kvmha: The cluster is validated
 
 {%- if layout.failover %}
 

@@ -11,7 +11,7 @@ from kvmha.storage.schema import Filesystem
 
 # ``-s 0`` is the agent's default. Over TCP, DLM speaks on the first link alone; it takes SCTP by
 # itself only with corosync 2 and its redundant rings (dlm_controld(8), dlm.conf(5)).
-_OVER_ALL_LINKS = "-s 0 -r sctp"
+_ARGUMENTS = "-s 0 -r {}"
 
 
 def dlm(spec: ClusterSpec, *, sctp: bool = True) -> Resource:
@@ -20,10 +20,11 @@ def dlm(spec: ClusterSpec, *, sctp: bool = True) -> Resource:
     All nodes have to speak the same protocol, so it is said here and in no file of a node.
     """
     several = any(len(node.links) > 1 for node in spec.nodes)
+    protocol = spec.storage.dlm_protocol.replace("auto", "sctp" if several and sctp else "")
     return Resource(
         id="dlm",
         agent="ocf:pacemaker:controld",
-        params=values({"args": _OVER_ALL_LINKS} if several and sctp else {}),
+        params=values({"args": _ARGUMENTS.format(protocol)} if protocol else {}),
         ops=(
             op("start", "90s"),
             op("stop", "100s"),

@@ -99,7 +99,7 @@ def build(spec: ClusterSpec, vm: Vm) -> domain.Element:
     root = etree.Element("domain", type=vm.type)
     domain.add(root, "name", vm.name)
     if settings.uuid or not settings.whole:
-        domain.add(root, "uuid", settings.uuid or domain_uuid(spec.cluster.name, vm.name))
+        domain.add(root, "uuid", settings.uuid or domain_uuid(spec.cluster.first_name, vm.name))
     for tag in ("memory",) if settings.whole else ("memory", "currentMemory"):
         domain_defaults.set_size(domain.add(root, tag), vm.memory)
     domain.add(root, "vcpu", str(vm.vcpus))
@@ -232,7 +232,7 @@ def _add_interfaces(devices: domain.Element, spec: ClusterSpec, vm: Vm) -> None:
     for index, interface in enumerate(vm.interfaces):
         kind = "network" if interface.network else "bridge"
         element = domain.add(devices, "interface", type=kind)
-        mac = interface.mac or derived_mac(spec.cluster.name, vm.name, index)
+        mac = interface.mac or derived_mac(spec.cluster.first_name, vm.name, index)
         domain.add(element, "mac", address=mac.lower())
         domain.add(element, "source", **{kind: interface.network or interface.bridge})
         domain.add(element, "model", type=interface.model)

@@ -1,0 +1,91 @@
+"""A node's part in ``salt-run kvmha.backup``, ``kvmha.restore`` and ``kvmha.drift``.
+
+Contents travel sealed between this minion and its master: no caller, and no job cache, sees them.
+Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
+minion's own pillar is used.
+"""
+
+from typing import Any
+
+from kvmha.backup import system as backup
+from kvmha.backup import system_history
+from kvmha.backup import system_restore as restore
+from kvmha.backup.system_seal import Seal
+from kvmha.core.runner import Runner
+from kvmha.host import platforms
+from kvmha.pillar import inline_secrets, load_own
+from kvmha.pillar.document import secrets_of
+from kvmha.salt_adapter.modules import loadable, user_errors
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha_backup"
+
+
+def __virtual__():
+    return loadable(__virtualname__, __version__)
+
+
+@user_errors
+def collect(spec: dict[str, Any] | None = None) -> dict[str, str]:
+    """Return what describes the cluster on this node, ``sealed`` for the master. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_backup.collect
+    """
+    seal = Seal.with_master(__opts__)
+    return {"sealed": seal.close(backup.collect(Runner(), _here(spec)))}
+
+
+@user_errors
+def restore_plan(sealed: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return what it takes to restore the objects that the master has ``sealed``. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_backup.restore_plan SEALED
+    """
+    return restore.plan(Runner(), _here(spec), **Seal.with_master(__opts__).open(sealed)).to_dict()
+
+
+@user_errors
+def restore_apply(
+    sealed: str, spec: dict[str, Any] | None = None, expect: str | None = None
+) -> dict[str, Any]:
+    """Do what ``restore_plan`` says, and wait until the cluster has followed.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_backup.restore_apply SEALED expect=0123456789abcdef
+    """
+    runner, here, content = Runner(), _here(spec), Seal.with_master(__opts__).open(sealed)
+    plan = restore.plan(runner, here, **content)
+    return plan.carry_out(expect, lambda: restore.apply(runner, here, **content)).to_dict()
+
+
+@user_errors
+def history(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return when (seconds since the epoch) and by whom ``addresses`` of a plan were last changed.
+
+    Those without a trace are left out. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_backup.history cib:property/no-quorum-policy
+    """
+    return system_history.history(_here(spec), addresses)
+
+
+def _here(spec: dict[str, Any] | None) -> backup.Here:
+    cluster = load_own(__pillar__, spec)
+    secrets = {*inline_secrets.names_of(__pillar__.get("kvmha")), *secrets_of(__pillar__).values()}
+    config = platforms.for_grains(__grains__).sbd_config
+    return backup.Here(cluster, cluster.name_of_minion(__opts__["id"]), config, secrets)

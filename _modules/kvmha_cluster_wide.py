@@ -1,0 +1,96 @@
+"""A node's part in changes that all nodes take at the same moment; a deployment calls these.
+
+Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
+minion's own pillar is used.
+"""
+
+from typing import Any
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.runner import Runner
+from kvmha.corosync import system as corosync
+from kvmha.corosync import system_node_key as node_key
+from kvmha.corosync import system_running as running
+from kvmha.deployment import system_cluster_wide as cluster_wide
+from kvmha.pillar import load_own
+from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.schema.cluster import ClusterSpec
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha_cluster_wide"
+
+
+def __virtual__():
+    return loadable(__virtualname__, __version__)
+
+
+@user_errors
+def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return the changes that no node can make alone, as this one sees them. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' kvmha_cluster_wide.plan
+    """
+    return cluster_wide.plan(Runner(), _cluster(spec), __pillar__.get("kvmha_authkey")).to_dict()
+
+
+@user_errors
+@disruptive("takes a step in changing corosync's key; out of order, that splits the cluster")
+def crypto(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
+    """Take a ``step``: ``write`` on all nodes, then ``reload`` on one, then ``end`` on all.
+
+    Returns the fingerprint of the ``key`` that this node has on its disk.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' kvmha_cluster_wide.crypto write confirm=alpha
+    """
+    runner, cluster = Runner(), _cluster(spec)
+    steps = {
+        "write": lambda: running.write_crypto(runner, cluster, __pillar__.get("kvmha_authkey")),
+        "reload": lambda: runner.run(corosync.RELOAD, hint="see: journalctl -u corosync"),
+        "end": lambda: running.end_switch(runner),
+    }
+    if step not in steps:
+        raise KvmhaError(f"step: {step!r} is unknown", hint=", ".join(steps))
+    steps[step]()
+    return {"key": node_key.plan_authkey(runner, cluster, None).base}
+
+
+@user_errors
+@disruptive("changes DLM's protocol and adds slots to OCFS2")
+def storage(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Make the changes of ``plan`` at ``addresses``; refused while any resource is active.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_cluster_wide.storage dlm:protocol confirm=alpha
+    """
+    cluster_wide.change_storage(Runner(), _cluster(spec), addresses)
+    return {"addresses": addresses}
+
+
+@user_errors
+@disruptive("rewrites SBD's headers, and the cluster's name on its filesystems")
+def disks(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Make the changes of ``plan`` at ``addresses``. All nodes must have stopped.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_cluster_wide.disks sbd:/dev/disk/by-id/scsi-sbd:header confirm=alpha
+    """
+    cluster_wide.change_disks(Runner(), _cluster(spec), addresses)
+    return {"addresses": addresses}
+
+
+def _cluster(spec: dict[str, Any] | None) -> ClusterSpec:
+    return corosync.fitted(Runner(), load_own(__pillar__, spec), __grains__)

@@ -1,0 +1,38 @@
+"""The backups that a deployment takes."""
+
+from typing import Any
+
+from kvmha.master import system_backup, system_drift
+from kvmha.master.system_salt import Master
+from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.states import user_errors
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha_backup"
+
+
+def __virtual__():
+    return loadable(__virtualname__, __version__)
+
+
+@user_errors
+def taken(name: str, deployed: bool = False) -> dict[str, Any]:
+    """Ensure that the master has a backup of the cluster as it is now. On the master.
+
+    ``deployed`` says that the cluster is as the pillar describes it: later changes are drift.
+    Does nothing in test mode.
+
+    .. code-block:: yaml
+
+        The cluster is backed up before it changes:
+          kvmha_backup.taken: []
+    """
+    result = {"name": name, "changes": {}, "result": True, "comment": ""}
+    if __opts__["test"]:
+        return result
+    master = Master(__opts__, __pillar__, __context__)
+    reason = f"{'after' if deployed else 'before'} a deployment"
+    plan = master.call(system_backup.around_change, reason=reason)
+    if deployed:
+        master.call(system_drift.note_deployment)
+    return result | {"comment": "\n".join(plan.notes), "plan": plan.to_dict()}

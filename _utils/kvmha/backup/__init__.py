@@ -1,0 +1,1 @@
+"""Backups of what describes a cluster: taking, comparing and restoring them."""

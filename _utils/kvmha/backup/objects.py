@@ -1,0 +1,123 @@
+"""What a backup holds: texts by names such as ``cib``, ``domain/web1``, ``authkey/ha-host1``."""
+
+from __future__ import annotations
+
+import difflib
+import hashlib
+import json
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from typing import Any
+
+from lxml import etree
+
+from kvmha.core import secrets, xml_text
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Change, differences
+from kvmha.corosync import diff as corosync_diff
+from kvmha.corosync import format_conf as corosync_conf
+from kvmha.pacemaker.cib import versions
+from kvmha.pacemaker.cib.document import SECRET
+from kvmha.vms.domain import format as domain
+
+Objects = Mapping[str, str]
+
+OF_NODE = ("corosync.conf", "authkey", "sbd", "cluster.conf")  # followed by the node's name
+OF_VM = ("domain", "disks.json")  # followed by the VM's
+# What is kept and compared, but never written back, and what to do with it.
+BY_HAND = {
+    "pillar": "edit the pillar, or the next deployment applies it again",
+    "sbd-header": "a deployment writes the header that the pillar describes",
+    "lvm": "old metadata destroys newer volumes; see docs/how-to/backup.md#lvm-metadata",
+}
+KINDS = ("cib", *OF_NODE, *OF_VM, *BY_HAND)
+
+
+def kind_of(name: str) -> str:
+    """Return the first part of an object's name."""
+    return name.partition("/")[0]
+
+
+def select(objects: Objects, only: str) -> dict[str, str]:
+    """Return the objects that ``only`` names: one, or all of a kind; all where it is empty."""
+    wanted = "cib" if kind_of(only) == "cib" else only
+    selected = {name: text for name, text in objects.items() if wanted in ("", name, kind_of(name))}
+    if not selected:
+        raise KvmhaError(f"the backup has no {only!r}", hint=f"it has: {', '.join(objects)}")
+    return selected
+
+
+def plain(name: str, text: str) -> str:
+    """Return an object as its own tools read it: a CIB without our marks on its passwords."""
+    if name != "cib":
+        return text
+    configuration = xml_text.parse(text, name)
+    etree.strip_attributes(configuration, SECRET)
+    return xml_text.indented(configuration)
+
+
+def diff(old: Objects, new: Objects) -> list[Change]:
+    """Return what differs between two backups, value by value; secrets are hidden."""
+    return [
+        change
+        for name in sorted({*old, *new})
+        for change in of_object(name, old.get(name), new.get(name))
+    ]
+
+
+def of_object(name: str, old: str | None, new: str | None) -> list[Change]:
+    """Return what differs between two texts of the object ``name``; None is a missing one."""
+    if old == new:
+        return []
+    if old is not None and new is not None and kind_of(name) != "authkey":
+        with suppress(KvmhaError, ValueError):  # one of them is damaged
+            return list(_parsed(name, old, new))
+    return [Change.between(name, _whole(name, old), _whole(name, new))]
+
+
+def _whole(name: str, text: str | None) -> str | None:
+    if text is None:
+        return None
+    data = text.encode(errors="surrogateescape")
+    is_key = kind_of(name) == "authkey"
+    return hashlib.sha256(data).hexdigest()[:8] if is_key else f"{len(data)} bytes"
+
+
+def _parsed(name: str, old: str, new: str) -> Iterator[Change]:
+    kind, _, owner = name.partition("/")
+    if kind == "cib":
+        yield from versions.diff(xml_text.parse(old, name), xml_text.parse(new, name))
+    elif kind == "domain":
+        yield from domain.diff(owner, domain.parse(old), domain.parse(new))
+    elif kind == "corosync.conf":
+        was, now = map(corosync_conf.parse, (old, new))
+        for change in corosync_diff.diff(was, now, running=False):
+            yield Change.between(change.address.replace(kind, name, 1), change.old, change.new)
+    elif kind in ("pillar", "disks.json"):
+        before, after = (
+            dict(_leaves(secrets.without_secrets(json.loads(text)), "")) for text in (old, new)
+        )
+        yield from differences(f"{name}:", before, dict.fromkeys(before) | after)
+    else:
+        yield from _lines(name, old.splitlines(), new.splitlines())
+
+
+def _leaves(data: Any, path: str) -> Iterator[tuple[str, str | None]]:
+    if isinstance(data, dict):
+        for key, value in data.items():
+            yield from _leaves(value, f"{path}.{key}".lstrip("."))
+    elif isinstance(data, list):
+        for index, item in enumerate(data):
+            label = item.get("name", index) if isinstance(item, dict) else index
+            yield from _leaves(item, f"{path}[{label}]")
+    else:
+        yield path, secrets.shown("", str(data))
+
+
+def _lines(name: str, old: list[str], new: list[str]) -> Iterator[Change]:
+    for verb, begin, end, first, last in difflib.SequenceMatcher(None, old, new).get_opcodes():
+        if verb != "equal":
+            was, now = (
+                "; ".join(map(str.strip, part)) for part in (old[begin:end], new[first:last])
+            )
+            yield Change.between(f"{name}:line {first + 1}", was or None, now or None)

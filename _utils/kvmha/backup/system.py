@@ -1,0 +1,107 @@
+"""Reading on this node what describes the cluster."""
+
+from __future__ import annotations
+
+import re
+import tempfile
+from collections.abc import Callable, Collection
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import files, xml_text
+from kvmha.core.in_parallel import at_once
+from kvmha.core.runner import Runner
+from kvmha.corosync import system as corosync
+from kvmha.fencing import system_sbd as sbd
+from kvmha.host import system as host
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.schema.cluster import ClusterSpec
+from kvmha.storage.ocfs2 import desired_o2cb
+from kvmha.vms.domain import desired as domain
+from kvmha.vms.domain.desired_disks import RECORD
+
+_SECONDS = 30.0
+# Lines that say when and where vgcfgbackup ran; those about volumes are indented.
+_OF_THE_RUN = re.compile(r"^(# Generated|description|creation_).*\n", re.MULTILINE)
+
+
+@dataclass(frozen=True)
+class Here:
+    """The node ``name`` of ``spec``; ``secrets`` are the names and values of its passwords."""
+
+    spec: ClusterSpec
+    name: str
+    sbd_config: str
+    secrets: Collection[str] = ()
+
+    @property
+    def paths(self) -> dict[str, Path]:
+        """The objects that are files, but for those on a filesystem that is not mounted here."""
+        paths = {
+            f"corosync.conf/{self.name}": corosync.CONF,
+            f"authkey/{self.name}": corosync.AUTHKEY,
+            f"sbd/{self.name}": Path(self.sbd_config),
+            f"cluster.conf/{self.name}": Path(desired_o2cb.CONF),
+        }
+        mounts = host.mounts()
+        for vm in (*self.spec.vms, *self.spec.former_vms):
+            if (filesystem := self.spec.filesystem_of(vm)) and filesystem.mount in mounts:
+                paths[f"domain/{vm.name}"] = Path(domain.xml_path(self.spec, vm))
+                paths[f"disks.json/{vm.name}"] = Path(self.spec.folder_of(vm), RECORD)
+        return paths
+
+    def configuration(self, text: str) -> Any:
+        """Return that part of the CIB in ``text``, with its passwords marked as secrets."""
+        configuration = cib.parse(text).find("configuration")
+        for pair in configuration.iterfind(".//instance_attributes/nvpair"):
+            if pair.get("name") in self.secrets or pair.get("value") in self.secrets:
+                pair.set(cib.SECRET, "true")
+        return configuration
+
+
+def collect(runner: Runner, here: Here) -> dict[str, Any]:
+    """Return ``objects``, the ``errors`` of those that cannot be read, and whether it is ``live``.
+
+    Without a running Pacemaker the CIB is the one on this node's disk.
+    """
+    readers: dict[str, Callable[[], str | None]] = {
+        name: partial(read, path) for name, path in here.paths.items()
+    }
+    readers["cib"] = partial(pacemaker.query, runner)
+    for disk in here.spec.fencing.disks:
+        readers[f"sbd-header/{Path(disk).name}"] = partial(_sbd_header, disk)
+    for group in here.spec.storage.volume_groups:
+        readers[f"lvm/{group.name}"] = partial(_lvm, runner, group.name)
+    objects, errors = at_once(readers, _SECONDS)
+    live = objects.pop("cib", None)
+    if text := live or host.cib():
+        objects["cib"] = xml_text.indented(here.configuration(text))
+    existing = {name: text for name, text in objects.items() if text is not None}
+    return {"objects": existing, "errors": errors, "live": bool(live)}
+
+
+def read(path: Path) -> str | None:
+    """Return a file byte for byte, which a key needs: ``files.read`` changes line ends."""
+    try:
+        with files.reading(path) as stream:
+            return stream.read().decode(errors="surrogateescape")
+    except FileNotFoundError:
+        return None
+
+
+def _sbd_header(disk: str) -> str | None:
+    header, slots = sbd.read_header(disk) if Path(disk).exists() else (None, {})
+    if header is None:
+        return None
+    return f"uuid: {header.uuid}\ntimeouts: {header.timeouts}\nslots: {' '.join(slots)}\n"
+
+
+def _lvm(runner: Runner, group: str) -> str | None:
+    with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
+        path = f"{folder}/metadata"
+        runner.attempt(["vgcfgbackup", "--readonly", "--file", path, group], timeout=_SECONDS)
+        text = files.read(path)
+    return text and _OF_THE_RUN.sub("", text)

@@ -1,0 +1,36 @@
+"""When a value was last changed on this node, and by whom, as far as that left a trace."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from contextlib import suppress
+from pathlib import Path
+
+from kvmha.backup.system import Here
+from kvmha.corosync import system as corosync
+from kvmha.host import system as host
+from kvmha.pacemaker import system_archive as archive
+
+_FILES = {
+    "corosync.conf:": corosync.CONF,
+    "corosync:authkey": corosync.AUTHKEY,
+    "hosts:": Path(host.HOSTS),
+}
+
+
+def history(here: Here, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
+    """Return time and author for those of a plan's ``addresses`` of which they are known.
+
+    Pacemaker records user, program and node. Of a file only the time of its last write is known.
+    """
+    known = archive.authors([address for address in addresses if address.startswith("cib:")])
+    paths = _FILES | {f"sysconfig:{here.sbd_config}:": Path(here.sbd_config)}
+    paths |= {
+        re.sub("^domain/(.*)", r"domain:\1:", name): path for name, path in here.paths.items()
+    }
+    for address in addresses:
+        for path in (path for prefix, path in paths.items() if address.startswith(prefix)):
+            with suppress(OSError):
+                known[address] = (path.stat().st_ctime, f"a write to {path}")
+    return known

@@ -1,0 +1,165 @@
+"""Writing objects of a backup back on this node."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from lxml import etree
+
+from kvmha.backup import objects as backup
+from kvmha.backup.system import Here, read
+from kvmha.core import files, xml_text
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.corosync import diff as corosync_diff
+from kvmha.corosync import format_conf as corosync_conf
+from kvmha.corosync import system as corosync
+from kvmha.corosync import system_started_with as started_with
+from kvmha.fencing import desired_sbd
+from kvmha.host import format_sysconfig as sysconfig
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import versions
+from kvmha.pacemaker.resources import owners
+from kvmha.vms.domain import format as domain
+
+_MODES = {"authkey": 0o400, "domain": 0o600, "disks.json": 0o600}
+_BY_DEPLOYMENT = "put the old value into the pillar and deploy; or choose other objects with only="
+
+
+def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -> Plan:
+    """Return what makes ``objects`` be as they were; ``only`` is the id of one in the CIB.
+
+    Raises Refused, with all reasons, for what must not be written.
+    """
+    plans, reasons = [], []
+    for name, text in objects.items():
+        try:
+            is_cib = name == "cib"
+            plans.append(
+                _cib(runner, here, text, only) if is_cib else _file(runner, here, name, text)
+            )
+        except KvmhaError as error:
+            reasons.append(f"{name}: {error}")
+    if reasons:
+        raise Refused("\n".join(reasons))
+    return Plan.joined(plans)
+
+
+def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -> None:
+    """Do what ``plan`` says: files first, as the CIB may start what needs them."""
+    for name, text in objects.items():
+        todo = Plan() if name == "cib" else _file(runner, here, name, text)
+        if todo.disruption is Disruption.RELOAD:
+            corosync.write_and_reload(runner, text, read(corosync.CONF))
+        elif todo:
+            files.write(here.paths[name], text, mode=_MODES.get(backup.kind_of(name)))
+    if "cib" in objects and _cib(runner, here, objects["cib"], only):
+        seconds = here.spec.deadlines.resources / 1000
+        if _is_erased(cib.parse(pacemaker.require_cib(runner))):
+            eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
+        pacemaker.edit(runner, lambda root: _edit(root, objects["cib"], only))
+        pacemaker.settle(runner, seconds)
+
+
+def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
+    kind, path = backup.kind_of(name), here.paths.get(name)
+    if path is None:
+        why = "its filesystem is not mounted, or the VM is not in the pillar"
+        return Plan(notes=(f"{name} is not compared: {why}",))
+    changes = backup.of_object(name, read(path), text)
+    if changes and kind == "corosync.conf" and corosync.is_running(runner):
+        _refuse_other_cluster(runner, text)
+        changes = [replace(change, disruption=Disruption.RELOAD) for change in changes]
+    elif changes and kind == "sbd":
+        _refuse_other_sbd(text)
+    elif changes and kind == "domain":
+        _refuse_lost_disks(text)
+        return Plan(tuple(changes), notes=(f"{name} takes effect when the VM next starts",))
+    return Plan(tuple(changes))
+
+
+def _refuse_other_cluster(runner: Runner, text: str) -> None:
+    """Refuse a corosync.conf with other members, votes or encryption than those in use."""
+    corosync.accepts(runner, text)
+    differing = corosync_diff.diff(
+        corosync.running(runner), corosync_conf.parse(text), running=True
+    )
+    stops = [
+        change.address.partition(":")[2]
+        for change in differing
+        if change.address.startswith(
+            ("corosync.conf:nodelist.node[", "corosync.conf:quorum.device")
+        )
+        or (change.disruption is Disruption.CLUSTER_STOP and change.action is not Action.DELETE)
+    ]
+    if stops:
+        raise Refused(f"corosync runs with another {', '.join(stops)}", hint=_BY_DEPLOYMENT)
+
+
+def _refuse_other_sbd(text: str) -> None:
+    running, saved = started_with.variables(), sysconfig.parse(text)
+    for key in ("SBD_DEVICE", "SBD_WATCHDOG_TIMEOUT") if running else ():
+        if not desired_sbd.same(key, running.get(key, ""), saved.get(key, "")):
+            raise Refused(f"sbd runs with another {key}", hint=_BY_DEPLOYMENT)
+
+
+def _refuse_lost_disks(text: str) -> None:
+    paths = domain.disk_files(domain.parse(text)).values()
+    if lost := [path for path in paths if path and not Path(path).exists()]:
+        hint = "a backup has no contents of disks; choose other objects with only="
+        raise Refused(f"the VM could not start without {', '.join(lost)}", hint=hint)
+
+
+def _cib(runner: Runner, here: Here, saved: str, only: str) -> Plan:
+    text = pacemaker.require_cib(runner)
+    marked = here.configuration(text)
+    versions.restore(marked, xml_text.parse(saved, "cib"), only)
+    changes = tuple(versions.diff(here.configuration(text), marked))
+    if not changes:
+        return Plan()
+    root = cib.parse(text)
+    if _is_erased(root):  # as after ``_clean_up``
+        etree.strip_elements(root, "lrm_resource", "transient_attributes")
+    base = xml_text.text_of(root)
+    _edit(root, saved, only)
+    todo = pacemaker.priced(runner, Plan(changes), base, xml_text.text_of(root), owners(here.spec))
+    _refuse_orphans(runner, root)
+    return todo
+
+
+def _refuse_orphans(runner: Runner, root: Any) -> None:
+    """Pacemaker gives a resource that it no longer knows 20 s to stop, and then fences its host."""
+    kept = set(root.xpath("configuration/resources//primitive/@id"))
+    active = {
+        item["id"].partition(":")[0]
+        for item in pacemaker.status(runner)["resources"]
+        if item["active"] and not item["orphaned"]
+    }
+    if names := ", ".join(sorted(active - kept)):
+        hint = "stop or remove that first, or restore single objects: only=cib/ID"
+        raise Refused(f"the backup does not have {names}, which runs", hint=hint)
+
+
+def _edit(root: Any, saved: str, only: str) -> None:
+    configuration = xml_text.parse(backup.plain("cib", saved), "cib")
+    versions.restore(root.find("configuration"), configuration, only)
+
+
+def _is_erased(root: Any) -> bool:
+    return root.find("configuration/resources/*") is None
+
+
+def _clean_up(runner: Runner) -> str:
+    """Clear the failures of orphans; return those that Pacemaker has not stopped yet.
+
+    It stops them in no order, so DLM's stop fails below a mounted filesystem. With the fencing
+    device back, that failure would cost each such host its power.
+    """
+    runner.run(["crm_resource", "--cleanup"], timeout=120)
+    left = {item["id"] for item in pacemaker.status(runner)["resources"] if item["nodes"]}
+    return f"Pacemaker is still stopping {', '.join(sorted(left))}" if left else ""

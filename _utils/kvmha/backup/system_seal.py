@@ -1,0 +1,92 @@
+"""Encrypting data for one Salt key, and signing it with another.
+
+Backups hold passwords and corosync's key, and Salt keeps arguments and answers in its job cache. So
+they are sealed with the RSA keys that master and minions have already: RSA-OAEP wraps a fresh
+Fernet key, and RSA-PSS signs both parts. No caller can choose a key.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import zlib
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.values import MIB
+
+_LARGEST = 256 * MIB  # unpacked
+
+
+@dataclass(frozen=True)
+class Seal:
+    """Our own private key, and the public key of the other side."""
+
+    own: Any
+    peer: Any
+
+    @classmethod
+    def with_master(cls, opts: Mapping[str, Any]) -> Seal:
+        """Return the seal between the minion with the options ``opts`` and its master."""
+        folder = Path(opts["pki_dir"])
+        return cls(_key(folder / "minion.pem"), _key(folder / "minion_master.pub"))
+
+    @classmethod
+    def of_master(cls, opts: Mapping[str, Any]) -> Seal:
+        """Return the seal for what the master with the options ``opts`` keeps for itself."""
+        own = _key(Path(opts["pki_dir"], "master.pem"))
+        return cls(own, own.public_key())
+
+    def with_minion(self, opts: Mapping[str, Any], minion: str) -> Seal:
+        """Return the seal between this master and ``minion``."""
+        return Seal(self.own, _key(Path(opts["pki_dir"], "minions", minion)))
+
+    def close(self, data: Any) -> str:
+        """Return ``data``, which JSON can hold, as a text that only the other side can open."""
+        from cryptography.fernet import Fernet  # noqa: PLC0415 - see ``_key``
+
+        key, (oaep, *pss) = Fernet.generate_key(), _paddings()
+        token = Fernet(key).encrypt(zlib.compress(json.dumps(data, default=str).encode()))
+        body = base64.b64encode(self.peer.encrypt(key, oaep)) + b"." + token
+        return (base64.b64encode(self.own.sign(body, *pss)) + b"." + body).decode()
+
+    def open(self, text: str) -> Any:
+        """Return what the other side has closed; raise KvmhaError for anything else."""
+        from cryptography.exceptions import InvalidSignature  # noqa: PLC0415
+        from cryptography.fernet import Fernet, InvalidToken  # noqa: PLC0415
+
+        oaep, *pss = _paddings()
+        try:
+            signature, wrapped, token = str(text).encode().split(b".")
+            self.peer.verify(base64.b64decode(signature), wrapped + b"." + token, *pss)
+            packed = Fernet(self.own.decrypt(base64.b64decode(wrapped), oaep)).decrypt(token)
+            return json.loads(zlib.decompressobj().decompress(packed, _LARGEST))
+        except (InvalidSignature, InvalidToken, ValueError, zlib.error):
+            raise KvmhaError("the data is damaged, or was sealed with another Salt key") from None
+
+
+def _key(path: Path) -> Any:
+    try:  # Salt may have been built with another library
+        from cryptography.hazmat.primitives import serialization  # noqa: PLC0415
+    except ImportError:
+        hint = "install it for Salt's Python, as lxml: docs/how-to/nodes.md#python-for-salt"
+        raise KvmhaError("backups need the package cryptography", hint=hint) from None
+    try:
+        data = path.read_bytes()
+        if b"PRIVATE KEY" in data:
+            return serialization.load_pem_private_key(data, None)
+        return serialization.load_pem_public_key(data)
+    except (OSError, TypeError, ValueError) as error:
+        raise KvmhaError(f"the Salt key {path} cannot be used: {error}") from None
+
+
+def _paddings() -> tuple[Any, Any, Any]:
+    """Return the padding to encrypt with, then the padding and the hash to sign with."""
+    from cryptography.hazmat.primitives.asymmetric import padding  # noqa: PLC0415
+    from cryptography.hazmat.primitives.hashes import SHA256  # noqa: PLC0415
+
+    mask = padding.MGF1(SHA256())
+    return padding.OAEP(mask, SHA256(), None), padding.PSS(mask, SHA256.digest_size), SHA256()

@@ -1,0 +1,82 @@
+"""The backups of one cluster on the master: a file each, named by its time in UTC."""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from kvmha.backup.objects import Objects
+from kvmha.backup.system_seal import Seal
+from kvmha.core import files, printable
+from kvmha.core.errors import KvmhaError
+from kvmha.core.serialize import from_json
+from kvmha.core.values import utc
+from kvmha.corosync import system_authkey as authkey
+
+_DATE = re.compile(r"\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?")
+_LIST = "salt-run kvmha.backups lists them"
+
+
+@dataclass(frozen=True)
+class Store:
+    """The ``folder`` of the backups, their ``seal``, and the user who is the ``owner`` of both."""
+
+    folder: Path
+    seal: Seal
+    owner: str = ""
+
+    def names(self) -> list[str]:
+        """Return the names of all backups, oldest first."""
+        names = (path.stem for path in self.folder.glob("*.json"))
+        return sorted(filter(_DATE.fullmatch, names))
+
+    def reason(self, name: str) -> str:
+        """Return why the backup ``name`` was taken."""
+        return printable.line(str(self._read(name).get("reason", "damaged")))
+
+    def find(self, date: str) -> str:
+        """Return the last backup up to ``date``: a day, a minute or a second."""
+        date = date.replace(" ", "T")
+        if not _DATE.fullmatch(date):
+            raise KvmhaError(f"{date!r} is no date like 2026-12-24 or 2026-12-24T22:00", hint=_LIST)
+        date = date.removesuffix("Z")
+        earlier = [name for name in self.names() if name[: len(date)] <= date]
+        if not earlier:
+            raise KvmhaError(f"there is no backup of {date} (UTC) or earlier", hint=_LIST)
+        return earlier[-1]
+
+    def load(self, name: str) -> dict[str, str]:
+        """Return the objects of the backup ``name``."""
+        try:
+            return dict(self.seal.open(self._read(name).get("sealed", "")))
+        except KvmhaError as error:
+            raise KvmhaError(f"{self._path(name)}: {error}", hint="take an earlier one") from None
+
+    def add(self, objects: Objects, reason: str, keep: int) -> str:
+        """Keep ``objects`` unless the last backup has the same; return the name under which.
+
+        Of all backups, the last ``keep`` stay.
+        """
+        with authkey.alone(self.folder.parents[2], owner=self.owner):
+            names = self.names()
+            with suppress(KvmhaError):  # a damaged backup must not prevent the next
+                if names and self.load(names[-1]) == objects:
+                    return names[-1]
+            moments = (utc(time.time() + later, "%Y-%m-%dT%H:%M:%SZ") for later in range(60))
+            name = next(moment for moment in moments if moment not in names)
+            text = json.dumps({"reason": reason, "sealed": self.seal.close(objects)}) + "\n"
+            authkey.keep(self._path(name), text.encode(), mode=0o600, owner=self.owner)
+            for old in [*names, name][:-keep]:
+                files.remove(self._path(old))
+        return name
+
+    def _path(self, name: str) -> Path:
+        return self.folder / f"{name}.json"
+
+    def _read(self, name: str) -> Mapping[str, str]:
+        return from_json(files.read(self._path(name)))

@@ -1,0 +1,92 @@
+"""corosync's key on a node."""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import stat
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.corosync import format_conf as corosync_conf
+from kvmha.corosync.system import AUTHKEY, is_running, sha256
+from kvmha.schema.cluster import ClusterSpec
+
+MADE_ON_MASTER = "made on the master at the first run"
+
+
+def plan_authkey(
+    runner: Runner, spec: ClusterSpec, encoded: str | None, path: Path = AUTHKEY
+) -> Plan:
+    """Return what would change in ``authkey``; only fingerprints of keys are shown."""
+    current = path.read_bytes() if path.exists() else None
+    base = fingerprint(current) if current else "no key"
+    if not needs_key(spec):
+        return Plan((), base, ("the transport is not encrypted: no key is needed",))
+    if not encoded:
+        if current:
+            return Plan((), base, (f"pillar has no kvmha_authkey: the key here stays ({base})",))
+        return Plan((Change(Action.CREATE, "corosync:authkey", None, MADE_ON_MASTER),), base)
+    desired = decoded(encoded)
+    changes = []
+    if current != desired:
+        live = current is not None and is_running(runner) and not _is_placeholder(path)
+        cost = Disruption.CLUSTER_STOP if live else Disruption.NONE
+        old = base if current else None
+        changes.append(Change.between("corosync:authkey", old, fingerprint(desired), cost))
+    elif (mode := stat.S_IMODE(path.stat().st_mode)) != 0o400:
+        changes.append(Change(Action.UPDATE, "corosync:authkey@mode", f"{mode:04o}", "0400"))
+    return Plan(tuple(changes), base)
+
+
+def apply_authkey(
+    runner: Runner,
+    spec: ClusterSpec,
+    encoded: str | None,
+    expect: str | None = None,
+    path: Path = AUTHKEY,
+) -> Plan:
+    """Write ``authkey``, readable by root alone; a running corosync keeps the one it has read."""
+    plan = plan_authkey(runner, spec, encoded, path)
+    plan.refuse_stale(expect)
+    if not plan:
+        return plan
+    if not encoded:
+        raise KvmhaError(
+            "pillar has no kvmha_authkey: there is no key to write",
+            hint="salt-run state.orchestrate kvmha makes one; or put 128 random bytes as base64",
+        )
+    files.write(path, decoded(encoded), mode=0o400)
+    return plan
+
+
+def needs_key(spec: ClusterSpec) -> bool:
+    """Tell whether the transport that ``spec`` describes uses a key."""
+    return spec.corosync.encrypts
+
+
+def decoded(encoded: str) -> bytes:
+    """Return the key in base64 text; raise KvmhaError when it is none that corosync takes."""
+    try:
+        key = base64.b64decode("".join(encoded.split()), validate=True)
+    except binascii.Error:
+        raise KvmhaError("kvmha_authkey is no base64 text", hint="base64 -w0 authkey") from None
+    if not 128 <= len(key) <= 4096:  # TOTEM_PRIVATE_KEY_LEN_MIN and _MAX of corosync 3
+        raise KvmhaError(
+            f"kvmha_authkey holds {len(key)} bytes, corosync takes 128 to 4096",
+            hint="make one with corosync-keygen",
+        )
+    return key
+
+
+def fingerprint(key: bytes) -> str:
+    """Return what may be shown of a key: 8 hexadecimal digits of its SHA-256."""
+    return sha256(key)[:8]
+
+
+def _is_placeholder(authkey: Path) -> bool:
+    text = files.read(authkey.with_name("corosync.conf"))
+    return text is not None and corosync_conf.is_placeholder(corosync_conf.parse(text))

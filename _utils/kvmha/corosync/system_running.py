@@ -1,0 +1,90 @@
+"""Where the running corosync is not what its files say, and changing its encryption live."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+from kvmha.core import files
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.corosync import desired as build
+from kvmha.corosync import diff as corosync_diff
+from kvmha.corosync import format_conf as corosync_conf
+from kvmha.corosync import system as corosync
+from kvmha.corosync import system_node_key as node_key
+from kvmha.drills.quorum import rules_of
+from kvmha.schema.cluster import ClusterSpec
+
+CRYPTO = ("crypto_cipher", "crypto_hash", "crypto_model")
+# What the map of corosync 2 and 3 spells as the file does.
+_COMPARED = re.compile(r"corosync\.conf:(totem\.(token|consensus)|nodelist\.node\[.*|quorum\.\w+)")
+
+
+def plan(runner: Runner, spec: ClusterSpec) -> Plan:
+    """Return what somebody has changed in the running corosync alone, and a reload undoes.
+
+    Nothing while corosync.conf has changes to come: they bring their own reload.
+    """
+    text, running = files.read(corosync.CONF), corosync.running(runner)
+    written = corosync_conf.parse(text or "")
+    if not running.items or corosync_diff.diff(written, build.build(spec, written), running=True):
+        return Plan()
+    changes = [
+        replace(change, address=f"running:{change.address}")
+        for change in corosync_diff.diff(running, written, running=True)
+        if change.disruption is Disruption.RELOAD and _COMPARED.fullmatch(change.address)
+    ]
+    return Plan((*changes, *_votes(runner, spec, written)))
+
+
+def _votes(runner: Runner, spec: ClusterSpec, written: corosync_conf.Section) -> Iterator[Change]:
+    """Yield what ``corosync-quorumtool -e`` has changed, once all nodes are back.
+
+    Before that it may be what gives the others their quorum.
+    """
+    now, wanted = corosync.quorum(runner), rules_of(spec).expected
+    # With these, corosync counts otherwise than the pillar.
+    others = ("quorum.device", "quorum.expected_votes", "quorum.allow_downscale", "quorum_votes")
+    if any(key in address for address in corosync_conf.flatten(written) for key in others):
+        return
+    if now and len(now.members) == len(spec.nodes) and now.expected_votes != wanted:
+        address = "running:corosync:expected_votes"
+        yield Change(Action.UPDATE, address, now.expected_votes, wanted, Disruption.RELOAD)
+
+
+def reload(runner: Runner, spec: ClusterSpec) -> None:
+    """Do what ``plan`` says."""
+    corosync.refuse_while_switching(runner)
+    runner.run(corosync.RELOAD)
+    eventually(lambda: plan(runner, spec).text(), timeout=10)
+
+
+def can_switch(runner: Runner) -> bool:
+    """Tell whether corosync takes a new key or cipher by a reload: with knet, since 3.1.0."""
+    match = re.search(r"version '(\d+)\.(\d+)", runner.run(["corosync", "-v"]).stdout)
+    transport = corosync.running(runner).section("totem").get("transport") or "knet"
+    return bool(match and (int(match[1]), int(match[2])) >= (3, 1)) and transport == "knet"
+
+
+def write_crypto(runner: Runner, spec: ClusterSpec, key: str | None) -> None:
+    """Write the new key and cipher; corosync reads them at the next reload, from whichever node.
+
+    The mark is in corosync's own map, so that it ends with the process that has the old key.
+    """
+    document = corosync_conf.parse(files.read(corosync.CONF) or "")
+    wanted = corosync_conf.flatten(build.build(spec, document))
+    for name in CRYPTO:
+        document.section("totem").set(name, wanted.get(f"totem.{name}"))
+    text = corosync_conf.render(document)
+    corosync.accepts(runner, text)
+    runner.run(["corosync-cmapctl", "-s", corosync.SWITCHING, "u8", "1"])
+    node_key.apply_authkey(runner, spec, key)
+    files.write(corosync.CONF, text)
+
+
+def end_switch(runner: Runner) -> None:
+    """Take the mark of ``write_crypto`` away."""
+    runner.run(["corosync-cmapctl", "-d", corosync.SWITCHING], ok=None)

@@ -1,0 +1,72 @@
+"""Changes that all nodes have to take at the same moment, and the cheapest way to make them.
+
+docs/adr/0035-cluster-wide-changes.md has the three ways, and why.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from kvmha.core.plan import Change, Disruption, Plan
+from kvmha.deployment.cluster_plan import Answers
+from kvmha.salt_adapter.steps import RESTART, Step, before_start
+
+PROTOCOL = "dlm:protocol"
+STOP = "cluster:stop"
+SWITCH = "corosync:crypto"
+
+
+def of_answers(answers: Answers) -> tuple[Change, ...]:
+    """Return the changes that any node has found, each address once and at its highest price."""
+    plans = (answer["cluster_wide"] for answer in answers.values() if "cluster_wide" in answer)
+    changes = Plan.joined(Plan.from_dict(plan) for plan in plans if "changes" in plan).changes
+    by_price = sorted(changes, key=lambda change: change.disruption)
+    return tuple({change.address: change for change in by_price}.values())
+
+
+def needs_restart(addresses: Iterable[str]) -> bool:
+    """Tell whether corosync and SBD have to stop, and not only storage and VMs."""
+    return any(
+        address not in (PROTOCOL, STOP) and not address.endswith(":slots") for address in addresses
+    )
+
+
+def disks(plan: Mapping[str, Any]) -> set[str]:
+    """Return the disks that a node's plan rewrites: until then they look like another cluster's."""
+    addresses = (change["address"] for change in plan.get("changes", ()))
+    stamped = (address for address in addresses if address.endswith((":header", ":cluster")))
+    return {address.partition(":")[2].rpartition(":")[0] for address in stamped}
+
+
+def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
+    """Return the nodes' plans as they are once ``todo`` is done.
+
+    What they write while the cluster is stopped costs nothing more, and needs no other restart.
+    """
+    done = {change.address for change in todo.changes}
+    done |= {f"running:{address}" for address in done}
+    is_cold = todo.disruption is Disruption.CLUSTER_STOP and needs_restart(
+        change.address for change in todo.changes
+    )
+    early = before_start(tuple(steps))
+
+    def rest(step: Step, plan: Mapping[str, Any]) -> Mapping[str, Any]:
+        if "changes" not in plan:
+            return plan
+        if is_cold and step.function == RESTART:
+            return Plan().to_dict()
+        is_free = is_cold and step in early
+        changes = [
+            item | {"disruption": "none"}
+            if is_free and item["disruption"] == "cluster_stop"
+            else item
+            for item in plan["changes"]
+            if item["address"] not in done
+        ]
+        return {**plan, "changes": changes}
+
+    return {
+        node: {**answer, "plans": list(map(rest, steps, answer["plans"]))}
+        for node, answer in answers.items()
+    }

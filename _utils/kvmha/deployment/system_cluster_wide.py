@@ -1,0 +1,206 @@
+"""A node's part in changes that all nodes take at the same moment: finding and making them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator
+from contextlib import suppress
+from dataclasses import replace
+
+from kvmha.core import consent, files
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.corosync import desired as corosync_desired
+from kvmha.corosync import diff as corosync_diff
+from kvmha.corosync import format_conf as corosync_conf
+from kvmha.corosync import system as corosync
+from kvmha.corosync import system_node_key as node_key
+from kvmha.corosync import system_running as corosync_running
+from kvmha.corosync import system_started_with as started_with
+from kvmha.deployment import restarts
+from kvmha.deployment.cluster_wide import PROTOCOL, SWITCH
+from kvmha.deployment.restarts import STOP
+from kvmha.disks import system as blockdev
+from kvmha.fencing import desired_sbd
+from kvmha.fencing import system_sbd as sbd
+from kvmha.host import system as host
+from kvmha.host import system_kernel as kernel
+from kvmha.host import system_services as services
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.schema.cluster import ClusterSpec
+from kvmha.storage import system_lockspaces as dlm
+from kvmha.storage.gfs2 import desired as gfs2_desired
+from kvmha.storage.gfs2 import system as gfs2
+from kvmha.storage.ocfs2 import desired as ocfs2_desired
+from kvmha.storage.ocfs2 import system as ocfs2
+from kvmha.storage.schema import Filesystem
+
+_CRYPTO = ("corosync:authkey", *(f"corosync.conf:totem.{key}" for key in corosync_running.CRYPTO))
+
+
+def plan(runner: Runner, spec: ClusterSpec, key: str | None) -> Plan:
+    """Return such changes, as far as this node sees them; none unless its corosync runs.
+
+    Raises Refused for what cannot be changed.
+    """
+    running = corosync.running(runner)
+    if not running.items or corosync_conf.is_placeholder(running):
+        return Plan()
+    changes = [*_of_corosync(runner, spec, running, key), *_of_sbd(spec), *_of_dlm(spec)]
+    if len(spec.nodes) > len(corosync_conf.nodes(running)):
+        changes += _of_slots(runner, spec)
+    name = running.section("totem").get("cluster_name")
+    if name and name != spec.cluster.name:
+        changes += _of_name(spec, name)
+    return Plan(tuple(changes))
+
+
+def _of_corosync(
+    runner: Runner, spec: ClusterSpec, running: corosync_conf.Section, key: str | None
+) -> Iterator[Change]:
+    written = corosync_conf.parse(files.read(corosync.CONF) or "")
+    desired = corosync_desired.build(spec, written)
+    edited = {change.address for change in corosync_diff.diff(written, desired, running=True)}
+    changes = [
+        change
+        for change in corosync_diff.diff(running, desired, running=True)
+        # The map has more than the file: what corosync derives.
+        if (change.action is not Action.DELETE or change.address in edited) and _takes_all(change)
+    ]
+    changes += [
+        item for item in node_key.plan_authkey(runner, spec, key).changes if item.disruption
+    ]
+    for change in changes:
+        is_live = change.address in _CRYPTO and corosync_running.can_switch(runner)
+        yield replace(change, disruption=Disruption.RELOAD if is_live else STOP)
+    if corosync.is_switching(runner):
+        text = "go on with the change of key or cipher that was cut short"
+        yield Change(Action.RUN, SWITCH, None, text, Disruption.RELOAD)
+
+
+def _takes_all(change: Change) -> bool:
+    if re.search(r"\.ring\d_addr$", change.address) and dlm.locks_over() == "sctp":
+        return True  # DLM reads the addresses of a node once
+    is_stop = change.disruption is STOP and not corosync_diff.is_departure(change)
+    return is_stop and restarts.takes_all(change)
+
+
+def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
+    """Yield the headers with other timeouts, of disks that sbd of this node uses."""
+    used, wanted = (
+        started_with.variables().get("SBD_DEVICE", "").split(";"),
+        desired_sbd.header(spec),
+    )
+    for disk in (disk for disk in spec.fencing.disks if disk in used):
+        with suppress(KvmhaError, OSError):  # the plan of the disks tells
+            if (timeouts := sbd.read_disk(disk)[0].timeouts) != wanted:
+                yield Change(Action.UPDATE, f"sbd:{disk}:header", str(timeouts), str(wanted), STOP)
+
+
+def _of_dlm(spec: ClusterSpec) -> Iterator[Change]:
+    wanted, spoken = spec.storage.dlm_protocol, dlm.locks_over()
+    if spoken and wanted not in ("auto", spoken):
+        if wanted == "sctp" and not kernel.speaks_sctp():
+            raise Refused("its kernel has no SCTP", hint="`modprobe sctp` there says why")
+        yield Change(Action.UPDATE, PROTOCOL, spoken, wanted, STOP)
+
+
+def _of_slots(runner: Runner, spec: ClusterSpec) -> Iterator[Change]:
+    for item in spec.storage.filesystems:
+        volume = ocfs2.inspect(runner, item.device) if host.type_at(item.mount) == "ocfs2" else None
+        if volume and volume.slots < len(spec.nodes):
+            address = f"ocfs2:{item.device}:slots"
+            yield Change(Action.UPDATE, address, volume.slots, item.max_nodes, STOP)
+
+
+def _of_name(spec: ClusterSpec, old: str) -> Iterator[Change]:
+    new = spec.cluster.name
+    if old not in spec.cluster.former_names:
+        hint = f"to rename it, add {old} to cluster.former_names"
+        raise Refused(f"it runs in cluster {old}, not in {new}", hint=hint)
+    if spec.storage.volume_groups or spec.storage.ocfs2_stack == "o2cb":
+        text = "a cluster with volume groups, or with OCFS2's classic stack, cannot be renamed"
+        raise Refused(text, hint=f"cluster.name: {old}")
+    used = set(cib.parse(host.cib() or cib.EMPTY).xpath("//nvpair[@name='device']/@value"))
+    for item in (item for item in spec.storage.filesystems if item.device in used):
+        yield Change(Action.UPDATE, f"{item.type}:{item.device}:cluster", old, new, STOP)
+
+
+def change_storage(runner: Runner, spec: ClusterSpec, addresses: Collection[str]) -> None:
+    """Make those of the planned changes that need a running cluster with all resources stopped."""
+    if active := [item["id"] for item in pacemaker.status(runner)["resources"] if item["nodes"]]:
+        raise Refused(f"{', '.join(active)} did not stop", hint="salt-run kvmha.status")
+    if PROTOCOL in addresses and spec.storage.dlm_protocol != "auto":
+        _set_protocol(runner, spec.storage.dlm_protocol)
+    for item in spec.storage.filesystems:
+        if f"ocfs2:{item.device}:slots" in addresses:
+            _add_slots(runner, spec, item)
+
+
+def _set_protocol(runner: Runner, protocol: str) -> None:
+    path = "string(//primitive[@id='dlm']/instance_attributes/nvpair[@name='args']/@value)"
+    old = cib.parse(pacemaker.require_cib(runner)).xpath(path) or "-s 0"  # the agent's default
+    others = re.sub(r"\s*(-r|--protocol)[ =]*\w+", "", old)
+    value = f"--parameter-value={others} -r {protocol}"
+    runner.run(["crm_resource", "--resource=dlm", "--set-parameter=args", value])
+
+
+def _add_slots(runner: Runner, spec: ClusterSpec, item: Filesystem) -> None:
+    """tunefs.ocfs2 asks DLM whether anybody has it mounted, so that runs here for a moment."""
+
+    def locks(verb: str) -> None:
+        if spec.storage.needs_dlm(item):
+            runner.run(["crm_resource", "--resource=dlm", f"--force-{verb}"], timeout=120)
+
+    try:
+        locks("start")
+        volume = ocfs2.inspect(runner, item.device)
+        if volume and ocfs2_desired.ours(spec, item, volume) and volume.slots < item.max_nodes:
+            runner.run(ocfs2_desired.add_slots(item), timeout=600)
+    finally:
+        locks("stop")
+
+
+def change_disks(runner: Runner, spec: ClusterSpec, addresses: Collection[str]) -> None:
+    """Make those that need the cluster services of all nodes stopped; what is done is skipped."""
+    if corosync.is_running(runner) or not services.is_masked("corosync"):
+        raise Refused("the cluster services of this node are not stopped and masked")
+    for disk in spec.fencing.disks:
+        if f"sbd:{disk}:header" in addresses:
+            _new_header(runner, spec, disk)
+        with suppress(KvmhaError, OSError):  # SBD lives without one of three
+            _rename_owner(spec, disk)
+    for item in spec.storage.filesystems:
+        if f"{item.type}:{item.device}:cluster" in addresses:
+            _rename(runner, spec, item)
+
+
+def _new_header(runner: Runner, spec: ClusterSpec, disk: str) -> None:
+    """Each node gets its slot again at once: one that fails to start has to be fenced."""
+    header, slots = sbd.read_disk(disk)
+    if header.timeouts != desired_sbd.header(spec):
+        sbd.create(runner, disk, desired_sbd.header(spec))
+        for node in slots:
+            runner.run(["sbd", "-d", disk, "allocate", node])
+
+
+def _rename_owner(spec: ClusterSpec, disk: str) -> None:
+    if blockdev.read_note(disk) in map(consent.owner, spec.cluster.former_names):
+        blockdev.leave_note(disk, consent.owner(spec.cluster.name))
+
+
+def _rename(runner: Runner, spec: ClusterSpec, item: Filesystem) -> None:
+    names = spec.cluster.former_names
+    if item.type == "ocfs2":
+        if (volume := ocfs2.inspect(runner, item.device)) and volume.cluster in names:
+            runner.run(ocfs2_desired.restamp(spec, item), timeout=300)
+    elif item.type == "gfs2":
+        if (found := gfs2.inspect(item.device)) and found.table.partition(":")[0] in names:
+            runner.run(
+                ["tunegfs2", "-o", f"locktable={gfs2_desired.table(spec, item)}", item.device]
+            )
+    else:
+        _rename_owner(spec, item.device)
+    files.sync(item.device)

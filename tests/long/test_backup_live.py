@@ -1,0 +1,75 @@
+"""Mistakes by hand are found as drift, and undone from a backup or by the pillar."""
+
+from __future__ import annotations
+
+import json
+import re
+
+import pytest
+
+from tests.long.day_two import (
+    confirm,
+    lived_in,
+    run,
+    starts,
+    undisturbed,
+)
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory):
+    with lived_in("backup", tmp_path_factory.mktemp("lab")) as made:
+        yield made
+
+
+def backup(story) -> str:
+    return re.findall(r"\d{4}-\S+Z", run(story, "backup"))[0]
+
+
+def test_lost_files_and_a_changed_resource_come_back(story):
+    name, (first, second) = backup(story), story.nodes[:2]
+    files = "/etc/corosync/authkey /etc/corosync/corosync.conf /etc/default/sbd"
+    sums = second.run(f"sha256sum {files} /srv/vmstore/db1/db1.xml").stdout
+    with undisturbed(story, "web1", "db1"):
+        second.run(f"rm {files}; sed -i 's/>1<.vcpu/>2<\\/vcpu/' /srv/vmstore/db1/db1.xml")
+        first.run("crm_resource -r vm-db1 --meta -p allow-migrate -v false")
+        assert "5 differences" in run(story, f"diff {name}")
+        run(story, f"restore {name} only=cib/vm-db1 {confirm(story)}")
+        assert "4 differences" in run(story, f"diff {name}")
+        run(story, f"restore {name} {confirm(story)}")
+    second.run("sha256sum --check", text=sums)
+    assert "nothing to restore" in run(story, f"restore {name} test=True")
+    assert not story.traces_of_the_authkey()
+
+
+def test_drift_is_named_with_its_author_and_stays_until_a_deployment(story):
+    assert "No drift" in run(story, "drift")
+    story.nodes[1].run(
+        "crm_attribute --name stonith-timeout --update 99s && corosync-quorumtool -e 5"
+        " && corosync-cmapctl -s totem.token u32 12000 && sed -i '/^192.*ha-host3$/d' /etc/hosts"
+    )
+    listen = "timeout 120 salt-run state.event 'kvmha/drift/*' count=1"
+    heard = story.lab.master.run(f"{listen} & salt-run kvmha.drift >/dev/null; wait").stdout
+    assert len(json.loads(heard.partition("\t")[2])["drift"]) >= 4
+    text = run(story, "drift", 1)
+    for expected in ("root with crm_attribute on ha-host2", "expected_votes: 5 -> 3", "12000 -> "):
+        assert expected in text
+    assert "a write to /etc/hosts" in text
+    metrics = story.lab.master.run("salt ha-host2 kvmha_metrics.show").stdout
+    assert 'part="running"} 2' in metrics
+    with undisturbed(story, "web1", "db1"):
+        run(story, "deploy")
+    assert "No drift" in run(story, "drift")
+
+
+def test_an_erased_cib_comes_back_and_no_host_is_fenced(story):
+    """Pacemaker itself shuts the VMs down within seconds; they go on from their disks."""
+    name, count = backup(story), story.counts("db1")[-1]
+    with undisturbed(story):
+        story.nodes[0].run("cibadmin --erase --force")
+        story.until(lambda: story.host_of("db1") is None, timeout=120)
+        run(story, f"restore {name} {confirm(story)}")
+    assert starts(story, "db1") and story.counts("db1")[-1] > count
+    run(story, "status")

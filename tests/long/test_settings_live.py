@@ -1,0 +1,104 @@
+"""Settings that all nodes have to change together: live, or in one stop."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from tests.long.day_two import (
+    DISK,
+    confirm,
+    edited,
+    kill_at,
+    lived_in,
+    run,
+    starts,
+    undisturbed,
+)
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory):
+    with lived_in("settings", tmp_path_factory.mktemp("lab")) as made:
+        yield made
+
+
+KEY = "sha256sum /etc/corosync/authkey"
+RING = "corosync-quorumtool -s | grep 'Ring ID'"  # changes with the membership
+
+
+def first(story, command: str) -> str:
+    return story.nodes[0].run(command).stdout.strip()
+
+
+def test_the_key_is_rotated_though_the_run_is_killed(story):
+    key, ring = first(story, KEY), first(story, RING)
+    with undisturbed(story, "web1", "db1"):
+        kill_at(story, "writing corosync's key", "kvmha.rotate_key", confirm(story))
+        run(story, f"rotate_key {confirm(story)}")
+    assert first(story, KEY) != key and first(story, RING) == ring
+    assert "Nothing to change" in run(story, "plan")
+
+
+def link(story, network: int | None) -> None:
+    with edited(story) as pillar:
+        for node in pillar["nodes"]:
+            node["links"][1:] = [f"10.0.{network}.{node['id']}"] if network else []
+            for address in node["links"][1:]:
+                story.lab.node(node["name"]).run(f"ip address replace {address}/24 dev vec0")
+
+
+@pytest.mark.parametrize(("network", "cipher"), [(56, "aes128"), (57, "aes128"), (None, "aes256")])
+def test_a_link_comes_moves_and_goes_and_the_cipher_changes(story, network, cipher):
+    link(story, network)
+    with edited(story) as pillar:
+        pillar["corosync"]["crypto_cipher"] = cipher
+    ring = first(story, RING)
+    with undisturbed(story, "web1", "db1"):
+        run(story, "deploy")
+    links = first(story, "corosync-cfgtool -s")
+    assert re.findall(r"addr\s+= 10\.0\.(\d+)", links) == [str(network)] * bool(network)
+    assert "disconnected" not in links and first(story, RING) == ring
+    assert cipher in first(story, "corosync-cmapctl totem.crypto_cipher")
+
+
+def test_a_node_that_reads_key_and_cipher_from_its_disk_joins(story):
+    """Nothing else shows that the others run with the new ones."""
+    idle = {"ha-host1", "ha-host2", "ha-host3"} - {story.host_of("web1"), story.host_of("db1")}
+    node = min(idle)
+    with undisturbed(story, "web1", "db1"):
+        run(story, f"maintenance {node} confirm={node}")
+        run(story, f"maintenance {node} end=True confirm={node}")
+
+
+def test_watchdog_and_protocol_change_in_one_stop(story):
+    with edited(story) as pillar:
+        pillar["fencing"]["sbd"]["watchdog_timeout"] = "16s"
+        pillar["storage"]["dlm_protocol"] = "sctp"
+    before = starts(story, "db1")
+    with undisturbed(story):
+        assert "db1 is away for about" in run(story, "plan", 1)
+        assert "db1 was away for at most" in run(story, "deploy allow=cluster_stop")
+    assert starts(story, "db1") == before + 1
+    assert re.search(r"watchdog\) *: 16", first(story, f"sbd -d {DISK}sbd dump"))
+    assert first(story, "cat /sys/kernel/config/dlm/cluster/protocol") == "1"
+
+
+def test_the_cluster_is_renamed_though_the_run_is_killed_twice(story):
+    xml = first(story, "cat /srv/vmstore/db1/db1.xml")
+    with edited(story) as pillar:
+        pillar["cluster"] = {"name": "beta", "former_names": ["alpha"]}
+        pillar["storage"]["dlm_protocol"] = "tcp"
+    before = starts(story, "db1")
+    with undisturbed(story):
+        kill_at(story, "stopping the cluster services", "kvmha.deploy", "allow=cluster_stop")
+        kill_at(story, "writing the new settings", "kvmha.deploy", "allow=cluster_stop")
+        assert "was cut short" in run(story, "start confirm=beta", 1)
+        run(story, "deploy allow=cluster_stop")
+    assert starts(story, "db1") == before + 1
+    assert first(story, "crm_attribute --query --quiet --name cluster-name") == "beta"
+    assert first(story, "cat /srv/vmstore/db1/db1.xml") == xml
+    assert "Nothing to change" in run(story, "plan")
