@@ -5,8 +5,10 @@ minion's own pillar is used.
 """
 
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import Any
 
+from kvmha.core import files
 from kvmha.core import fingerprint as code
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
@@ -30,7 +32,9 @@ from kvmha.pillar.system_salt import is_outdated
 from kvmha.salt_adapter.modules import at_work, is_refusal, loadable, user_errors
 from kvmha.salt_adapter.steps import DOMAIN, Step, steps
 from kvmha.schema.cluster import ClusterSpec
+from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms.domain import desired as domain
+from kvmha.vms.domain import system as vm_files
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_observe"
@@ -66,10 +70,12 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     is_able = cluster_plan.able_node(cluster, observed) == name
     gone, frozen = _gone(cluster, facts), cluster_plan.frozen(cluster, observed)
     together = _catch_error(lambda: __salt__["kvmha_cluster_wide.plan"](document))
+    folders, notes = _on_storage(cluster, observed) if is_able and not frozen else ([], [])
     gone |= cluster_wide.disks(together)
     return facts | {
         "cluster_wide": together,
-        "kept": _kept(document, cluster) if is_able else [],
+        "kept": [*_kept(document, cluster), *folders] if is_able else [],
+        "notes": notes,
         "node": _with_marks(observed, document),
         "is_able": is_able,
         # The master then has this node read its pillar anew, and asks once more.
@@ -82,6 +88,18 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
             for step in steps(cluster)
         ],
     }
+
+
+def _on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str], list[str]]:
+    """Return the addresses of folders without a VM, and notes about the files of VMs."""
+    known, notes = observed.resources, []
+    for vm in cluster.vms:
+        with suppress(KvmhaError, OSError):  # its plan tells
+            notes += vm_files.not_done(cluster, vm, runs=bool(known.get(f"vm-{vm.name}")))
+            if known and f"vm-{vm.name}" not in known and files.read(domain.xml_path(cluster, vm)):
+                notes.append(f"{vm.name} starts with the disks it left in {cluster.folder_of(vm)}")
+    idle = (folder for folder in leftovers.folders(cluster) if f"vm-{folder.name}" not in known)
+    return [f"folder:{folder}" for folder in idle], notes
 
 
 def _with_marks(observed: ObservedNode, document: Mapping[str, Any]) -> dict[str, Any]:

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.master import system_maintenance, system_patch, system_rotation, system_shutdown
+from kvmha.master import system_vm_deletion as vm_deletion
 from kvmha.master import system_vm_restart as vm_restart
 from kvmha.master.system_salt_run import job
 from kvmha.salt_adapter.modules import loadable, typed
@@ -140,6 +141,29 @@ def rotate_key(confirm: str = "", test: bool = False, minion: str = "") -> dict[
         salt-run kvmha.rotate_key test=True
     """
     return _job("rotate_key", system_rotation.apply, minion, test=test, confirm=confirm)
+
+
+@typed
+def delete_disks(
+    name: str,
+    confirm: str = "",
+    allow: str | dict[str, Any] = "",
+    test: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Delete the folder of the VM ``name``, which has left the cluster, with its disk files.
+
+    ``test=True`` lists the files. It takes ``confirm=NAME`` and ``allow='{data_loss: [NAME]}'``.
+    Volumes and devices stay. No backup of kvmha has the contents of disks.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.delete_disks old1 test=True
+    """
+    options = {"vm": name, "allow": allow, "confirm": confirm}
+    return _job("delete_disks", vm_deletion.apply, minion, test=test, **options)
 
 
 def _job(

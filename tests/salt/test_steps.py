@@ -60,7 +60,7 @@ def test_steps_are_those_of_the_states(name, example, compiler, monkeypatch):
     monkeypatch.setattr(system_host, "disks_awaited", lambda _: [])  # as if all were there
     document = example(name)
     made = compiler(minions_of(document)[0], {"kvmha": document})
-    files = ["packages", "configured", "running", "fencing", "storage", "vms"]
+    files = ["packages", "configured", "running", "fencing", "storage", "vms", "disks"]
     files += ["volumes"] if load(document).storage.volume_groups else []
     states = planned_by_states(made, [f"kvmha.node.{file}" for file in files])
     expected = [

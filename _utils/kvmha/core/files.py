@@ -222,6 +222,12 @@ def remove(path: str | Path) -> None:
         os.unlink(name, dir_fd=folder)
 
 
+def remove_folder(path: str | Path) -> None:
+    """Remove a folder with all that is in it; none is fine. No link in it is followed."""
+    with suppress(FileNotFoundError), _parent(path) as (folder, name):
+        shutil.rmtree(f"/proc/self/fd/{folder}/{name}")
+
+
 def sync(path: str | Path) -> None:
     """Bring a file, or a folder's names, to the disk: a power loss undoes what is not there."""
     handle = os.open(path, os.O_RDONLY)

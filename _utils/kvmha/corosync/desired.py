@@ -192,6 +192,8 @@ def _decide(builder: _Builder, spec: ClusterSpec) -> None:
     _extend_nodes(builder, corosync.nodelist)
     if corosync.quorum.provider is None:
         builder.set("quorum.provider", "corosync_votequorum")
+    if corosync.quorum.device.net.algorithm == "lms":  # not the one vote that ffsplit had
+        builder.set("quorum.device.votes", None)
     if corosync.quorum.two_node is None:
         builder.set("quorum.two_node", "1" if _has_two_votes(builder.document, spec) else None)
     builder.keep("logging.to_syslog", "yes")

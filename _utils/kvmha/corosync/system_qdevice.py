@@ -9,7 +9,6 @@ from __future__ import annotations
 import base64
 import re
 import secrets
-import shutil
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -51,7 +50,7 @@ def certificate(runner: Runner) -> dict[str, str]:
 
 def request(runner: Runner, cluster: str) -> str:
     """Make a new key beside the one in use; return the request for its certificate, in base64."""
-    shutil.rmtree(_DRAFT, ignore_errors=True)
+    files.remove_folder(_DRAFT)
     files.make_folder(_DRAFT, mode=0o750)
     files.write(_DRAFT / "noise", secrets.token_bytes(64), mode=0o600)
     _certutil(runner, _DRAFT, "-N", "--empty-password")
@@ -67,7 +66,7 @@ def install(runner: Runner, authority: str, signed: str) -> None:
     for path in _DRAFT.iterdir():
         files.sync(path)
     with restarted(runner, is_wanted=True):
-        shutil.rmtree(_NODE, ignore_errors=True)
+        files.remove_folder(_NODE)
         files.rename(_DRAFT, _NODE)
 
 

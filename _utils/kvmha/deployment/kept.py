@@ -10,6 +10,7 @@ _DELETE = "say it in the pillar, or delete all that is not there by unmanaged: r
 _KINDS = (
     (r"cib:primitive/vm-([^/@]+)", "VMs", "to remove one: vms: [{{name: {name}, memory: 1GiB,"
      " state: absent}}]"),
+    (r"folder:(.+)", "folders without a VM", "salt-run kvmha.delete_disks NAME test=True"),
     (r"cib:(?:primitive|group|clone|master|bundle)/([^/@]+)", "resources", _DELETE),
     (r"cib:constraint/([^/@]+)", "constraints", _DELETE),
     (r"cib:(.+)", "values of Pacemaker", _DELETE),

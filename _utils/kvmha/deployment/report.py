@@ -92,7 +92,13 @@ def _pending(plans: list[Plan]) -> list[str]:
 
 
 def _notes(state: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the notes of the master's states, and what nodes have measured of guests' pauses."""
     yield from state.get("plan", {}).get("notes", ())
+    changes = state.get("changes") or {}
+    for results in changes["ret"].values() if changes.get("out") == "highstate" else ():
+        for tag, result in results.items() if isinstance(results, Mapping) else ():
+            if tag.startswith("libvirt_disk_") and result.get("plan"):
+                yield from (printable.line(str(note)) for note in result["plan"]["notes"])
 
 
 def _empty(seconds: float) -> dict[str, Any]:

@@ -55,7 +55,15 @@ def path_of(spec: ClusterSpec, vm: Vm, disk: Disk) -> str:
         return f"/dev/{disk.volume}"
     if disk.device or disk.file.startswith("/"):
         return disk.device or disk.file
+    for filesystem in spec.storage.filesystems:
+        if filesystem.name == disk.filesystem:
+            return f"{filesystem.mount}/{vm.name}/{disk.file}"
     return f"{spec.folder_of(vm)}/{disk.file}"
+
+
+def device_sizes(spec: ClusterSpec) -> dict[str, int]:
+    """Return the least size of each device that is a VM's disk, in bytes."""
+    return {disk.device: disk.size for vm in spec.vms for disk in vm.disks if disk.device}
 
 
 def targets(vm: Vm) -> Iterator[tuple[Disk, str]]:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem
+from kvmha.disks.sources import device_sizes
 from kvmha.disks.validate_owners import claimed
 from kvmha.fencing.schema import LOST
 from kvmha.schema.cluster import ClusterSpec
@@ -26,6 +27,7 @@ def check_disks(
         if gone and not node_facts.get("pending"):
             hint = "is the LUN mapped to this host?"
             yield Problem(node, f"has no {', '.join(gone)}", hint, "DISK_MISSING")
+    growing = device_sizes(spec)  # a node that still sees the old size is about to read it again
     for path in paths(spec):
         views = {
             node: node_facts["devices"][path]
@@ -36,7 +38,9 @@ def check_disks(
             if view["kind"] == "other":
                 yield Problem(node, f"{path} is no block device", code="DISK_MISSING")
         blocks = {node: view for node, view in views.items() if view["kind"] == "block"}
-        yield from _different(path, {node: view["size"] for node, view in blocks.items()}, "bytes")
+        sizes = {node: view["size"] for node, view in blocks.items()}
+        if not sizes or not min(sizes.values()) < growing.get(path, 0) <= max(sizes.values()):
+            yield from _different(path, sizes, "bytes")
         serials = {node: view["serial"] for node, view in blocks.items() if view["serial"]}
         wwids = {node: view["wwid"] for node, view in blocks.items() if view.get("wwid")}
         # The same truth twice, mostly: one line is enough.

@@ -48,6 +48,7 @@ def notes(spec: ClusterSpec, observations: Mapping[str, Mapping[str, Any] | None
     return [
         *(str(warning) for warning in warnings(spec)),
         *sorted(gone),
+        *(str(note) for node_facts in facts.values() for note in node_facts.get("notes", ())),
         *_pending_disks(spec, facts),
         *texts(capacity.notes(spec, _memory(facts))),
     ]

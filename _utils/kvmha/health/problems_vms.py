@@ -106,6 +106,16 @@ def past_failures(status: Status) -> Iterator[Problem]:
             yield Problem("", f"{name} runs well, {text}: {failure}", hint, outlook)
 
 
+def unlisted(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield the VMs that run though the pillar does not have them."""
+    for vm, hosts in snapshot.places.items():
+        if all(vm != other.name for other in (*spec.vms, *spec.former_vms)):
+            text = f"{vm} runs {_on(hosts)}, and is not in the pillar"
+            is_managed = snapshot.active_on(f"vm-{vm}")
+            page = "changes.md#remove-a-vm" if is_managed else "adopt-vm.md"
+            yield Problem("", text, f"docs/how-to/{page}", code="VM_UNLISTED")
+
+
 def restarts_pending(status: Status) -> Iterator[Problem]:
     """Yield the VMs that run with less than is written for them."""
     for node in status.snapshot.nodes:

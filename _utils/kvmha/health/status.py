@@ -9,6 +9,7 @@ from kvmha.core.errors import Problem, texts
 from kvmha.core.values import timestamp
 from kvmha.health import failover_result, fencing_history, problems
 from kvmha.health.fencing_history import NodeFencing
+from kvmha.health.problems_vms import unlisted
 from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.storage.lvm.schema import CLVMD, LVMLOCKD, SHARED
@@ -98,7 +99,11 @@ def status(
     """Return the status of the cluster of ``spec``; ``proofs`` is the ledger as it was kept."""
     observed = combined(spec, snapshot, proofs)
     verdict = problems.problems(spec, observed)
-    notes = (*problems.notes(observed), *_failover_doubts(spec, snapshot))
+    notes = (
+        *problems.notes(observed),
+        *unlisted(spec, snapshot),
+        *_failover_doubts(spec, snapshot),
+    )
     return replace(
         observed,
         problems=tuple(texts(verdict)),

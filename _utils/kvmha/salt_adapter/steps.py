@@ -18,6 +18,7 @@ PACEMAKER = "pacemaker.plan"
 _ON_STORAGE = (
     DOMAIN,
     "libvirt_pool.",
+    "libvirt_disk.plan",
     "virtlockd.",
     "pacemaker.vm_absent",
     "clvm.vg",
@@ -71,7 +72,9 @@ def _own(spec: ClusterSpec) -> Iterator[Step]:
     yield Step("kvmha.packages_plan", {"available": True})
     names = ["kvmha.names_plan", "kvmha.time_plan", "kvmha.firewall_plan"]
     names += ["multipath.plan", "iscsi.plan"] if storage.has_san else []
-    yield from map(Step, [*names, "corosync.plan", "corosync.authkey_plan"])
+    yield from map(
+        Step, [*names, "libvirt_disk.rescan_plan", "corosync.plan", "corosync.authkey_plan"]
+    )
     yield Step("sbd.device_plan", allow="data_loss", is_once=True, disks=spec.fencing.disks)
     yield Step("sbd.plan")
     if storage.volume_groups:
@@ -126,3 +129,4 @@ def _vms(spec: ClusterSpec) -> Iterator[Step]:
         yield Step("pacemaker.vm_absent_plan", {"vm": vm}, is_once=True)
     for volume in layout["former_volumes"]:
         yield Step("clvm.lv_plan", {"lv": volume}, "data_loss", is_once=True)
+    yield Step("libvirt_disk.plan")

@@ -270,6 +270,12 @@ class ClusterSpec:
         name = vm.filesystem
         return next((fs for fs in self.storage.filesystems if not name or fs.name == name), None)
 
+    def filesystems_of_disks(self, vm: Vm) -> list[Filesystem]:
+        """Return the filesystems that hold disks of ``vm``, other than its own."""
+        names = {disk.filesystem for disk in vm.disks}
+        own = self.filesystem_of(vm)
+        return [fs for fs in self.storage.filesystems if fs.name in names and fs != own]
+
     @property
     def lockspace(self) -> Filesystem | None:
         """The filesystem that holds the leases of virtlockd, None when there are none."""

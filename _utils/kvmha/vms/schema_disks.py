@@ -16,6 +16,13 @@ class Disk:
         default="",
         example="disk0.raw",
     )
+    filesystem: str = field(
+        "name",
+        "Cluster filesystem for the file. Default: the virtual machine's. After a change, the file"
+        " moves while the guest runs.",
+        default="",
+        example="vmstore",
+    )
     volume: str = field(
         "text",
         "Logical volume, as `group/volume`.",
@@ -28,7 +35,7 @@ class Disk:
         default="",
         example="/dev/disk/by-id/scsi-db1",
     )
-    size: int = field("size", "Size of a new disk.", example="20GiB")
+    size: int = field("size", "Size of the disk. It can grow, but not shrink.", example="20GiB")
     format: str = field(
         "text",
         "Format of the file; volumes and devices are raw.",

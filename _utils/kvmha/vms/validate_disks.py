@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.disks.sources import Source, sources
 from kvmha.schema.cluster import ClusterSpec
+from kvmha.schema.rule_helpers import known
 from kvmha.schema.rules import rule
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
@@ -25,6 +26,32 @@ def disks_have_one_place(spec: ClusterSpec) -> Iterator[Problem]:
         if len(keys) != 1:
             message = f"says {' and '.join(keys)}" if keys else "says not where it is"
             yield Problem(place, message, "one of file, volume, device", "DISK_PLACE")
+
+
+@rule(
+    "storage.filesystems[].name",
+    "storage.filesystems[].type",
+    "vms[].disks[].filesystem",
+    "vms[].disks[].file",
+)
+def disks_are_on_shared_filesystems(spec: ClusterSpec) -> Iterator[Problem]:
+    """Want a disk's own filesystem on all nodes, and a file name by which it is known anywhere."""
+    shared = [item.name for item in spec.storage.filesystems if item.is_shared]
+    for place, vm, disk in _disks(spec):
+        if not disk.filesystem:
+            continue
+        if disk.filesystem not in shared:
+            message, hint = (
+                f"{disk.filesystem!r} is no OCFS2 or GFS2",
+                known(disk.filesystem, shared),
+            )
+        elif not disk.file or "/" in disk.file:
+            message, hint = "is for a file without a path", "take it out"
+        elif [other.file for other in vm.disks].count(disk.file) > 1:
+            message, hint = f"{vm.name} has another {disk.file}", "give each file its own name"
+        else:
+            continue
+        yield Problem(f"{place}.filesystem", message, hint, "DISK_FILESYSTEM")
 
 
 @rule("storage.filesystems[].mount")

@@ -23,6 +23,9 @@ The SAN's disks are there:
 
 {%- endif %}
 
+LUNs that have grown are seen in their size:
+  libvirt_disk.rescanned: []
+
 corosync knows the cluster:
   corosync.managed: []
 

@@ -27,6 +27,7 @@ include:
 {%- if layout.moves == "ssh" %}
   - kvmha.node.migration
 {%- endif %}
+  - kvmha.node.disks
 
 All nodes have joined the new cluster:
   kvmha.members_present:
@@ -47,6 +48,10 @@ SBD's disks are prepared:
 {%- endif %}
 
 extend:
+  Disks of running VMs have their place and size:
+    libvirt_disk:
+      - require:
+        - sls: kvmha.node.running
   The cluster's packages are installed:
     kvmha:
       - require_in:

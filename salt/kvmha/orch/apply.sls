@@ -204,12 +204,20 @@ Each virtual machine runs once:
     - require:
       - kvmha: Virtual machines are in the cluster
 
+Disks of running VMs have moved and grown:
+  kvmha.states_applied:
+    - minions: {{ nodes }}
+    - sls: kvmha.node.disks
+    - pillar: {{ allowed }}
+    - require:
+      - kvmha: Each virtual machine runs once
+
 "Stage: validation":
   kvmha.stage:
     - name: validation
     - text: reading back what each node wrote, listening for heartbeats
     - require:
-      - kvmha: Each virtual machine runs once
+      - kvmha: Disks of running VMs have moved and grown
 
 The cluster is validated:
   kvmha.validated:

@@ -8,6 +8,7 @@ from kvmha.pacemaker.resources.parts import after, op, values
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.schema.cluster import ClusterSpec
+from kvmha.storage.schema import Filesystem
 from kvmha.vms.schema import Vm
 
 TRANSPORTS = ("ssh", "tcp")
@@ -70,6 +71,8 @@ def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
     leases = spec.lockspace
     if leases is not None and leases != filesystem:
         constraints += after(resource, leases.resource, "lockspace")
+    for other in spec.filesystems_of_disks(vm):
+        constraints += on_filesystem(vm, other)
     for disk in vm.disks:
         base = lvm.base(spec, disk.volume) if disk.volume else None
         if base:
@@ -83,6 +86,11 @@ def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
             Constraint(kind="location", id=identity, rsc=resource, node=node, score=score)
         )
     return constraints
+
+
+def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
+    """Return what ties ``vm`` to a filesystem that holds a disk of it, and not its folder."""
+    return after(f"vm-{vm.name}", filesystem.resource, f"disk-{filesystem.name}")
 
 
 def _migration(spec: ClusterSpec) -> dict[str, str]:

@@ -193,7 +193,8 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
             notes.append(f"{path} is {image.format}, not {disk.format}: kept as it is")
         if image.size != disk.size:
             have, want = values.size(image.size), values.size(disk.size)
-            notes.append(f"{path} has {have}, not {want}: an existing disk is kept as it is")
+            fate = "it grows where the VM runs" if image.size < disk.size else "no disk shrinks"
+            notes.append(f"{path} has {have}, not {want}: {fate}")
     return changes
 
 

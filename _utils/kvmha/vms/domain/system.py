@@ -6,10 +6,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from kvmha.core import files
-from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core import files, values
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.core.values import MIB
 from kvmha.disks import sources as disk_sources
 from kvmha.host import system as host
 from kvmha.schema.cluster import ClusterSpec
@@ -19,6 +20,7 @@ from kvmha.storage.schema import Filesystem
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
+from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.domain import format as documents
@@ -64,7 +66,8 @@ def pending(
         text = files.read(path)
         if text is not None:
             if planned:
-                text = domain.desired_xml(cluster, vm, domain.Observed(xml=text)) or text
+                placed = moves.as_placed(cluster, vm)
+                text = domain.desired_xml(cluster, placed, domain.Observed(xml=text)) or text
             running = documents.parse(libvirt.xml(vm.name))
             waiting = domain_live.live(vm.name, running, documents.parse(text, where=path))
             listed[vm.name] = tuple(change.text() for change in waiting.outstanding)
@@ -87,7 +90,33 @@ def plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, *, live: 
 
     Changes nothing.
     """
-    return _plan(runner, minion, cluster, vm, live)[0]
+    _refuse_other_home(cluster, vm)
+    return _plan(runner, minion, cluster, moves.as_placed(cluster, vm), live)[0]
+
+
+def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
+    """Return the sizes and places of the files of ``vm`` that a deployment leaves as they are."""
+    lines = []
+    for wanted, disk in zip(vm.disks, moves.as_placed(cluster, vm).disks, strict=True):
+        path = disk_sources.path_of(cluster, vm, disk)
+        image = None if disk.is_block else images.inspect(path, format=disk.format)
+        if image and image.size >= disk.size + MIB:
+            lines.append(f"{path} keeps its {values.rounded_size(image.size)}: no disk shrinks")
+        if image and not runs and (disk != wanted or image.size < disk.size):
+            lines.append(f"{path} moves or grows in the first deployment at which {vm.name} runs")
+    return lines
+
+
+def _refuse_other_home(cluster: ClusterSpec, vm: Vm) -> None:
+    """Raise Refused for a VM whose folder is on another filesystem: it would get empty disks."""
+    if Path(domain.xml_path(cluster, vm)).exists():
+        return
+    for other in cluster.storage.filesystems:
+        if Path(domain.xml_path(cluster, replace(vm, filesystem=other.name))).exists():
+            hint = f"give it filesystem: {other.name}; see docs/how-to/vm-disks.md#move-a-disk"
+            raise Refused(
+                f"{vm.name} is in {other.mount}, not in {cluster.folder_of(vm)}", hint=hint
+            )
 
 
 def apply(
@@ -110,6 +139,7 @@ def apply(
         return todo
     _refuse_unmounted(cluster, vm)
     with vm_disks.alone(cluster, vm):
+        vm = moves.as_placed(cluster, vm)
         again, observed, steps = _plan(runner, minion, cluster, vm, live)
         again.refuse_stale(todo.digest)
         if again:
@@ -172,8 +202,9 @@ def _runs_here(runner: Runner, vm: Vm) -> bool:
 
 
 def _refuse_unmounted(cluster: ClusterSpec, vm: Vm) -> None:
-    filesystem, kind = _home(cluster, vm)
-    if kind != filesystem.type:
+    for filesystem in (_home(cluster, vm)[0], *cluster.filesystems_of_disks(vm)):
+        if (kind := host.type_at(filesystem.mount)) == filesystem.type:
+            continue
         actual = f"{kind} is mounted" if kind else "nothing is mounted"
         raise KvmhaError(
             f"{vm.name} is not written: {actual} at {filesystem.mount}, not {filesystem.type}",

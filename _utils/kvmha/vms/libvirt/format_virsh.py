@@ -3,21 +3,50 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
+from dataclasses import dataclass
 
 from kvmha.core import values
 
 _VOLUME = re.compile(r"\s?(.+?)\s{2,}(/.*?)\s*\Z")
 
 
+@dataclass(frozen=True)
+class Block:
+    """A disk of a running domain; ``capacity`` is what the guest sees, in bytes, 0 if unknown."""
+
+    target: str
+    path: str
+    capacity: int
+
+
 def domstats(text: str) -> dict[str, dict[str, int]]:
     """Return the domains of ``virsh domstats --raw``, and their numbers."""
-    domains = {}
+    return {
+        name: {key: int(value) for key, value in pairs.items() if value.isdecimal()}
+        for name, pairs in _domains(text)
+    }
+
+
+def blocks(text: str) -> dict[str, list[Block]]:
+    """Return the disks of each domain in ``virsh domstats --block --raw``."""
+    return {
+        name: [
+            Block(
+                pairs[f"{disk}.name"],
+                pairs.get(f"{disk}.path", ""),
+                int(pairs.get(f"{disk}.capacity", 0)),
+            )
+            for disk in (f"block.{number}" for number in range(int(pairs.get("block.count", 0))))
+        ]
+        for name, pairs in _domains(text)
+    }
+
+
+def _domains(text: str) -> Iterator[tuple[str, dict[str, str]]]:
     for block in text.split("Domain: '")[1:]:
         head, _, lines = block.partition("\n")
-        pairs = values.pairs(lines)
-        numbers = {key: int(value) for key, value in pairs.items() if value.isdecimal()}
-        domains[head.rstrip().removesuffix("'")] = numbers
-    return domains
+        yield head.rstrip().removesuffix("'"), values.pairs(lines)
 
 
 def volumes(text: str) -> dict[str, str]:

@@ -1,0 +1,71 @@
+"""The disks of running domains, by ``virsh``, which the resource agent needs anyway."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.vms.domain import format as domain
+from kvmha.vms.libvirt import format_virsh
+from kvmha.vms.libvirt.format_virsh import Block
+from kvmha.vms.libvirt.system_client import SYSTEM
+from kvmha.vms.libvirt.system_virsh import Virsh
+
+_COPY_SECONDS = 24 * 3600
+
+
+class Blocks(Virsh):
+    """A ``target`` is the name of a disk in its domain, such as ``vda``."""
+
+    def __init__(self, runner: Runner, uri: str = SYSTEM) -> None:
+        super().__init__(runner, uri)
+
+    def listed(self) -> dict[str, list[Block]]:
+        """Return the disks of each active domain."""
+        return format_virsh.blocks(self._run("domstats", "--list-active", "--block", "--raw"))
+
+    def resize(self, name: str, target: str, size: int) -> None:
+        """Give a disk ``size`` bytes, and tell the guest. A smaller size cuts its end off."""
+        self._run("blockresize", name, target, f"{size}B")
+
+    def mirror(self, name: str, target: str, path: str, on_percent: Callable[[int], None]) -> None:
+        """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``."""
+        self._run("blockcopy", name, target, "--dest", path, "--transient-job")
+
+        def missing() -> str:
+            job = self._run("blockjob", name, target, "--raw")
+            numbers = {key: int(value) for key, value in re.findall(r"(cur|end)=(\d+)", job)}
+            if not numbers:
+                hint = f"is the filesystem of {path} full? see: /var/log/libvirt/qemu/{name}.log"
+                raise KvmhaError(f"the copy of {target} of {name} has ended early", hint=hint)
+            on_percent(100 * numbers["cur"] // max(numbers["end"], 1))
+            root = domain.parse(self.xml("domain", name, False))
+            is_ready = root.xpath("//disk[target/@dev=$dev]/mirror[@ready='yes']", dev=target)
+            return "" if is_ready else f"{target} of {name} is still being copied"
+
+        eventually(missing, timeout=_COPY_SECONDS, interval=2)
+
+    def pivot(self, name: str, target: str) -> None:
+        """Pause the guest, and have it use the copy. Both files are equal until ``resume``."""
+        self._run("suspend", name)
+        self._run("blockjob", name, target, "--pivot")
+
+    def end_mirror(self, name: str, target: str) -> str:
+        """Give up a copy that is under way, if any; return the file that the guest uses."""
+        root = domain.parse(self.xml("domain", name, False))
+        if root.xpath("//disk[target/@dev=$dev]/mirror", dev=target):
+            self._run("blockjob", name, target, "--abort")
+            root = domain.parse(self.xml("domain", name, False))
+        return domain.disk_files(root).get(target, "")
+
+    def resume(self, name: str) -> None:
+        """Let a paused guest go on."""
+        if self.is_paused(name):
+            self._run("resume", name)
+
+    def is_paused(self, name: str) -> bool:
+        """Tell whether the guest is paused."""
+        return self._run("domstate", name).strip() == "paused"

@@ -1,0 +1,108 @@
+"""The folders of VMs that have left the cluster: listing and deleting them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from kvmha.core import files, values
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.disks.sources import sources
+from kvmha.host import system as host
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.schema.cluster import ClusterSpec
+from kvmha.schema.rule_helpers import known
+from kvmha.vms.domain import format as documents
+from kvmha.vms.libvirt.system_client import Libvirt
+
+
+def folders(spec: ClusterSpec) -> list[Path]:
+    """Return the folders with the domain XML of a VM that the pillar does not run."""
+    return [folder for folder in _homes(spec) if all(folder.name != vm.name for vm in spec.vms)]
+
+
+def _homes(spec: ClusterSpec) -> Iterator[Path]:
+    for item in (item for item in spec.storage.filesystems if host.type_at(item.mount)):
+        for folder in sorted(Path(item.mount).iterdir()):
+            if not folder.is_symlink() and _xml(folder).exists():
+                yield folder
+
+
+def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
+    """Return each file that goes with ``vm``; raise Refused while anything here may need one."""
+    if any(other.name == vm for other in spec.vms):
+        raise Refused(f"{vm} is in the pillar", hint="give it state: absent, and deploy that")
+    homes = [folder for folder in folders(spec) if folder.name == vm]
+    if not homes:
+        names = [folder.name for folder in folders(spec)]
+        return Plan(notes=(f"{vm} has left no folder; {known(vm, names)}",))
+    disks = [Path(path) for home in homes for path in _sources(files.read(_xml(home)) or "")]
+    annexes = [Path(item.mount, vm) for item in spec.storage.filesystems]
+    doomed = [path for path in disks if path.parent in annexes and path.parent not in homes]
+    doomed += [path for home in homes for path in sorted(home.rglob("*")) if not path.is_dir()]
+    doomed = sorted(
+        (path for path in doomed if path.exists()), key=lambda path: path.suffix == ".xml"
+    )
+    _refuse_used(runner, spec, vm, [*homes, *doomed])
+    loss = Disruption.DATA_LOSS
+    return Plan(
+        tuple(
+            Change(
+                Action.DELETE,
+                f"file:{path}",
+                values.rounded_size(path.lstat().st_size),
+                None,
+                loss,
+                (vm,),
+            )
+            for path in doomed
+        ),
+        notes=tuple(
+            f"{path} is outside its folder, and stays"
+            for path in disks
+            if path.exists() and path not in doomed
+        ),
+    )
+
+
+def apply(spec: ClusterSpec, vm: str, todo: Plan) -> None:
+    """Delete the files of ``todo``. The XML is the last, so that the next run finds the rest."""
+    for change in todo.changes:
+        files.remove(change.address.removeprefix("file:"))
+    for item in spec.storage.filesystems:
+        folder = Path(item.mount, vm)
+        if folder.is_dir() and all(path.is_dir() for path in folder.rglob("*")):
+            files.remove_folder(folder)
+
+
+def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path]) -> None:
+    real = {path.resolve() for path in doomed}
+    for user, name in _uses(runner, spec, vm):
+        path = Path(name).resolve()
+        if name.startswith("/") and real & {path, *path.parents}:
+            hint = f"{{name: {vm}, memory: 1GiB, state: absent}} below vms takes {vm} out"
+            raise Refused(f"{user} uses {name}", hint=hint if user == f"vm-{vm}" else "")
+
+
+def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str]]:
+    """Yield who names which path: resources, the pillar, other VMs, and domains of this host."""
+    for primitive in cib.parse(pacemaker.require_cib(runner)).iter("primitive"):
+        yield from ((primitive.get("id"), value) for value in primitive.xpath("*/nvpair/@value"))
+    yield from ((source.vm, source.path) for source in sources(spec))
+    yield from ((f"pool {pool.name}", pool.target or "") for pool in spec.libvirt.pools)
+    libvirt = Libvirt(runner)
+    texts = [(name, libvirt.xml(name)) for name in libvirt.domains()]
+    texts += [(home.name, files.read(_xml(home)) or "") for home in _homes(spec) if home.name != vm]
+    yield from ((name, path) for name, text in texts for path in _sources(text))
+
+
+def _sources(text: str) -> list[str]:
+    """Return the files and devices of a domain's disks; of a running one, backing files too."""
+    return list(documents.parse(text).xpath("//disk//source/@file | //disk//source/@dev"))
+
+
+def _xml(folder: Path) -> Path:
+    return folder / f"{folder.name}.xml"

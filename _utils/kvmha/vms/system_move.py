@@ -1,0 +1,156 @@
+"""Moving a disk file of a running VM to another filesystem.
+
+After the loss of its host a VM starts from the file that its domain XML names, so that one must be
+current at every moment. The guest is therefore paused from the switch to the copy until the XML is
+written. A record in the VM's folder tells the next run which two files to choose between.
+"""
+
+from __future__ import annotations
+
+import json
+import shutil
+import time
+from collections.abc import Callable, Collection
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import files, values
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.runner import Runner
+from kvmha.core.serialize import from_json
+from kvmha.disks.sources import path_of
+from kvmha.host import system as host
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources.vms import on_filesystem
+from kvmha.schema.cluster import ClusterSpec
+from kvmha.vms.domain import desired as domain
+from kvmha.vms.domain import format as documents
+from kvmha.vms.libvirt.format_virsh import Block
+from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.vms.schema import Vm
+from kvmha.vms.schema_disks import Disk
+
+
+def current_path(spec: ClusterSpec, vm: Vm, disk: Disk, used: Collection[str]) -> str:
+    """Return which of the ``used`` files is ``disk``: it may be on another filesystem still."""
+    wanted, others = path_of(spec, vm, disk), {path_of(spec, vm, other) for other in vm.disks}
+    namesakes = [path for path in used if disk.file and path.endswith(f"/{vm.name}/{disk.file}")]
+    return wanted if wanted in used else next((p for p in namesakes if p not in others), wanted)
+
+
+def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
+    """Return ``vm`` with its disks where they are now, so that nobody makes new ones for them."""
+    path = domain.xml_path(spec, vm)
+    text = files.read(path)
+    used = documents.disk_files(documents.parse(text, where=path)).values() if text else ()
+
+    def placed(disk: Disk) -> Disk:
+        current, wanted = current_path(spec, vm, disk, used), path_of(spec, vm, disk)
+        if current == wanted:
+            return disk
+        by_hand = Path(wanted).exists() and not Path(current).exists() and not begun(spec, vm)
+        return disk if by_hand else replace(disk, file=current, filesystem="")
+
+    return replace(vm, disks=tuple(map(placed, vm.disks)))
+
+
+def begun(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
+    """Return ``target``, ``old`` and ``new`` of a move that has not ended; else nothing."""
+    record = from_json(files.read(_record(spec, vm)))
+    return record if record.keys() == {"target", "old", "new"} else {}
+
+
+def refuse_unfit(spec: ClusterSpec, vm: Vm, old: str, new: str) -> None:
+    """Raise Refused where the file ``new`` is taken, or its filesystem has no room for ``old``."""
+    if new in begun(spec, vm).values():
+        return
+    if Path(new).exists():
+        raise Refused(f"{old} cannot move: {new} exists already", hint="move that file away")
+    mount, needed = _mount_of(spec, new), Path(old).stat().st_size
+    if mount and (free := shutil.disk_usage(mount).free) < needed:
+        sizes = f"{values.rounded_size(free)} free, and it may need {values.rounded_size(needed)}"
+        raise Refused(f"{old} cannot move: {mount} has {sizes}")
+
+
+def _mount_of(spec: ClusterSpec, path: str) -> str:
+    """Return the mount point of the pillar that holds ``path``; nothing unless it is mounted."""
+    above = [item.mount for item in spec.storage.filesystems if path.startswith(f"{item.mount}/")]
+    mount = max(above, key=len, default="")
+    return mount if host.type_at(mount) else ""
+
+
+def move(
+    blocks: Blocks,
+    spec: ClusterSpec,
+    vm: Vm,
+    block: Block,
+    new: str,
+    *,
+    on_percent: Callable[[int], None],
+) -> float:
+    """Move ``block`` to the file ``new``; return for how many seconds the guest was paused."""
+    if not _mount_of(spec, new):
+        raise KvmhaError(f"the filesystem of {new} is not mounted", hint="salt-run kvmha.status")
+    if blocks.is_paused(vm.name):
+        raise Refused(f"{vm.name} is paused", hint=f"virsh resume {vm.name}")
+    refuse_unfit(spec, vm, block.path, new)
+    files.write(
+        _record(spec, vm), json.dumps({"target": block.target, "old": block.path, "new": new})
+    )
+    try:
+        files.make_folder(Path(new).parent)
+        blocks.mirror(vm.name, block.target, new, on_percent)
+        files.sync(Path(new).parent)
+        paused = time.monotonic()
+        blocks.pivot(vm.name, block.target)
+    finally:
+        resumed = finish(blocks, spec, vm)
+    return resumed - paused
+
+
+def finish(blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
+    """End the move that was ``begun``: keep the file that the guest uses, and delete the other.
+
+    Returns the monotonic time at which the guest ran again.
+    """
+    record = begun(spec, vm)
+    both, used = {record["old"], record["new"]}, blocks.end_mirror(vm.name, record["target"])
+    if used not in both:
+        text = f"{vm.name} uses neither {record['old']} nor {record['new']}"
+        raise Refused(text, hint=f"delete what nobody needs, and {_record(spec, vm)}")
+    (spare,) = both - {used}
+    path = domain.xml_path(spec, vm)
+    root = documents.parse(files.read(path) or "", where=path)
+    for source in root.xpath("devices/disk/source[@file=$spare]", spare=spare):
+        source.set("file", used)
+        files.sync(used)
+        files.write(path, documents.render(root), mode=0o600)
+    blocks.resume(vm.name)
+    resumed = time.monotonic()
+    files.remove(spare)
+    if Path(spare).parent.is_dir() and not any(Path(spare).parent.iterdir()):
+        files.remove_folder(Path(spare).parent)
+    files.remove(_record(spec, vm))
+    return resumed
+
+
+def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+    """Delete the constraints that tie ``vm`` to filesystems which its disks have left.
+
+    Not before: Pacemaker could unmount one below the running guest.
+    """
+    left = [item for item in spec.storage.filesystems if item not in spec.filesystems_of_disks(vm)]
+    ids = {constraint.id for item in left for constraint in on_filesystem(vm, item)}
+
+    def edit(root: Any) -> None:
+        for constraint in root.findall("configuration/constraints/*"):
+            if constraint.get("id") in ids:
+                constraint.getparent().remove(constraint)
+
+    if pacemaker.query(runner) is not None:
+        pacemaker.edit(runner, edit)
+
+
+def _record(spec: ClusterSpec, vm: Vm) -> Path:
+    return Path(spec.folder_of(vm), ".moving.json")
