@@ -27,7 +27,7 @@ from kvmha.host.system_services import Unit
 from kvmha.pillar import load_own
 from kvmha.pillar.document import refuse_other_forms
 from kvmha.salt_adapter import sls
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.modules import loadable, unless_as_found, user_errors
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.storage import system_dlm as dlm
 
@@ -120,6 +120,7 @@ def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
 
 @user_errors
+@unless_as_found("packages")
 def packages_plan(spec: dict[str, Any] | None = None, available: bool = False) -> dict[str, Any]:
     """Return which packages of this platform's list are missing. Changes nothing.
 
@@ -174,6 +175,7 @@ def packages_apply(spec: dict[str, Any] | None = None, expect: str | None = None
 
 
 @user_errors
+@unless_as_found("hosts")
 def names_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return what makes ``/etc/hosts`` know all nodes. Changes nothing.
 
@@ -236,6 +238,7 @@ def time_apply(spec: dict[str, Any] | None = None, expect: str | None = None) ->
 
 
 @user_errors
+@unless_as_found("firewall")
 def firewall_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return what opens firewalld for the nodes; nothing where it does not run. Changes nothing.
 
@@ -389,6 +392,9 @@ def _services(runner: Runner, cluster: ClusterSpec) -> tuple[Plan, Plan]:
 
 
 def _units(cluster: ClusterSpec) -> list[Unit]:
+    if "services" in cluster.as_found:
+        names = ["corosync-qdevice"] * bool(cluster.corosync.quorum.device.model) + ["pacemaker"]
+        return [Unit(name, enabled=None, running=True) for name in names]
     lvm_units = ("lvmlockd", "lvmlocks") if cluster.storage.volume_groups else ()
     qdevice = [Unit("corosync-qdevice", running=True)]
     return [

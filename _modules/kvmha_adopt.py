@@ -1,4 +1,4 @@
-"""The steps by which a node gives a libvirt VM to the cluster: ``salt-run kvmha.adopt_vm``.
+"""A node's part in taking over what exists: ``salt-run kvmha.adopt`` and ``kvmha.adopt_vm``.
 
 ``spec`` is the document below the pillar key ``kvmha``; without it the minion's own pillar is used.
 ``item`` is that of the VM for ``vms`` in the pillar. ``confirm`` is the VM's name once more; with
@@ -10,9 +10,14 @@ import logging
 from collections.abc import Mapping
 from typing import Any
 
+from salt.exceptions import CommandExecutionError
+
+from kvmha.adoption import system as existing
 from kvmha.core import files, secrets
 from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.host import platforms
 from kvmha.host import system as host
 from kvmha.pacemaker import retries
 from kvmha.pillar import load, load_own
@@ -28,11 +33,62 @@ from kvmha.vms.domain import merge as domain_merge
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_adopt"
 
+# Who plans for each part of ``as_found``.
+_PLANS = {
+    "packages": ("kvmha.packages_plan",),
+    "hosts": ("kvmha.names_plan",),
+    "firewall": ("kvmha.firewall_plan",),
+    "corosync": ("corosync.plan",),
+    "sbd": ("sbd.plan", "sbd.device_plan"),
+    "libvirt": ("libvirt_domain.host_plan",),
+    "services": ("kvmha.services_plan",),
+    "fencing": ("pacemaker.plan",),
+}
+
 log = logging.getLogger(__name__)
 
 
 def __virtual__():
     return loadable(__virtualname__, __version__)
+
+
+@user_errors
+def cluster() -> dict[str, Any]:
+    """Return how this node's cluster is set up, for ``salt-run kvmha.adopt``; needs no pillar.
+
+    Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_adopt.cluster
+    """
+    return existing.read(Runner(), platforms.for_grains(__grains__).sbd_config)
+
+
+@user_errors
+def differences(spec: dict[str, Any] | None = None) -> dict[str, list[str]]:
+    """Return what would change here without each part of ``as_found``, and what does ``anyway``.
+
+    Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_adopt.differences
+    """
+    document = own_document(__pillar__, spec)
+    parts = load(document).as_found
+    anyway = [line for part in _PLANS for line in _changes(document, part)]
+    lines = {
+        part: _changes({**document, "as_found": [other for other in parts if other != part]}, part)
+        for part in parts
+    }
+    return {"anyway": anyway} | {
+        part: [line for line in listed if line not in anyway] for part, listed in lines.items()
+    }
 
 
 @user_errors
@@ -187,3 +243,15 @@ def _with_item(document: Mapping[str, Any], item: dict[str, Any]) -> Mapping[str
 
 
 globals().update(former_names.functions(__virtualname__, globals()))
+
+
+def _changes(document: Mapping[str, Any], part: str) -> list[str]:
+    lines = []
+    for function in _PLANS[part]:
+        try:
+            lines += [
+                change.text() for change in Plan.from_dict(__salt__[function](document)).changes
+            ]
+        except CommandExecutionError as error:
+            lines.append(str(error))
+    return lines

@@ -303,7 +303,7 @@ def _plans(
     plans = {
         "corosync": call("corosync.plan"),
         "running corosync": call("corosync.running_plan"),
-        "hosts": lambda: host.plan_names(cluster).to_dict(),
+        "hosts": call("kvmha.names_plan"),
         "firewall": call("kvmha.firewall_plan"),
         "sbd": call("sbd.plan"),
         "in use": call("kvmha.restart_plan"),

@@ -19,7 +19,7 @@ from kvmha.host import platforms
 from kvmha.pillar import load
 from kvmha.pillar.document import own_document, secret_of, with_passwords
 from kvmha.salt_adapter import progress_events as salt_news
-from kvmha.salt_adapter.modules import loadable, own_path, user_errors
+from kvmha.salt_adapter.modules import loadable, own_path, unless_as_found, user_errors
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import desired_xml as domain_codec
@@ -115,6 +115,7 @@ def export(xml: str = "", vm: str = "", text: str = "") -> dict[str, Any]:
 
 
 @user_errors
+@unless_as_found("libvirt")
 def host_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return what libvirt on this node needs to be set to. Changes nothing.
 

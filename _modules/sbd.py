@@ -11,7 +11,7 @@ from kvmha.fencing import system_sbd as tool
 from kvmha.host import platforms
 from kvmha.host import system as host
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.modules import disruptive, loadable, unless_as_found, user_errors
 
 __version__ = "0.1.0"
 
@@ -21,6 +21,7 @@ def __virtual__():
 
 
 @user_errors
+@unless_as_found("sbd")
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return what makes this node ready for sbd. Changes nothing.
 
@@ -55,6 +56,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 
 @user_errors
+@unless_as_found("sbd")
 def device_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return which of SBD's disks need a header. Changes nothing.
 

@@ -22,6 +22,7 @@ from kvmha.deployment import system_members as members
 from kvmha.health import support as support_report
 from kvmha.health import system_gather
 from kvmha.health import text as status_text
+from kvmha.master import system_adopt_cluster as adopt_cluster
 from kvmha.master import system_lock as lock
 from kvmha.master import system_plan
 from kvmha.master import system_status as cluster_view
@@ -138,6 +139,28 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
         if function_of(tag) == "kvmha.migration_possible"
     ]
     return ended(__context__, report["result"]) | {"matrix": "\n".join(lines).splitlines()}
+
+
+@typed
+def adopt(
+    minions: str | list[str], path: str = "", confirm: str = "", test: bool = False
+) -> dict[str, Any]:
+    """Describe a cluster that was built without kvmha as a pillar, and list what should be better.
+
+    ``minions`` are those of all its nodes; nothing is changed on them. ``test=True`` shows the
+    pillar. With ``confirm=CLUSTERNAME`` the master keeps the cluster's key, and writes the pillar
+    to the new file ``path``.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.adopt ha-host1,ha-host2 test=True
+    """
+    names = minions.replace(",", " ").split() if isinstance(minions, str) else minions
+    options = {"minions": names, "path": path, "confirm": confirm, "test": test}
+    answer = answer_of(__opts__, adopt_cluster.apply, needs_document=False, **options)
+    return ended(__context__, "problems" not in answer) | answer
 
 
 @typed

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import re
 from collections.abc import Sequence
 from typing import Any
 
@@ -58,6 +59,8 @@ def _build(spec: ClusterSpec | ClusterPart, observed: Section | None) -> _Builde
     builder = _Builder(copy.deepcopy(observed) if observed else Section())
     if isinstance(spec, ClusterSpec):
         _decide(builder, spec)
+        if observed and "corosync" in spec.as_found:
+            _keep_spelling(builder, spec, copy.deepcopy(observed))
     else:
         builder.fill(builder.document, spec.corosync)
     return builder
@@ -198,6 +201,38 @@ def _decide(builder: _Builder, spec: ClusterSpec) -> None:
         builder.set("quorum.two_node", "1" if _has_two_votes(builder.document, spec) else None)
     builder.keep("logging.to_syslog", "yes")
     builder.keep("logging.timestamp", "on")
+
+
+def implied(document: Section, *, is_old: bool) -> dict[str, str]:
+    """Return what corosync 3.1, or the old 2, takes for the keys of ``totem`` that kvmha writes.
+
+    Source: corosync.conf(5) of both.
+    """
+    encrypts = (document.section("totem").get("secauth") or ("on" if is_old else "off")) == "on"
+    return {
+        "transport": "udp" if is_old else "knet",
+        "token": "1000" if is_old else "3000",
+        "crypto_cipher": "aes256" if encrypts else "none",
+        "crypto_hash": ("sha1" if is_old else "sha256") if encrypts else "none",
+    }
+
+
+def _keep_spelling(builder: _Builder, spec: ClusterSpec, observed: Section) -> None:
+    """Undo what only spells out what ``observed`` means already: defaults, names and addresses."""
+    was, now = corosync_conf.flatten(observed), corosync_conf.flatten(builder.document)
+    defaults = implied(observed, is_old=not spec.corosync.knet)
+    silent = {f"totem.{key}": value for key, value in defaults.items()}
+    silent |= {"quorum.two_node": "0", "logging.to_syslog": "yes", "logging.timestamp": "on"}
+    for path, value in silent.items():
+        if path not in was and now.get(path) == value:
+            builder.set(path, None)
+        elif path not in now and was.get(path) == "none":
+            builder.set(path, "none")
+    for node in corosync_conf.nodes(builder.document):
+        if old := corosync_conf.same_node(corosync_conf.nodes(observed), node):
+            names = [key for key in _RINGS if re.fullmatch(r"[^:]*[a-z][^:]*", old.get(key) or "")]
+            for key in ("name", *filter(node.get, names)):
+                node.set(key, old.get(key))
 
 
 def _ring_mode(document: Section) -> str:

@@ -12,6 +12,7 @@ from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.deployment.cluster_plan import Answers
 from kvmha.salt_adapter.steps import RESTART, Step, before_start
 
+JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
 STOP = "cluster:stop"
 SWITCH = "corosync:crypto"
@@ -28,7 +29,8 @@ def of_answers(answers: Answers) -> tuple[Change, ...]:
 def needs_restart(addresses: Iterable[str]) -> bool:
     """Tell whether corosync and SBD have to stop, and not only storage and VMs."""
     return any(
-        address not in (PROTOCOL, STOP) and not address.endswith(":slots") for address in addresses
+        address not in (PROTOCOL, STOP) and not address.endswith((":slots", JOURNALS))
+        for address in addresses
     )
 
 

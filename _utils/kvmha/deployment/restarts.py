@@ -34,7 +34,7 @@ def of_sbd(spec: ClusterSpec, environment: Mapping[str, str], timeout: int) -> I
     does, whose process hides it. ``timeout`` is the watchdog's in seconds, 0 where the kernel does
     not tell: Pacemaker may have been restarted alone. Drivers round it.
     """
-    if not environment:
+    if not environment or "sbd" in spec.as_found:
         return
     for key, new in sbd.settings(spec).items():
         old = environment.get(key, "")

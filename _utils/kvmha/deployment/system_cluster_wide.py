@@ -19,7 +19,7 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync import system_running as corosync_running
 from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import restarts
-from kvmha.deployment.cluster_wide import PROTOCOL, SWITCH
+from kvmha.deployment.cluster_wide import JOURNALS, PROTOCOL, SWITCH
 from kvmha.deployment.restarts import STOP
 from kvmha.disks import system as blockdev
 from kvmha.fencing import desired_sbd
@@ -93,7 +93,9 @@ def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
         started_with.variables().get("SBD_DEVICE", "").split(";"),
         desired_sbd.header(spec),
     )
-    for disk in (disk for disk in spec.fencing.disks if disk in used):
+    for disk in (
+        disk for disk in spec.fencing.disks if disk in used and "sbd" not in spec.as_found
+    ):
         with suppress(KvmhaError, OSError):  # the plan of the disks tells
             if (timeouts := sbd.read_disk(disk)[0].timeouts) != wanted:
                 yield Change(Action.UPDATE, f"sbd:{disk}:header", str(timeouts), str(wanted), STOP)
@@ -113,6 +115,10 @@ def _of_slots(runner: Runner, spec: ClusterSpec) -> Iterator[Change]:
         if volume and volume.slots < len(spec.nodes):
             address = f"ocfs2:{item.device}:slots"
             yield Change(Action.UPDATE, address, volume.slots, item.max_nodes, STOP)
+        if host.type_at(item.mount) == "gfs2":  # no outage, but before the new node mounts it
+            journals = getattr(gfs2.inspect(item.device), "journals", item.max_nodes)
+            if journals < len(spec.nodes):
+                yield Change.between(f"gfs2:{item.device}{JOURNALS}", journals, item.max_nodes)
 
 
 def _of_name(spec: ClusterSpec, old: str) -> Iterator[Change]:

@@ -138,6 +138,11 @@ def _kvm(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
         )
 
 
+def _adopted(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
+    if spec.as_found and not facts["in_use"]:
+        yield f"is new, and would lack: {', '.join(spec.as_found)} (hint: empty as_found first)"
+
+
 def _refused(_spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
     yield from facts.get("refused", ())
 
@@ -148,6 +153,7 @@ _NODE_CHECKS: tuple[Callable[[ClusterSpec, Node, Facts], Iterator[str]], ...] = 
     _addresses,
     _watchdog,
     _kvm,
+    _adopted,
     _refused,
 )
 

@@ -188,7 +188,7 @@ def links(spec: ClusterSpec, snapshot: Snapshot) -> tuple[LinkState, ...]:
 def _devices(spec: ClusterSpec, snapshot: Snapshot) -> list[Device]:
     devices = []
     every = tuple(node.name for node in spec.nodes)
-    if spec.fencing.disks:
+    if spec.fencing.disks and "fencing" not in spec.as_found:
         devices.append(Device("sbd", "fencing-sbd", snapshot.active_on("fencing-sbd"), every))
     for device in spec.fencing.devices:
         resource = f"fencing-{device.name}"

@@ -47,7 +47,7 @@ def priced(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
     todo = Plan(tuple(changes))
     if todo.disruption is not STOP:
         is_begun = any(change.address == cluster_wide.SWITCH for change in changes)
-        return todo, list(_away(job)) if todo and not is_begun else []
+        return todo, list(_away(job)) if todo.disruption and not is_begun else []
     reasons = [*_away(job), *_obstacles(job, todo)]
     kind = _Stop(addresses=tuple(change.address for change in changes)).kind
     last = job.master.record(job.cluster, _TIMES).get(kind)
@@ -114,7 +114,10 @@ def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
     job, todo = Job(master, pillar, cluster, observe(master, cluster, pillar)), master.context[TODO]
     todo.refuse_stale(expect)
     try:
-        notes = _stop(job, todo) if todo.disruption is STOP else switch(job)
+        _add_journals(job, todo)
+        if todo.disruption is Disruption.RELOAD:
+            switch(job)
+        notes = _stop(job, todo) if todo.disruption is STOP else ()
     except KvmhaError as error:
         command = restarts.COMMAND if todo.disruption is STOP else "salt-run kvmha.deploy"
         raise KvmhaError(
@@ -124,7 +127,15 @@ def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
     return Plan(todo.changes, notes=notes).to_dict()
 
 
-def switch(job: Job) -> tuple[str, ...]:
+def _add_journals(job: Job, todo: Plan) -> None:
+    addresses = {change.address for change in todo.changes}
+    for item in job.cluster.storage.filesystems:
+        if f"gfs2:{item.device}{cluster_wide.JOURNALS}" in addresses:
+            hosts = [node.name for node in job.snapshot.nodes if item.mount in node.mounts]
+            job.call(hosts[:1] or [job.able()], "gfs2.apply", filesystem=item.name)
+
+
+def switch(job: Job) -> None:
     """Give all nodes the new key and cipher, then have corosync change over on all at once."""
     name = job.cluster.cluster.name
     nodes = [node.name for node in job.snapshot.nodes if job.snapshot.is_member(node.name)]
@@ -137,7 +148,6 @@ def switch(job: Job) -> tuple[str, ...]:
     able = next(node for node in nodes if node in largest)
     job.call([able], "kvmha_cluster_wide.crypto", step="reload", confirm=name)
     job.call(nodes, "kvmha_cluster_wide.crypto", step="end", confirm=name)
-    return ()
 
 
 def _stop(job: Job, todo: Plan) -> tuple[str, ...]:

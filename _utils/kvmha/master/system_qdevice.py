@@ -68,7 +68,7 @@ def _server(master: Master, cluster: ClusterSpec, function: str, **kwargs: Any) 
 
     answer = ask()
     if answer and "error" in answer and function == "authority":  # no modules yet, an old pillar
-        master.sync_minions(cluster, [server])
+        master.sync_minions([server])
         answer = ask()
     if answer is None or "error" in answer:
         why = answer["error"] if answer else "its minion does not answer"

@@ -139,12 +139,12 @@ class Master:
 
     def sync(self, cluster: ClusterSpec, nodes: Collection[str]) -> None:
         """Have ``nodes`` fetch our modules. A process keeps the library that it loaded before."""
-        self.sync_minions(cluster, [node.minion_id for node in cluster.nodes if node.name in nodes])
+        minions = [node.minion_id for node in cluster.nodes if node.name in nodes]
+        self.sync_minions(minions, cluster.deadlines.answer // 1000)
 
-    def sync_minions(self, cluster: ClusterSpec, minions: list[str]) -> None:
+    def sync_minions(self, minions: list[str], seconds: int = 30) -> None:
         """Do the same for minions by their ids."""
         if minions:
-            seconds = cluster.deadlines.answer // 1000
             signed_client.sync(self.opts["conf_file"], minions, timeout=seconds)
 
     @property

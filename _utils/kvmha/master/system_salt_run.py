@@ -21,12 +21,15 @@ def answer_of(
     function: Callable[..., dict[str, Any]],
     pillar: Mapping[str, Any] | None = None,
     minion: str = "",
+    *,
+    needs_document: bool = True,
     **kwargs: Any,
 ) -> dict[str, Any]:
     """Return what a function of this folder answers; an error as ``problems``."""
     given = {"spec": pillar["kvmha"]} if pillar and "kvmha" in pillar else {}
     try:
-        return master_of(opts, pillar, minion).call(function, **given, **kwargs)
+        master = master_of(opts, pillar if needs_document else {"kvmha": {}}, minion)
+        return master.call(function, **given, **kwargs)
     except (KvmhaError, SaltException) as error:
         return {"problems": [with_file(opts, str(error))]}
     finally:

@@ -128,7 +128,8 @@ def initial(spec: ClusterSpec) -> tuple[tuple[str, str], ...]:
 
 def _former(spec: ClusterSpec) -> Iterable[Former]:
     """Yield what we set for other nodes, or for VMs that may migrate, where neither is so now."""
-    yield from (Former(*setting) for setting in fencing.former(spec))
+    if "fencing" not in spec.as_found:
+        yield from (Former(*setting) for setting in fencing.former(spec))
     for vm in spec.vms:
         if vm.monitor is None and spec.filesystem_of(vm) is not None:
             for name, value in vm_monitor.params(spec, vm).items():

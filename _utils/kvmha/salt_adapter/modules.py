@@ -14,7 +14,7 @@ import lxml  # noqa: F401 - all modules import this file: without lxml none is l
 import kvmha
 from kvmha.core.cost import meter
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system
-from kvmha.core.plan import Allowance, Disruption
+from kvmha.core.plan import Allowance, Disruption, Plan
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
 from kvmha.pacemaker.cib.masking import masking
@@ -178,6 +178,21 @@ def _refuse_options(given: Iterable[Any]) -> None:
             if isinstance(text, str) and text.startswith("-"):
                 hint = "names begin with a letter or a number, paths with /"
                 raise KvmhaError(f"{text!r} begins with a hyphen, as an option does", hint=hint)
+
+
+def unless_as_found(part: str) -> Callable[[Callable[P, Any]], Callable[P, Any]]:
+    """Return a decorator for a function that plans: nothing while ``part`` is in ``as_found``."""
+
+    def decorate(function: Callable[P, Any]) -> Callable[P, Any]:
+        @functools.wraps(function)
+        def call(*args: Any, **kwargs: Any) -> Any:
+            if part in load_own(function.__globals__["__pillar__"], kwargs.get("spec")).as_found:
+                return Plan(notes=(f"{part} is left as it was found: see as_found",)).to_dict()
+            return function(*args, **kwargs)
+
+        return _with_arguments(call, inspect.signature(function))
+
+    return decorate
 
 
 def disruptive(

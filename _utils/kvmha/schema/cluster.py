@@ -22,6 +22,18 @@ from kvmha.schema.part import agents, unmanaged
 from kvmha.storage.schema import Filesystem, Storage
 from kvmha.vms.schema import Libvirt, Vm
 
+# What kvmha can leave alone in an adopted cluster, and what one gets by giving it to kvmha.
+AS_FOUND = {
+    "packages": "have all that a KVM host needs",
+    "hosts": "let the nodes find each other without DNS",
+    "firewall": "open the cluster's ports for its nodes",
+    "corosync": "depend neither on DNS nor on the defaults of a corosync release",
+    "sbd": "keep a fenced node from joining before its fencing has ended",
+    "libvirt": "leave the VMs to the cluster alone",
+    "services": "start the cluster at boot, and nothing that gets in its way",
+    "fencing": "derive fencing resources and timeouts from the key fencing",
+}
+
 
 @vocabulary(frozen=True)
 class Cluster:
@@ -229,6 +241,14 @@ class ClusterSpec:
         "How long a deployment waits before it reports what is missing.",
         of=Deadlines,
         default=Deadlines,
+    )
+    as_found: tuple[str, ...] = field(
+        "text",
+        "Parts of an adopted cluster to which kvmha adds nothing of its own.",
+        many=True,
+        default=(),
+        choices=tuple(AS_FOUND),
+        example=["hosts"],
     )
     backups: int = field(
         "integer",

@@ -97,16 +97,17 @@ def restore(configuration: Any, saved: Any, only: str = "") -> None:
 
 def _keep_current(owner: Any, saved: Any) -> None:
     """Give ``saved`` those values of ``owner``, a node or ``crm_config``, that are not restored."""
-    for pair in filter(_is_current, saved.findall("*/nvpair")):
+    for pair in filter(is_current, saved.findall("*/nvpair")):
         pair.getparent().remove(pair)
-    for pair in filter(_is_current, owner.findall("*/nvpair")):
+    for pair in filter(is_current, owner.findall("*/nvpair")):
         values = pair.getparent()
         homes = saved.xpath("*[@id=$id]", id=values.get("id"))
         home = homes[0] if homes else etree.SubElement(saved, values.tag, id=values.get("id"))
         home.append(copy.deepcopy(pair))
 
 
-def _is_current(pair: Any) -> bool:
+def is_current(pair: Any) -> bool:
+    """Tell whether a property or node attribute is Pacemaker's own, or part of today's work."""
     return pair.get("name") in _CURRENT or str(pair.get("name")).startswith("kvmha-")
 
 

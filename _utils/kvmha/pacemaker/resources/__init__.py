@@ -29,7 +29,8 @@ def shorthand(
     ``agent`` is the platform's ``stonith`` type for SBD, ``sctp`` tells whether DLM can speak that.
     Every VM has to have a filesystem.
     """
-    resources = fencing.devices(spec, agent)
+    fences = "fencing" not in spec.as_found
+    resources = fencing.devices(spec, agent) if fences else []
     constraints: list[Constraint] = []
     if "locking" in parts and spec.storage.uses_dlm:
         resources.append(clone(storage.dlm(spec, sctp=sctp)))
@@ -49,15 +50,15 @@ def shorthand(
         constraints += [*placement.constraints(spec), *tiers.constraints(spec)]
     return Cib(
         properties=values(
-            fencing.properties(spec)
+            (fencing.properties(spec) if fences else {})
             | vms.properties(spec)
             | (placement.properties(spec) if whole else {})
         ),
         nodes=placement.nodes(spec) if whole else (),
-        rsc_defaults=values(fencing.rsc_defaults(spec)),
+        rsc_defaults=values(fencing.rsc_defaults(spec) if fences else {}),
         resources=tuple(resources),
         constraints=tuple(constraints),
-        fencing_levels=fencing.levels(spec),
+        fencing_levels=fencing.levels(spec) if fences else (),
     )
 
 

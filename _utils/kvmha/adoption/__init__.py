@@ -1,0 +1,1 @@
+"""Taking over a cluster that crmsh, pcs, YaST or a person has built."""

@@ -1,0 +1,113 @@
+"""From what the nodes of an existing cluster have to a pillar that describes exactly that."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+import yaml
+
+from kvmha.core.errors import Problem, Refused
+from kvmha.schema.cluster import AS_FOUND
+
+Found = Mapping[str, Any]
+_SAME = {"corosync": "corosync.conf", "sbd": "SBD settings", "key": "authkey"}
+
+
+def document(found: Mapping[str, Found]) -> dict[str, Any]:
+    """Return the pillar, with all parts ``as_found``, from each minion's ``adoption.system.read``.
+
+    Raises Refused, with all reasons, unless the minions are the nodes of one cluster.
+    """
+    first = next(iter(found.values()))
+    minions = {own["name"]: minion for minion, own in found.items()}
+    if reasons := list(_objections(found, first, minions)):
+        raise Refused("\n".join(reasons))
+    corosync = copy.deepcopy(first["corosync"])
+    listed, totem = corosync.pop("nodelist"), corosync["totem"]
+    name = totem.pop("cluster_name")
+    nodes = [_node(entry, first, minions) for entry in listed]
+    if extras := [
+        entry | {"name": node["name"]} for entry, node in zip(listed, nodes, strict=True) if entry
+    ]:
+        corosync["nodelist"] = extras
+    if len(nodes) == 2 and "device" not in corosync.setdefault("quorum", {}):
+        corosync["quorum"].setdefault("two_node", False)
+    return {
+        "as_found": list(AS_FOUND),
+        "cluster": {"name": name},
+        "nodes": nodes,
+        "corosync": first["defaults"] | corosync,
+        "fencing": {"sbd": first["sbd"]} if first["sbd"] else {},
+        "agents": "report",
+        "cib": first["cib"],
+    }
+
+
+def _objections(
+    found: Mapping[str, Found], first: Found, minions: Mapping[str, str]
+) -> Iterator[str]:
+    for key, title in _SAME.items():
+        for own in found.values():
+            if own[key] != first[key]:
+                yield f"{own['name']} and {first['name']} differ in {title} (hint: align them)"
+    listed = first["corosync"].get("nodelist", ())
+    if not listed or not all(str(entry.get("nodeid")) in first["names"] for entry in listed):
+        yield "corosync.conf needs a nodelist, with the nodeid of each node (hint: crm_node --list)"
+    elif (names := {first["names"][str(entry["nodeid"])] for entry in listed}) != set(minions):
+        yield (
+            f"the cluster's nodes are {', '.join(sorted(names))}, and these minions run on"
+            f" {', '.join(sorted(minions))} (hint: name the minions of all nodes)"
+        )
+    if "cluster_name" not in first["corosync"].get("totem", {}):
+        yield "corosync.conf has no totem.cluster_name"
+
+
+def _node(entry: dict[str, Any], first: Found, minions: Mapping[str, str]) -> dict[str, Any]:
+    """Return the item of ``nodes``; what it has no key for stays in ``entry``."""
+    number = entry.pop("nodeid")
+    name = first["names"][str(number)]
+    entry.pop("name", None)
+    rings = [entry.pop(key) for key in sorted(entry) if key.startswith("ring")]
+    node = {"name": name, "id": number, "links": [first["addresses"][ring] for ring in rings]}
+    return node | ({"minion": minions[name]} if minions[name] != name else {})
+
+
+def without_faults(pillar: dict[str, Any], problems: Iterable[Problem]) -> Iterator[str]:
+    """Take out the cluster properties that no pillar may have; yield advice about each.
+
+    They stay in the cluster as they are.
+    """
+    properties = pillar["cib"].get("properties", {})
+    sets = (
+        [item.get("values", {}) for item in properties]
+        if isinstance(properties, list)
+        else [properties]
+    )
+    for problem in problems:
+        name = problem.place.removeprefix("cib.properties.")
+        for values in (values for values in sets if name in values):
+            del values[name]
+            yield f"{name}: {problem.message}: take fencing out of as_found"
+
+
+def weaknesses(pillar: Mapping[str, Any]) -> Iterator[str]:
+    """Yield what the pillar describes and should be better, each with the edit that mends it."""
+    corosync = pillar["corosync"]
+    if corosync["crypto_cipher"] == "none":
+        yield "corosync does not encrypt: take corosync.crypto_cipher and crypto_hash out"
+    if len(pillar["nodes"][0]["links"]) == 1:
+        yield "one network failure splits the cluster: give each node a second address in links"
+    if corosync.get("quorum", {}).get("two_node") is False:
+        yield "either node stops without the other: take corosync.quorum.two_node out"
+    if "expected_votes" in corosync.get("quorum", {}):
+        yield "votes do not follow the nodes: take corosync.quorum.expected_votes out"
+
+
+def text(pillar: Mapping[str, Any], advice: Sequence[str]) -> str:
+    """Return the file, with ``advice`` as comments; its first line turns Jinja off."""
+    head = ["The cluster as it was found. What should be better:", *advice] if advice else []
+    comments = "".join(f"# {line}\n" for line in head)
+    body = yaml.safe_dump({"kvmha": dict(pillar)}, sort_keys=False, default_flow_style=False)
+    return f"#!yaml\n{comments}{body}"

@@ -1,0 +1,1 @@
+"""Random work, faults and kills on a cluster in the lab: ``python -m tests.chaos``."""

@@ -1,0 +1,117 @@
+"""What an administrator may want: each function prepares it, and returns what to type."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import dataclass
+from random import Random
+
+from tests.cluster.drilling import SLOW
+from tests.cluster.story import Story
+from tests.long.day_two import confirm, edited, nodes, run
+
+VMS = ("web1", "db1")
+MEMBERS = ("ha-host1", "ha-host2", "ha-host3")
+
+
+@dataclass(frozen=True)
+class Task:
+    """``commands`` follow ``salt-run kvmha.``; they may restart ``vms``, and take ``seconds``.
+
+    A drill may reset hosts, too. It heals by itself, and is not continued.
+    """
+
+    commands: tuple[str, ...] = ("deploy",)
+    vms: tuple[str, ...] = ()
+    seconds: int = 70
+    is_drill: bool = False
+
+
+def _other(chance: Random, current: object, *values: str) -> str:
+    return chance.choice([value for value in values if value != current])
+
+
+def token(story: Story, chance: Random) -> Task:
+    with edited(story) as pillar:
+        corosync = pillar["corosync"]
+        corosync["token"] = _other(chance, corosync["token"], "10s", "11s", "12s")
+    return Task()
+
+
+def cipher(story: Story, chance: Random) -> Task:
+    with edited(story) as pillar:
+        old = pillar["corosync"].get("crypto_cipher", "aes256")
+        pillar["corosync"]["crypto_cipher"] = _other(chance, old, "aes128", "aes192", "aes256")
+    return Task(seconds=30)
+
+
+def watchdog(story: Story, chance: Random) -> Task:
+    with edited(story) as pillar:
+        sbd = pillar["fencing"]["sbd"]
+        sbd["watchdog_timeout"] = _other(chance, sbd["watchdog_timeout"], "15s", "16s", "17s")
+    return Task(("deploy allow=cluster_stop",), VMS, 180)
+
+
+def disk(story: Story, chance: Random) -> Task:
+    with edited(story) as pillar:
+        first = chance.choice(pillar["vms"][:2])["disks"][0]
+        first["filesystem"] = _other(chance, first.get("filesystem", "vmstore"), "vmstore", "fast")
+        first["size"] = f"{int(first['size'].removesuffix('MiB')) + 1}MiB"
+    return Task()
+
+
+def memory(story: Story, chance: Random) -> Task:
+    with edited(story) as pillar:
+        web1 = pillar["vms"][0]
+        web1["memory"] = _other(chance, web1["memory"], "32MiB", "40MiB")
+    return Task(("deploy", "restart_vm web1 confirm=web1"), ("web1",), 50)
+
+
+def fourth_node(story: Story, _chance: Random) -> Task:
+    with edited(story) as pillar:
+        leaves = len(pillar["nodes"]) == 4
+        pillar["nodes"][3:] = [] if leaves else nodes(4)
+    allow = "allow='{cluster_stop: [ha-host4], resource_restart: [web1]}'"
+    return Task((f"deploy {allow}",), ("web1",), 120) if leaves else Task(seconds=180)
+
+
+def key(story: Story, _chance: Random) -> Task:
+    return Task((f"rotate_key {confirm(story)}",), seconds=30)
+
+
+def maintenance(_story: Story, chance: Random) -> Task:
+    node = chance.choice(MEMBERS)
+    command = f"maintenance {node} confirm={node} allow='{{resource_restart: [web1]}}'"
+    return Task((command, f"{command} end=True"), ("web1",))
+
+
+def stop(story: Story, _chance: Random) -> Task:
+    return Task((f"stop {confirm(story)}", f"start {confirm(story)}"), VMS)
+
+
+def mistake(story: Story, chance: Random) -> Task:
+    name = re.findall(r"\d{4}-\S+Z", run(story, "backup"))[0]
+    slips = (
+        "rm /etc/corosync/corosync.conf",
+        "rm /etc/corosync/authkey",
+        "crm_attribute --name stonith-timeout --update 300s",
+        "crm_resource --resource vm-db1 --meta --delete-parameter allow-migrate",
+    )
+    story.lab.node(chance.choice(MEMBERS)).run(chance.choice(slips))
+    return Task((chance.choice(["deploy", f"restore {name} {confirm(story)}"]),), seconds=25)
+
+
+def drill(story: Story, chance: Random) -> Task:
+    """Take any drill that this cluster can run with fencing on."""
+    listed = story.lab.master.run("salt-run --out=json kvmha.drills").stdout
+    names = sorted(json.loads(listed))
+    chance.shuffle(names)
+    preview = f"salt-run kvmha.drill {{}} {SLOW} test=True"
+    for name in names:
+        if not story.lab.master.run(preview.format(name), check=False).returncode:
+            return Task((f"drill {name} {SLOW} {confirm(story)}",), VMS, is_drill=True)
+    raise AssertionError("every drill is refused")
+
+
+TASKS = (token, cipher, watchdog, disk, memory, fourth_node, key, maintenance, stop, mistake, drill)
