@@ -10,7 +10,7 @@ from typing import Any
 from kvmha.backup import system as backup
 from kvmha.backup import system_history
 from kvmha.backup import system_restore as restore
-from kvmha.backup.system_seal import Seal
+from kvmha.backup.system_seal import Keys
 from kvmha.core.runner import Runner
 from kvmha.host import platforms
 from kvmha.pillar import inline_secrets, load_own
@@ -35,8 +35,8 @@ def collect(spec: dict[str, Any] | None = None) -> dict[str, str]:
 
         salt ha-host1 kvmha_backup.collect
     """
-    seal = Seal.with_master(__opts__)
-    return {"sealed": seal.close(backup.collect(Runner(), _here(spec)))}
+    keys = Keys.with_master(__opts__)
+    return {"sealed": keys.seal(backup.collect(Runner(), _here(spec)))}
 
 
 @user_errors
@@ -49,7 +49,9 @@ def restore_plan(sealed: str, spec: dict[str, Any] | None = None) -> dict[str, A
 
         salt ha-host1 kvmha_backup.restore_plan SEALED
     """
-    return restore.plan(Runner(), _here(spec), **Seal.with_master(__opts__).open(sealed)).to_dict()
+    return restore.plan(
+        Runner(), _here(spec), **Keys.with_master(__opts__).unseal(sealed)
+    ).to_dict()
 
 
 @user_errors
@@ -64,7 +66,7 @@ def restore_apply(
 
         salt ha-host1 kvmha_backup.restore_apply SEALED expect=0123456789abcdef
     """
-    runner, here, content = Runner(), _here(spec), Seal.with_master(__opts__).open(sealed)
+    runner, here, content = Runner(), _here(spec), Keys.with_master(__opts__).unseal(sealed)
     plan = restore.plan(runner, here, **content)
     return plan.carry_out(expect, lambda: restore.apply(runner, here, **content)).to_dict()
 

@@ -23,6 +23,8 @@ from typing import Any
 
 # Programs that only look, as regular expressions of their whole command line.
 LOOKS = (
+    r"certutil -L .*",
+    r"vgcfgbackup --readonly --file \S+ \S+",
     r"cibadmin --query.*",
     r"corosync -[vt].*",
     r"corosync-(quorumtool|cfgtool) -[sb]",

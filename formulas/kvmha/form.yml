@@ -12,6 +12,16 @@ kvmha:
       $match: ([A-Za-z0-9_][\w.\-]*)?
       $help: Name of the cluster, at most 15 characters. For example alpha.
       $required: true
+    former_names:
+      $name: Former names
+      $type: edit-group
+      $help: 'Earlier names of a renamed cluster, oldest first. Keep them: the VMs'' UUIDs and MAC addresses
+        are derived from the first. For example test.'
+      $default: []
+      $prototype:
+        $type: text
+        $default: ''
+        $match: ([A-Za-z0-9_][\w.\-]*)?
   nodes:
     $name: Nodes
     $type: edit-group
@@ -453,6 +463,16 @@ kvmha:
         $default: 2s
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
         $help: Time between two attempts to connect. At least 2s. For example 2s.
+    dlm_protocol:
+      $name: Dlm protocol
+      $type: select
+      $values:
+      - auto
+      - tcp
+      - sctp
+      $default: auto
+      $help: 'Protocol of the lock manager; ''sctp'' uses all links. A change stops all VMs. ''auto'':
+        what the cluster has; for a new one with several links, ''sctp''.'
   libvirt:
     $name: libvirt
     $type: group
@@ -768,6 +788,13 @@ kvmha:
             $default: ''
             $help: Image file, in the virtual machine's own folder or with its full path. For example
               disk0.raw.
+          filesystem:
+            $name: Filesystem
+            $type: text
+            $default: ''
+            $match: ([A-Za-z0-9_][\w.\-]*)?
+            $help: 'Cluster filesystem for the file. Default: the virtual machine''s. After a change,
+              the file moves while the guest runs. For example vmstore.'
           volume:
             $name: Volume
             $type: text
@@ -784,7 +811,7 @@ kvmha:
             $type: text
             $default: ''
             $match: (\d+(\.\d+)? *[KMGTP](iB|B)?)?
-            $help: Size of a new disk. For example 20GiB.
+            $help: Size of the disk. It can grow, but not shrink. For example 20GiB.
           format:
             $name: Format
             $type: select

@@ -25,6 +25,10 @@ FILES = sorted(
 # Keys without a case, and why.
 EXCEPTIONS = {
     "ClusterSpec.firewalld": "tests/contract/test_firewalld.py needs a real one",
+    "Cluster.former_names": "tests/long/test_settings_live.py needs a cluster to rename",
+    "ClusterSpec.as_found": "tests/unit/corosync/test_corosync_as_found.py makes its pillars",
+    "ClusterSpec.backups": "tests/contract/test_backup.py: a limit, no part of a document",
+    "Storage.dlm_protocol": "tests/long/test_settings_live.py needs a running DLM",
     "Consent.adopt": "tests/contract/test_whose_disk.py needs real disks",
     "Deadlines.reboot": "tests/long/test_maintenance_live.py needs a host that reboots",
     "Sbd.watchdog_device": "tests/contract/test_sbd_node.py needs a real device",

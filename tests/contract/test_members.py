@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 
 import pytest
 
@@ -10,6 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import system_members as members
 from kvmha.pillar import load
+from kvmha.schema.cluster import Cluster
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]
 
@@ -107,3 +109,17 @@ def test_broken_file_is_named_with_what_to_type(deploy, tmp_path):
     (tmp_path / "kvmha/alpha/members.json").write_text("{")
     with pytest.raises(KvmhaError, match=r"holds no list of minions.*rm .*members\.json"):
         members.read(tmp_path)
+
+
+def test_a_renamed_cluster_keeps_its_key_and_nobody_else_gets_it_so(deploy, tmp_path, spec):
+    deploy("alpha", NODES)
+    key = tmp_path / "kvmha/alpha/authkey"
+    before, renamed = key.read_bytes(), Cluster(name="beta", former_names=("alpha",))
+    thief = replace(spec("beta", ["x1", "x2", "x3"]), cluster=renamed)
+    assert members.folder_of(tmp_path, thief).name == "beta"
+    cluster = replace(spec("beta", NODES), cluster=renamed)
+    with pytest.raises(Refused):  # the nodes' own pillar does not say so
+        members.plan(tmp_path, cluster, {}, silent)
+    members.apply(tmp_path, cluster, members.plan(tmp_path, cluster, {}, holder(key)))
+    assert (tmp_path / "kvmha/beta/authkey").read_bytes() == before and not key.exists()
+    assert not members.plan(tmp_path, cluster, {}, silent)

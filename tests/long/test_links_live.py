@@ -15,7 +15,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
 
 SECOND = "10.0.56.10{}"
 PROTOCOL = "cat /sys/kernel/config/dlm/cluster/protocol"
-# As docs/how-to/filesystems.md has it.
 CHANGE = """set -e
 crm_resource --resource dlm-clone --meta --set-parameter target-role --parameter-value Stopped
 crm_resource --wait

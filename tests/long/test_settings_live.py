@@ -51,22 +51,19 @@ def link(story, network: int | None) -> None:
                 story.lab.node(node["name"]).run(f"ip address replace {address}/24 dev vec0")
 
 
-@pytest.mark.parametrize(("network", "cipher"), [(56, "aes128"), (57, "aes128"), (None, "aes256")])
-def test_a_link_comes_moves_and_goes_and_the_cipher_changes(story, network, cipher):
+@pytest.mark.parametrize("network", [56, 57, None])
+def test_a_link_comes_moves_and_goes(story, network):
     link(story, network)
-    with edited(story) as pillar:
-        pillar["corosync"]["crypto_cipher"] = cipher
     ring = first(story, RING)
     with undisturbed(story, "web1", "db1"):
         run(story, "deploy")
     links = first(story, "corosync-cfgtool -s")
     assert re.findall(r"addr\s+= 10\.0\.(\d+)", links) == [str(network)] * bool(network)
     assert "disconnected" not in links and first(story, RING) == ring
-    assert cipher in first(story, "corosync-cmapctl totem.crypto_cipher")
 
 
-def test_a_node_that_reads_key_and_cipher_from_its_disk_joins(story):
-    """Nothing else shows that the others run with the new ones."""
+def test_a_node_that_reads_the_key_from_its_disk_joins(story):
+    """Nothing else shows that the others run with the new one."""
     idle = {"ha-host1", "ha-host2", "ha-host3"} - {story.host_of("web1"), story.host_of("db1")}
     node = min(idle)
     with undisturbed(story, "web1", "db1"):
@@ -74,10 +71,11 @@ def test_a_node_that_reads_key_and_cipher_from_its_disk_joins(story):
         run(story, f"maintenance {node} end=True confirm={node}")
 
 
-def test_watchdog_and_protocol_change_in_one_stop(story):
+def test_watchdog_cipher_and_protocol_change_in_one_stop(story):
     with edited(story) as pillar:
         pillar["fencing"]["sbd"]["watchdog_timeout"] = "16s"
         pillar["storage"]["dlm_protocol"] = "sctp"
+        pillar["corosync"]["crypto_cipher"] = "aes192"
     before = starts(story, "db1")
     with undisturbed(story):
         assert "db1 is away for about" in run(story, "plan", 1)

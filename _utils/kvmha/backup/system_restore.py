@@ -21,7 +21,9 @@ from kvmha.corosync import system as corosync
 from kvmha.corosync import system_started_with as started_with
 from kvmha.fencing import desired_sbd
 from kvmha.host import format_sysconfig as sysconfig
+from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_simulate as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
 from kvmha.pacemaker.resources import owners
@@ -155,11 +157,14 @@ def _is_erased(root: Any) -> bool:
 
 
 def _clean_up(runner: Runner) -> str:
-    """Clear the failures of orphans; return those that Pacemaker has not stopped yet.
+    """Clear the failures of orphans; return those that Pacemaker is still stopping.
 
     It stops them in no order, so DLM's stop fails below a mounted filesystem. With the fencing
-    device back, that failure would cost each such host its power.
+    device back, that failure would cost each such host its power. Without a watchdog it stops none.
     """
     runner.run(["crm_resource", "--cleanup"], timeout=120)
-    left = {item["id"] for item in pacemaker.status(runner)["resources"] if item["nodes"]}
+    text = pacemaker.require_cib(runner)
+    pending = crm_simulate.actions(simulation.simulate(runner, text))
+    left = {action.resource or action.source for action in pending}
+    left |= {item["id"] for item in pacemaker.status(runner)["resources"] if item["failed"]}
     return f"Pacemaker is still stopping {', '.join(sorted(left))}" if left else ""

@@ -22,29 +22,29 @@ _LARGEST = 256 * MIB  # unpacked
 
 
 @dataclass(frozen=True)
-class Seal:
+class Keys:
     """Our own private key, and the public key of the other side."""
 
     own: Any
     peer: Any
 
     @classmethod
-    def with_master(cls, opts: Mapping[str, Any]) -> Seal:
-        """Return the seal between the minion with the options ``opts`` and its master."""
+    def with_master(cls, opts: Mapping[str, Any]) -> Keys:
+        """Return the keys between the minion with the options ``opts`` and its master."""
         folder = Path(opts["pki_dir"])
         return cls(_key(folder / "minion.pem"), _key(folder / "minion_master.pub"))
 
     @classmethod
-    def of_master(cls, opts: Mapping[str, Any]) -> Seal:
-        """Return the seal for what the master with the options ``opts`` keeps for itself."""
+    def of_master(cls, opts: Mapping[str, Any]) -> Keys:
+        """Return the keys for what the master with the options ``opts`` keeps for itself."""
         own = _key(Path(opts["pki_dir"], "master.pem"))
         return cls(own, own.public_key())
 
-    def with_minion(self, opts: Mapping[str, Any], minion: str) -> Seal:
-        """Return the seal between this master and ``minion``."""
-        return Seal(self.own, _key(Path(opts["pki_dir"], "minions", minion)))
+    def with_minion(self, opts: Mapping[str, Any], minion: str) -> Keys:
+        """Return the keys between this master and ``minion``."""
+        return Keys(self.own, _key(Path(opts["pki_dir"], "minions", minion)))
 
-    def close(self, data: Any) -> str:
+    def seal(self, data: Any) -> str:
         """Return ``data``, which JSON can hold, as a text that only the other side can open."""
         from cryptography.fernet import Fernet  # noqa: PLC0415 - see ``_key``
 
@@ -53,8 +53,8 @@ class Seal:
         body = base64.b64encode(self.peer.encrypt(key, oaep)) + b"." + token
         return (base64.b64encode(self.own.sign(body, *pss)) + b"." + body).decode()
 
-    def open(self, text: str) -> Any:
-        """Return what the other side has closed; raise KvmhaError for anything else."""
+    def unseal(self, text: str) -> Any:
+        """Return what the other side has sealed; raise KvmhaError for anything else."""
         from cryptography.exceptions import InvalidSignature  # noqa: PLC0415
         from cryptography.fernet import Fernet, InvalidToken  # noqa: PLC0415
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import calendar
 import json
 import re
 import time
@@ -11,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.backup.objects import Objects
-from kvmha.backup.system_seal import Seal
+from kvmha.backup.system_seal import Keys
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_json
@@ -19,20 +20,21 @@ from kvmha.core.values import utc
 from kvmha.corosync import system_authkey as authkey
 
 _DATE = re.compile(r"\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?")
+_NAME = "%Y-%m-%dT%H:%M:%SZ"
 _LIST = "salt-run kvmha.backups lists them"
 
 
 @dataclass(frozen=True)
 class Store:
-    """The ``folder`` of the backups, their ``seal``, and the user who is the ``owner`` of both."""
+    """The ``folder`` of the backups, their ``keys``, and the ``owner`` of the files."""
 
     folder: Path
-    seal: Seal
+    keys: Keys
     owner: str = ""
 
     def names(self) -> list[str]:
         """Return the names of all backups, oldest first."""
-        names = (path.stem for path in self.folder.glob("*.json"))
+        names = (path.stem for path in self.folder.glob("*:*:*Z.json"))
         return sorted(filter(_DATE.fullmatch, names))
 
     def reason(self, name: str) -> str:
@@ -53,7 +55,7 @@ class Store:
     def load(self, name: str) -> dict[str, str]:
         """Return the objects of the backup ``name``."""
         try:
-            return dict(self.seal.open(self._read(name).get("sealed", "")))
+            return dict(self.keys.unseal(self._read(name).get("sealed", "")))
         except KvmhaError as error:
             raise KvmhaError(f"{self._path(name)}: {error}", hint="take an earlier one") from None
 
@@ -67,9 +69,10 @@ class Store:
             with suppress(KvmhaError):  # a damaged backup must not prevent the next
                 if names and self.load(names[-1]) == objects:
                     return names[-1]
-            moments = (utc(time.time() + later, "%Y-%m-%dT%H:%M:%SZ") for later in range(60))
-            name = next(moment for moment in moments if moment not in names)
-            text = json.dumps({"reason": reason, "sealed": self.seal.close(objects)}) + "\n"
+            # Names keep their order, though the clock may be set back.
+            last = calendar.timegm(time.strptime(names[-1], _NAME)) if names else 0
+            name = utc(max(time.time(), last + 1), _NAME)
+            text = json.dumps({"reason": reason, "sealed": self.keys.seal(objects)}) + "\n"
             authkey.keep(self._path(name), text.encode(), mode=0o600, owner=self.owner)
             for old in [*names, name][:-keep]:
                 files.remove(self._path(old))

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.fencing.schema import SBD
+from kvmha.pacemaker.overlay import flatten
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.rule_helpers import repeated, repeated_in
 from kvmha.schema.rules import rule
@@ -27,7 +28,9 @@ def something_fences(spec: ClusterSpec) -> Iterator[Problem]:
 
     Source: Pacemaker Explained, "Fencing"; DLM waits for it, and so do the filesystems.
     """
-    if spec.fencing.sbd is None and not spec.fencing.devices:
+    agents = (str(resource.agent) for resource in flatten(spec.cib.resources))
+    adopted = "fencing" in spec.as_found and any(agent.startswith("stonith:") for agent in agents)
+    if spec.fencing.sbd is None and not spec.fencing.devices and not adopted:
         hint = "sbd with a shared disk, or devices with an agent such as fence_ipmilan"
         yield Problem("fencing", "nothing fences", hint, "NOTHING_FENCES")
 

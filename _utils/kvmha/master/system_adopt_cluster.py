@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from kvmha.adoption import desired as adoption
-from kvmha.backup.system_seal import Seal
+from kvmha.backup.system_seal import Keys
 from kvmha.core import files, printable
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey
@@ -94,7 +94,7 @@ def _advice(changes: dict[str, Any]) -> Iterator[str]:
 def _register(master: Master, cluster: ClusterSpec, collected: dict[str, Any]) -> None:
     """Keep the nodes' own key, so that the first deployment hands out no other."""
     ((minion, answer),) = collected.items()
-    objects = Seal.of_master(master.opts).with_minion(master.opts, minion).open(answer["sealed"])
+    objects = Keys.of_master(master.opts).with_minion(master.opts, minion).unseal(answer["sealed"])
     text = objects["objects"].get(f"authkey/{cluster.name_of_minion(minion)}", "")
     key, owner = text.encode(errors="surrogateescape"), master.opts.get("user", "")
     path = master.folder_of(cluster) / "authkey"

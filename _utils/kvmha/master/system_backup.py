@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.backup import objects as backup
-from kvmha.backup.system_seal import Seal
+from kvmha.backup.system_seal import Keys
 from kvmha.backup.system_store import Store
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
@@ -24,10 +24,10 @@ _NAME = re.compile(r"[\w.-]+(/\w[\w.:@+-]*)?")  # becomes a path when it is unpa
 def store_of(master: Master) -> Store:
     """Return the backups of the master's cluster."""
     folder = master.folder_of(master.cluster(None)[1]) / "backups"
-    return Store(folder, Seal.of_master(master.opts), master.opts.get("user", ""))
+    return Store(folder, Keys.of_master(master.opts), master.opts.get("user", ""))
 
 
-def collect(master: Master, seal: Seal) -> tuple[dict[str, str], list[str]]:
+def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
     """Return all objects as they are now, and a line for each that could not be read."""
     pillar, cluster = master.cluster(None)
     answers = call_minions(
@@ -41,7 +41,7 @@ def collect(master: Master, seal: Seal) -> tuple[dict[str, str], list[str]]:
     parts, gaps = [], []
     for node in (node for node in cluster.nodes if node.name in answers):
         try:
-            parts.append(_part(master, seal, node, answers[node.name]))
+            parts.append(_part(master, keys, node, answers[node.name]))
         except (KvmhaError, AttributeError, LookupError, TypeError) as error:
             gaps.append(f"{node.name}: {error}")
     objects = {"pillar": json.dumps(master.document(None), indent=1, default=str) + "\n"}
@@ -55,12 +55,12 @@ def collect(master: Master, seal: Seal) -> tuple[dict[str, str], list[str]]:
 
 
 def _part(
-    master: Master, seal: Seal, node: Node, answer: dict[str, Any] | None
+    master: Master, keys: Keys, node: Node, answer: dict[str, Any] | None
 ) -> tuple[bool, dict[str, str], list[tuple[str, str]]]:
     """Return whether Pacemaker runs on ``node``, the objects that it may speak for, its errors."""
     if not answer or "error" in answer:
         raise KvmhaError(answer["error"] if answer else "its minion does not answer")
-    content = seal.with_minion(master.opts, node.minion_id).open(answer["sealed"])
+    content = keys.with_minion(master.opts, node.minion_id).unseal(answer["sealed"])
     kinds = set(backup.KINDS) - {"pillar", *backup.OF_NODE}
     own = {f"{kind}/{node.name}" for kind in backup.OF_NODE}
     objects = {
@@ -77,7 +77,7 @@ def take(master: Master, reason: str = "on request") -> dict[str, Any]:
     There is none of hosts that never were a cluster.
     """
     store = store_of(master)
-    objects, gaps = collect(master, store.seal)
+    objects, gaps = collect(master, store.keys)
     if "cib" not in objects:
         return {"backup": "", "problems": gaps}
     reason += "; incomplete" * bool(gaps)
@@ -110,7 +110,7 @@ def diff(master: Master, old: str, new: str = "") -> dict[str, Any]:
     """Return the changes from the backup of the date ``old`` to that of ``new``, or to now."""
     store = store_of(master)
     first, last = store.find(old), store.find(new) if new else "now"
-    objects, gaps = (store.load(last), []) if new else collect(master, store.seal)
+    objects, gaps = (store.load(last), []) if new else collect(master, store.keys)
     changes = tuple(backup.diff(store.load(first), objects))
     summary = f"{len(changes)} difference{'s' * (len(changes) != 1)} between {first} and {last}"
     return dict(printable.data(Plan(changes, notes=(*gaps, summary)).to_dict(), printable.line))

@@ -34,10 +34,10 @@ def apply(
     saved = backup.select(store.load(name), only)
     job = Job.begin(master, "a restore", test=test)
     job.leave_out([node.name for node in job.snapshot.nodes if not node.answered])
-    shares, notes = _shares(job, saved, backups.collect(master, store.seal)[0])
+    shares, notes = _shares(job, saved, backups.collect(master, store.keys)[0])
     content = {"only": only.removeprefix("cib/") if only.startswith("cib/") else ""}
     sealed = {
-        node.name: store.seal.with_minion(master.opts, node.minion_id).close(
+        node.name: store.keys.with_minion(master.opts, node.minion_id).seal(
             content | {"objects": shares[node.name]}
         )
         for node in job.cluster.nodes

@@ -6,11 +6,12 @@ import shlex
 from pathlib import Path
 
 from kvmha.core.errors import Problem
+from kvmha.core.salt_commands import salt_call
 from kvmha.health.snapshot import Snapshot
 from kvmha.master.system_salt import Master
 from kvmha.schema.cluster import ClusterSpec
 
-_COMPARE = "compare salt-key -f {0} with salt-call --local key.finger there, then"
+_COMPARE = "compare salt-key -f {0} with {1} --local key.finger there, then"
 # By the folder in which salt-key(1) keeps the key.
 _KEYS = {
     "minions_denied": (
@@ -38,7 +39,7 @@ def causes(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Pro
             continue
         runs = _HOST_RUNS if snapshot.is_member(node.name) else None
         if cause := _of_key(master, node.minion_id) or runs:
-            hint = cause[1].format(shlex.quote(node.minion_id))
+            hint = cause[1].format(shlex.quote(node.minion_id), salt_call())
             problems.append(Problem(node.name, cause[0], hint, code="MINION_UNREACHABLE"))
     return problems
 

@@ -60,7 +60,7 @@ def test_a_word_is_built_at_its_path_and_read_back(path, place, meta):
         ("nodelist.node[a.b]", Action.CREATE, "knet", Disruption.RELOAD),
         ("nodelist.node[a.b]", Action.DELETE, "knet", Disruption.CLUSTER_STOP),
         ("nodelist.node[a].ring1_addr", Action.CREATE, "knet", Disruption.RELOAD),
-        ("nodelist.node[a].ring1_addr", Action.UPDATE, "knet", Disruption.CLUSTER_STOP),
+        ("nodelist.node[a].ring1_addr", Action.UPDATE, "knet", Disruption.RELOAD),
         ("nodelist.node[a].ring1_addr", Action.CREATE, "udpu", Disruption.CLUSTER_STOP),
         ("quorum.two_node", Action.CREATE, "knet", Disruption.RELOAD),
         ("quorum.two_node", Action.DELETE, "knet", Disruption.RELOAD),

@@ -82,7 +82,7 @@ SHAPES = {
     ),
     "unknown key like nothing": (
         {"cluster.colour": "red"},
-        "cluster.colour: is no known key (hint: known are name) [UNKNOWN_KEY]",
+        "cluster.colour: is no known key (hint: known are name, former_names) [UNKNOWN_KEY]",
     ),
     "misspelt required key is one mistake": (
         {"nodes[0]": {"name": "a", "id": 1, "link": ["192.168.56.101"]}},

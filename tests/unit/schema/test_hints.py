@@ -71,7 +71,7 @@ def test_a_key_of_corosync_in_the_wrong_section_leads_to_its_own(example, change
         ("fencing.watchdog_timeout", "15s", "write it at fencing.sbd.watchdog_timeout"),
         ("nodes[0].link", "192.168.56.101", "did you mean 'links'?"),
         ("corosync.tokn", "5s", "did you mean 'token'?"),
-        ("cluster.colour", "red", "known are name"),
+        ("cluster.colour", "red", "known are name, former_names"),
     ],
 )
 def test_an_unknown_key_leads_to_the_one_that_was_meant(place, value, hint, example, changed):

@@ -1,0 +1,1 @@
+vms[0].disks[0].filesystem: vmstor

@@ -1,0 +1,2 @@
+corosync.quorum: {device: {model: net, votes: 1, net: {host: qnetd.example.org}}}
+qdevice: {state: absent, minion: ha-host1}

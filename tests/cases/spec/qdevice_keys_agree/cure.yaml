@@ -1,0 +1,1 @@
+qdevice: {minion: qnetd.example.org}

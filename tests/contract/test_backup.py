@@ -1,0 +1,155 @@
+"""Backups: sealed, kept, compared, and restored on a real Pacemaker."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric import rsa
+
+from kvmha.backup import objects, system_restore
+from kvmha.backup.system import Here, collect, read
+from kvmha.backup.system_seal import Keys
+from kvmha.backup.system_store import Store
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Plan
+from kvmha.core.wait import eventually
+from kvmha.pacemaker import desired as build
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_archive as archive
+from kvmha.pillar import load, load_part
+from tests.contract.cluster_of_one import Inside, started
+
+MASTER, NODE, STRANGER = (rsa.generate_private_key(65537, 2048) for _ in range(3))
+
+
+def keys(own, peer) -> Keys:
+    return Keys(own, peer.public_key())
+
+
+def test_only_the_addressee_reads_and_only_from_the_sender():
+    text = keys(NODE, MASTER).seal({"cib": "hunter2"})
+    assert keys(MASTER, NODE).unseal(text) == {"cib": "hunter2"}
+    forged = keys(STRANGER, MASTER).seal({})
+    for own, sealed in ((STRANGER, text), (MASTER, forged), (MASTER, text[:-9]), (MASTER, "")):
+        with pytest.raises(KvmhaError, match="damaged, or was sealed with another"):
+            keys(own, NODE).unseal(sealed)
+
+
+@pytest.fixture
+def store(tmp_path) -> Store:
+    return Store(tmp_path / "kvmha/alpha/backups", keys(MASTER, MASTER))
+
+
+def test_a_key_comes_back_byte_for_byte(store, tmp_path):
+    key = bytes(range(256)) + b"\r\n\xed\xb2\x80"
+    (tmp_path / "old").write_bytes(key)
+    name = store.add({"authkey/a": read(tmp_path / "old")}, "test", 10)
+    files.write(tmp_path / "new", store.load(name)["authkey/a"])
+    assert (tmp_path / "new").read_bytes() == key
+
+
+def test_the_same_is_kept_once_and_the_oldest_goes(store):
+    names = [store.add({"cib": text}, "test", 2) for text in "aabcd"]
+    assert names[0] == names[1] and store.names() == names[-2:]
+    assert store.find(names[-1][:10]) == names[-1] and store.find(names[-2]) == names[-2]
+    for date in ("2001-01-01", "../../authkey", "yesterday"):
+        with pytest.raises(KvmhaError, match="backups lists them"):
+            store.find(date)
+
+
+def test_a_damaged_backup_is_named_and_prevents_no_other(store):
+    name = store.add({"cib": "a"}, "test", 10)
+    (store.folder / f"{name}.json").write_text("{")
+    with pytest.raises(KvmhaError, match=name):
+        store.load(name)
+    assert store.load(store.add({"cib": "a"}, "test", 10)) == {"cib": "a"}
+
+
+def test_a_difference_shows_no_password():
+    def backup(word: str) -> dict[str, str]:
+        screen = f'<domain><devices><graphics type="vnc" passwd="{word}"/></devices></domain>'
+        return {
+            "domain/a": screen,
+            "domain/broken": screen[:-3],
+            "authkey/a": word,
+            "corosync.conf/a": f"totem {{\nkey: {word}\n}}\n",
+            "pillar": json.dumps({"password": word, "options": f"user=a,password={word}"}),
+        }
+
+    for old in (backup("hunter1"), {}):
+        changes = objects.diff(old, backup("hunter2"))
+        assert len(changes) >= 4 and "hunter" not in Plan(tuple(changes)).text()
+
+
+@pytest.fixture(scope="module")
+def cluster(example):
+    resources = [
+        {"id": name, "agent": "ocf:pacemaker:Dummy", "params": {"fake": "hunter1"}}
+        for name in ("vm-a", "vm-b")
+    ]
+    cib = {"properties": {"stonith-enabled": False}, "resources": resources}
+    cib["constraints"] = [{"id": "b-last", "kind": "order", "first": "vm-a", "then": "vm-b"}]
+    with started() as pid:
+        node, here = Inside(pid), Here(load(example("lab")), "ha-host1", "/none", {"fake"})
+        pacemaker.apply(node, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        pacemaker.settle(node, 60)
+        yield node, here, {"cib": collect(node, here)["objects"]["cib"]}
+
+
+def by_hand(node, *commands: str) -> None:
+    for command in commands:
+        node.run(command.split())
+    pacemaker.settle(node, 60)
+
+
+def test_one_resource_comes_back_with_its_constraint_and_its_price(cluster):
+    node = cluster[0]
+    by_hand(
+        node,
+        "crm_resource -r vm-b -p fake -v hunter2",
+        "crm_resource -r vm-b -p state -v /run/b",
+        "crm_resource -r vm-a --meta -p priority -v 3",
+        "cibadmin --delete-all --force --xpath //rsc_order",
+    )
+    todo = system_restore.plan(*cluster, "vm-b")
+    assert "hunter" not in todo.text() and "priority" not in todo.text()
+    with pytest.raises(Refused, match=r"resource_restart: \[b\]"):
+        todo.refuse_above("reload")
+    system_restore.apply(*cluster, "vm-b")
+    left = system_restore.plan(*cluster).changes
+    assert [change.address for change in left] == ["cib:primitive/vm-a/meta/priority"]
+    system_restore.apply(*cluster)
+
+
+def test_a_resource_that_runs_is_not_dropped_and_standby_stays(cluster):
+    node, new = cluster[0], '<primitive id="new" class="ocf" provider="pacemaker" type="Dummy"/>'
+    node.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=new)
+    by_hand(node)
+    with pytest.raises(Refused, match="does not have new, which runs"):
+        system_restore.plan(*cluster)
+    by_hand(node, "crm_attribute -N ha-host1 -n standby -v on")
+    system_restore.apply(*cluster)
+    assert pacemaker.status(node)["nodes"]["ha-host1"]["standby"]
+    assert not system_restore.plan(*cluster)
+    by_hand(node, "crm_attribute -N ha-host1 -n standby -D")
+
+
+def test_the_archive_tells_who_changed_a_value(cluster):
+    node, address = cluster[0], "cib:property/batch-limit"
+    folder = Path(f"/proc/{node.pid}/root{archive.FOLDER}")
+    by_hand(node, "crm_attribute -n batch-limit -v 7")
+    eventually(lambda: "" if archive.authors([address], folder) else "not written", timeout=30)
+    by_hand(node, "crm_resource -r vm-a --meta -p priority -v 4")
+    known = archive.authors([address, "cib:property/batch"], folder)
+    assert list(known) == [address]
+    assert known[address][1].startswith("root with crm_attribute on ha-host1")
+
+
+def test_an_erased_cib_comes_back(cluster):
+    cluster[0].run(["cibadmin", "--erase", "--force"])
+    system_restore.apply(*cluster)
+    assert not system_restore.plan(*cluster)
+    assert [item["role"] for item in pacemaker.status(cluster[0])["resources"]] == ["Started"] * 2

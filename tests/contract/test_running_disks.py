@@ -1,0 +1,118 @@
+"""The disk of a guest under a real libvirtd grows and moves, wherever the run is killed."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from kvmha.core.errors import Refused
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.host import system as host
+from kvmha.pillar import load
+from kvmha.vms import system_move as moves
+from kvmha.vms import system_running_disks as running_disks
+from kvmha.vms.domain import desired as build
+from kvmha.vms.domain import system as vm_files
+from kvmha.vms.libvirt.system_blocks import Blocks
+from lab import guest
+from tests.contract.libvirtd import QEMU_CONF, private
+from tests.contract.test_guest_boots import count_reaches
+
+MINION = vm_files.Minion("ha-host1", str, str, print, lambda _: print)
+
+
+class Site:
+    """web1 runs from the folder ``vmstore``; ``fast`` is another. Both stand in for mounts."""
+
+    def __init__(self, pillar, folder: Path, uri: str) -> None:
+        self.pillar, self.uri, self.blocks = pillar, uri, Blocks(Runner(), uri)
+        self.old, self.new = (folder / name / "web1/disk0.raw" for name in ("vmstore", "fast"))
+        self.xml = self.old.with_name("web1.xml")
+
+    def spec(self, **disk):
+        vm = self.pillar["vms"][0]
+        return load(self.pillar | {"vms": [vm | {"disks": [vm["disks"][0] | disk]}]})
+
+    def apply(self, runner=None, **disk) -> None:
+        blocks = Blocks(runner or Runner(), self.uri)
+        running_disks.apply(Runner(), blocks, self.spec(**disk), lambda _: print)
+
+    def assert_counts_on(self, disk: Path) -> None:
+        eventually(count_reaches(disk, guest.read_record(disk.read_bytes()).count + 1), timeout=60)
+        assert "conflict" not in self.xml.with_name("serial.log").read_text()
+        assert str(disk) in self.xml.read_text() and self.old.exists() != self.new.exists()
+
+
+@pytest.fixture(scope="module")
+def site(example, changed, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("d")
+    fast = {"name": "fast", "device": "/dev/disk/by-id/scsi-fast", "mount": f"{folder}/fast"}
+    mounts = {"storage.filesystems[0].mount": f"{folder}/vmstore", "storage.filesystems[1]": fast}
+    with pytest.MonkeyPatch.context() as patch, private(folder, QEMU_CONF) as uri:
+        patch.setattr(host, "type_at", lambda _: "ocfs2")
+        site = Site(changed(example("lab"), mounts), folder, uri)
+        site.old.parent.mkdir(parents=True)
+        (folder / "fast").mkdir()
+        site.old.write_bytes(guest.boot_sector().ljust(1024**2, b"\0"))
+        site.xml.write_text(build.desired_xml(site.spec(), site.spec().vms[0], build.Observed()))
+        site.xml.chmod(0o600)
+        site.blocks.create(site.xml.read_text())
+        eventually(count_reaches(site.old, 1), timeout=60)
+        yield site
+
+
+def test_a_disk_grows_and_never_shrinks(site):
+    for size in ("3MiB", "1MiB"):
+        site.apply(size=size)
+        assert site.blocks.listed()["web1"][0].capacity == site.old.stat().st_size == 3 * 1024**2
+    assert "no disk shrinks" in vm_files.not_done(site.spec(), site.spec().vms[0], runs=True)[0]
+
+
+def test_no_empty_disk_is_made_in_the_new_place(site, changed):
+    spec = site.spec(filesystem="fast")
+    assert not vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+    spec = load(changed(site.pillar, {"vms[0].filesystem": "fast"}))
+    with pytest.raises(Refused, match="give it filesystem: vmstore"):
+        vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+
+
+def test_a_file_in_the_new_place_is_not_overwritten(site):
+    site.new.parent.mkdir()
+    site.new.write_text("another's")
+    with pytest.raises(Refused, match="exists already"):
+        site.apply(filesystem="fast")
+    assert site.new.read_text() == "another's"
+    site.new.unlink()
+
+
+class Dying(Runner):
+    """Ends its process, without any cleaning up, after the command with ``word``."""
+
+    def __init__(self, word: str) -> None:
+        super().__init__()
+        self.word = word
+
+    def run(self, argv, **options):
+        done = super().run(argv, **options)
+        return os._exit(9) if self.word in argv else done
+
+
+@pytest.mark.parametrize("word", ["blockcopy", "suspend", "--pivot", "resume"])
+@pytest.mark.filterwarnings("ignore:.*fork")
+def test_a_killed_move_is_continued_and_the_xml_always_names_current_data(site, word):
+    if not (child := os.fork()):
+        try:
+            site.apply(Dying(word), filesystem="fast")
+        finally:
+            os._exit(0)
+    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 9
+    if site.blocks.listed()["web1"][0].path not in site.xml.read_text():
+        assert site.blocks.is_paused("web1") and site.old.read_bytes() == site.new.read_bytes()
+    site.apply(filesystem="fast")
+    site.assert_counts_on(site.new)
+    site.apply()
+    site.assert_counts_on(site.old)
+    assert not moves.begun(site.spec(), site.spec().vms[0])

@@ -1,0 +1,88 @@
+"""Clusters that crmsh and pcs have built are taken over, and then improved as the advice says."""
+
+from __future__ import annotations
+
+import base64
+import os
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from lab.api import Lab
+from tests.cluster.story import DAEMONS, Story
+from tests.long.day_two import DISK, boots, edited, run
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+
+SBD = f"{DISK}sbd"
+TIMEOUTS = "watchdog-timeout=15 msgwait-timeout=30"
+BUILT = {
+    "crmsh": (
+        (0, f"crm cluster init -y -n old -i vec0 -u -w /dev/watchdog -s {SBD}"),
+        (1, "crm cluster join -y -i vec0 -c ha-host1"),
+        (0, "crm configure primitive ip IPaddr2 params ip=192.168.56.200 op monitor interval=20s"),
+        (0, "crm configure primitive app ocf:pacemaker:Dummy params passwd=hunter2"),
+        (0, "crm configure group web ip app"),
+    ),
+    "pcs": (
+        *((node, "echo hacluster:in-the-lab | chpasswd; systemctl start pcsd") for node in (0, 1)),
+        (0, "pcs host auth ha-host1 ha-host2 -u hacluster -p in-the-lab"),
+        (0, "pcs cluster setup old ha-host1 ha-host2 totem token=10000"),
+        (0, f"pcs stonith sbd device setup device={SBD} {TIMEOUTS} --force"),
+        (0, f"pcs stonith sbd enable device={SBD} --no-watchdog-validation"),
+        (0, "pcs cluster start --all --wait=300"),
+        (0, f"pcs stonith create fence fence_sbd devices={SBD} power_timeout=40"),
+        (0, "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.168.56.200 --group web"),
+        (0, "pcs resource create app ocf:pacemaker:Dummy passwd=hunter2 --group web"),
+    ),
+}  # fmt: skip
+
+
+def install(story: Story, tool: str, folder) -> None:
+    """Fetch here what the nodes lack of ``tool``, and let them log in to each other."""
+    (folder / "partial").mkdir()
+    (folder / "status").write_text(story.nodes[0].run("cat /var/lib/dpkg/status").stdout)
+    places = [f"-oDir::State::status={folder}/status", f"-oDir::Cache::archives={folder}"]
+    packages = [tool, *["csync2"] * (tool == "crmsh")]
+    fetch = ["apt-get", "-qq", *places, "--download-only", "--no-install-recommends", "install"]
+    subprocess.run([*fetch, *packages], check=True)
+    subprocess.run(["ssh-keygen", "-q", "-t", "rsa", "-N", "", "-f", folder / "id_rsa"], check=True)
+    packed = base64.b64encode(subprocess.check_output(["tar", "-cC", folder, "."])).decode()
+    script = (
+        "set -e; mkdir -p ~/new ~/.ssh; cd ~/new; base64 -d | tar -x; cp id_rsa* ../.ssh"
+        "; cat id_rsa.pub >>~/.ssh/authorized_keys; echo StrictHostKeyChecking no > ../.ssh/config"
+        "; DEBIAN_FRONTEND=noninteractive eatmydata dpkg -i *.deb; modprobe softdog"
+    )
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda node: node.run(script, text=packed, timeout=900), story.nodes))
+
+
+@pytest.fixture(params=list(BUILT))
+def story(request, tmp_path):
+    if given := os.environ.get("KVMHA_LAB"):
+        yield Story(Lab(given))
+        return
+    with Lab("adopt").up(nodes=2, salt="3008") as lab:
+        install(Story(lab), request.param, tmp_path)
+        for node, command in BUILT[request.param]:
+            lab.nodes[node].run(command, timeout=600)
+        yield Story(lab)
+
+
+def test_its_pillar_plans_to_nothing_and_its_advice_can_be_followed(story):
+    path = story.lab.paths.salt / "srv/pillar/kvmha.sls"
+    path.unlink(missing_ok=True)
+    story.nodes[0].run("crm_resource --wait")
+    before, hosts = (story.fingerprint(), story.everywhere(DAEMONS)), boots(story)
+    run(story, f"adopt ha-host1,ha-host2 confirm=old path={path}")
+    assert "hunter2" not in path.read_text()
+    assert "Nothing to change" in run(story, "plan")
+    run(story, "status")
+    assert (story.fingerprint(), story.everywhere(DAEMONS)) == before
+    with edited(story) as pillar:
+        del pillar["as_found"]
+    run(story, "deploy allow=cluster_stop")
+    assert "Nothing to change" in run(story, "plan")
+    assert "hunter2" in story.nodes[0].run("crm_resource -r app -g passwd").stdout
+    assert boots(story) == hosts
