@@ -39,7 +39,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 @disruptive("takes a step in changing corosync's key; out of order, that splits the cluster")
-def crypto(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
+def key(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
     """Take a ``step``: ``write`` on all nodes, then ``reload`` on one, then ``end`` on all.
 
     Returns the fingerprint of the ``key`` that this node has on its disk.
@@ -48,11 +48,11 @@ def crypto(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
 
     .. code-block:: bash
 
-        salt '*' kvmha_cluster_wide.crypto write confirm=alpha
+        salt '*' kvmha_cluster_wide.key write confirm=alpha
     """
     runner, cluster = Runner(), _cluster(spec)
     steps = {
-        "write": lambda: running.write_crypto(runner, cluster, __pillar__.get("kvmha_authkey")),
+        "write": lambda: running.write_key(runner, cluster, __pillar__.get("kvmha_authkey")),
         "reload": lambda: runner.run(corosync.RELOAD, hint="see: journalctl -u corosync"),
         "end": lambda: running.end_switch(runner),
     }
@@ -63,7 +63,7 @@ def crypto(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
 
 
 @user_errors
-@disruptive("changes DLM's protocol and adds slots to OCFS2")
+@disruptive("changes DLM's protocol, OCFS2's slots and the cluster's name in the CIB")
 def storage(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Make the changes of ``plan`` at ``addresses``; refused while any resource is active.
 

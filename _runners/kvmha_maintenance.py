@@ -128,11 +128,14 @@ def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, 
 
 
 @typed
-def rotate_key(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
-    """Give corosync a new random key on all nodes, without an outage; needs corosync 3.1.
+def rotate_key(
+    confirm: str = "", live: bool = False, test: bool = False, minion: str = ""
+) -> dict[str, Any]:
+    """Make a new random key for corosync, which the next deployment brings in by a stop.
 
-    ``test=True`` checks that it can be done, ``confirm=CLUSTERNAME`` does it. The same command, or
-    a deployment, continues a run that was killed.
+    With ``live`` the nodes switch to it now, without an outage (corosync 3.1). Rarely, corosync
+    loses a node in that switch, which is then fenced. ``test=True`` checks that it can be done,
+    ``confirm=CLUSTERNAME`` does it. The same command continues a run that was killed.
 
     CLI Example:
 
@@ -140,7 +143,7 @@ def rotate_key(confirm: str = "", test: bool = False, minion: str = "") -> dict[
 
         salt-run kvmha.rotate_key test=True
     """
-    return _job("rotate_key", system_rotation.apply, minion, test=test, confirm=confirm)
+    return _job("rotate_key", system_rotation.apply, minion, live=live, test=test, confirm=confirm)
 
 
 @typed

@@ -28,6 +28,9 @@ class Task:
     is_drill: bool = False
 
 
+_STOP = Task(("deploy allow=cluster_stop",), VMS, 180)
+
+
 def _other(chance: Random, current: object, *values: str) -> str:
     return chance.choice([value for value in values if value != current])
 
@@ -43,14 +46,14 @@ def cipher(story: Story, chance: Random) -> Task:
     with edited(story) as pillar:
         old = pillar["corosync"].get("crypto_cipher", "aes256")
         pillar["corosync"]["crypto_cipher"] = _other(chance, old, "aes128", "aes192", "aes256")
-    return Task(seconds=30)
+    return _STOP
 
 
 def watchdog(story: Story, chance: Random) -> Task:
     with edited(story) as pillar:
         sbd = pillar["fencing"]["sbd"]
         sbd["watchdog_timeout"] = _other(chance, sbd["watchdog_timeout"], "15s", "16s", "17s")
-    return Task(("deploy allow=cluster_stop",), VMS, 180)
+    return _STOP
 
 
 def disk(story: Story, chance: Random) -> Task:
@@ -77,7 +80,9 @@ def fourth_node(story: Story, _chance: Random) -> Task:
 
 
 def key(story: Story, _chance: Random) -> Task:
-    return Task((f"rotate_key {confirm(story)}",), seconds=30)
+    """Not ``live``: that may cost a host, as its preview says."""
+    run(story, f"rotate_key {confirm(story)}")
+    return _STOP
 
 
 def maintenance(_story: Story, chance: Random) -> Task:

@@ -15,12 +15,14 @@ from kvmha.backup.system_store import Store
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
+from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.host import system as host
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_archive as archive
 from kvmha.pillar import load, load_part
-from tests.contract.cluster_of_one import Inside, started
+from tests.contract.cluster_of_one import CONF, Inside, started
 
 MASTER, NODE, STRANGER = (rsa.generate_private_key(65537, 2048) for _ in range(3))
 
@@ -148,8 +150,43 @@ def test_the_archive_tells_who_changed_a_value(cluster):
     assert known[address][1].startswith("root with crm_attribute on ha-host1")
 
 
-def test_an_erased_cib_comes_back(cluster):
+def test_an_erased_cib_comes_back_and_without_sbd_nothing_restarts(cluster):
+    starts = ["grep", "-c", "Result of start operation", "/var/log/pacemaker/pacemaker.log"]
+    before = cluster[0].run(starts).stdout
     cluster[0].run(["cibadmin", "--erase", "--force"])
     system_restore.apply(*cluster)
     assert not system_restore.plan(*cluster)
     assert [item["role"] for item in pacemaker.status(cluster[0])["resources"]] == ["Started"] * 2
+    assert cluster[0].run(starts).stdout == before
+
+
+def test_no_shorter_wait_for_fencing_than_the_pillar_needs(cluster):
+    node, here, saved = cluster
+    pair = '<nvpair id="t" name="stonith-timeout" value="9s"/></cluster_property_set>'
+    with pytest.raises(Refused, match="unsafe with today's pillar"):
+        system_restore.plan(
+            node, here, {"cib": saved["cib"].replace("</cluster_property_set>", pair)}
+        )
+
+
+@pytest.fixture
+def vm_folder(example, changed, tmp_path, monkeypatch):
+    """Return a stopped node, on which a folder stands in for the mount, and web1's folder."""
+    monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {"type": "ocfs2"}})
+    spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
+    (tmp_path / "web1").mkdir()
+    return Here(spec, "ha-host1", str(tmp_path / "sbd")), tmp_path / "web1"
+
+
+def test_no_installer_is_armed_again(vm_folder):
+    for state, count in (("started", 0), ("finished", 1)):
+        saved = {"disks.json/web1": json.dumps({"install": state})}
+        assert len(system_restore.plan(Runner(), vm_folder[0], saved).changes) == count
+
+
+def test_a_stopped_node_and_a_moving_disk_get_nothing_that_does_not_fit(vm_folder):
+    here, folder = vm_folder
+    (folder / ".moving.json").write_text('{"target": "hda", "old": "/a", "new": "/b"}')
+    saved = {"corosync.conf/ha-host1": CONF, "sbd/ha-host1": "", "domain/web1": "<domain/>"}
+    with pytest.raises(Refused, match=r"(?s)node\[ha-host2\].*SBD_DEVICE.*has not ended"):
+        system_restore.plan(Runner(), here, saved)

@@ -7,19 +7,24 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
+from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pillar import load
+from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_move as moves
 from kvmha.vms import system_running_disks as running_disks
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import system as vm_files
 from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.vms.libvirt.system_client import Libvirt
 from lab import guest
 from tests.contract.libvirtd import QEMU_CONF, private
 from tests.contract.test_guest_boots import count_reaches
+from tests.contract.test_vm_leaves import Reading
 
 MINION = vm_files.Minion("ha-host1", str, str, print, lambda _: print)
 
@@ -116,3 +121,20 @@ def test_a_killed_move_is_continued_and_the_xml_always_names_current_data(site, 
     site.apply()
     site.assert_counts_on(site.old)
     assert not moves.begun(site.spec(), site.spec().vms[0])
+
+
+def test_files_of_a_former_vm_go_unless_another_stands_on_them(site, tmp_path, monkeypatch):
+    monkeypatch.setattr(leftovers, "Libvirt", lambda runner: Libvirt(runner, site.uri))
+    (tmp_path / "cib.xml").write_text(EMPTY)
+    runner, store = Reading(tmp_path / "cib.xml"), site.old.parents[1]
+    for name, backing in (("base", []), ("clone", ["-F", "qcow2", "-b", "../base/disk"])):
+        disk = f'<disk><driver type="qcow2"/><source file="{store}/{name}/disk"/></disk>'
+        files.write(store / name / f"{name}.xml", f"<domain><devices>{disk}</devices></domain>")
+        runner.run(["qemu-img", "create", "-f", "qcow2", *backing, f"{store}/{name}/disk", "1M"])
+    for name, reason in (("base", "clone uses"), ("web1", "is in the pillar")):
+        with pytest.raises(Refused, match=reason):
+            leftovers.plan(runner, site.spec(), name)
+    assert not leftovers.plan(runner, site.spec(), "../vmstore/web1")
+    for name in ("clone", "base"):
+        leftovers.apply(site.spec(), name, leftovers.plan(runner, site.spec(), name))
+    assert [path.name for path in store.iterdir() if path.is_dir()] == ["web1"]

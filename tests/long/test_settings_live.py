@@ -37,8 +37,8 @@ def first(story, command: str) -> str:
 def test_the_key_is_rotated_though_the_run_is_killed(story):
     key, ring = first(story, KEY), first(story, RING)
     with undisturbed(story, "web1", "db1"):
-        kill_at(story, "writing corosync's key", "kvmha.rotate_key", confirm(story))
-        run(story, f"rotate_key {confirm(story)}")
+        kill_at(story, "writing corosync's key", "kvmha.rotate_key", "live=True", confirm(story))
+        run(story, f"rotate_key live=True {confirm(story)}")
     assert first(story, KEY) != key and first(story, RING) == ring
     assert "Nothing to change" in run(story, "plan")
 

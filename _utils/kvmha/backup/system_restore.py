@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -12,9 +14,12 @@ from kvmha.backup import objects as backup
 from kvmha.backup.system import Here, read
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Action, Disruption, Plan
+from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
+from kvmha.core.serialize import from_json
+from kvmha.core.typed_values import duration_of
 from kvmha.core.wait import eventually
+from kvmha.corosync import desired as corosync_desired
 from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
@@ -27,8 +32,17 @@ from kvmha.pacemaker import system_simulate as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
 from kvmha.pacemaker.resources import owners
+from kvmha.pacemaker.resources.vms import on_filesystem
+from kvmha.schema import timeouts
+from kvmha.schema.cluster import ClusterSpec
+from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired_disks import FILLED, STARTED
 
+_OF_ALL = re.compile(
+    r"corosync\.conf:(nodelist\.node\[|quorum\.device|totem\.crypto_(cipher|hash))"
+)
+_UNFINISHED = re.compile(f'"({STARTED}|{FILLED})"')
 _MODES = {"authkey": 0o400, "domain": 0o600, "disks.json": 0o600}
 _BY_DEPLOYMENT = "put the old value into the pillar and deploy; or choose other objects with only="
 
@@ -73,41 +87,67 @@ def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
     if path is None:
         why = "its filesystem is not mounted, or the VM is not in the pillar"
         return Plan(notes=(f"{name} is not compared: {why}",))
-    changes = backup.of_object(name, read(path), text)
-    if changes and kind == "corosync.conf" and corosync.is_running(runner):
-        _refuse_other_cluster(runner, text)
-        changes = [replace(change, disruption=Disruption.RELOAD) for change in changes]
-    elif changes and kind == "sbd":
-        _refuse_other_sbd(text)
-    elif changes and kind == "domain":
+    current = read(path)
+    changes = tuple(backup.of_object(name, current, text))
+    if not changes:
+        return Plan()
+    if kind == "disks.json" and (from_json(current) or _UNFINISHED.search(text)):
+        why = "with an older record, a deployment could fill or install a disk again"
+        return Plan(notes=(f"{name} differs, and is not restored: {why}",))
+    if kind == "corosync.conf":
+        _refuse_other_cluster(runner, here.spec, text)
+        cost = Disruption.RELOAD if corosync.is_running(runner) else Disruption.NONE
+        return Plan(tuple(replace(change, disruption=cost) for change in changes))
+    if kind == "sbd":
+        _refuse_other_sbd(here.spec, text)
+    if kind == "domain":
+        if any(moves.begun(here.spec, vm) for vm in here.spec.vms if name == f"domain/{vm.name}"):
+            raise Refused("the move of a disk has not ended", hint="salt-run kvmha.deploy")
         _refuse_lost_disks(text)
-        return Plan(tuple(changes), notes=(f"{name} takes effect when the VM next starts",))
-    return Plan(tuple(changes))
+        return Plan(changes, notes=(f"{name} takes effect when the VM next starts",))
+    return Plan(changes)
 
 
-def _refuse_other_cluster(runner: Runner, text: str) -> None:
-    """Refuse a corosync.conf with other members, votes or encryption than those in use."""
-    corosync.accepts(runner, text)
-    differing = corosync_diff.diff(
-        corosync.running(runner), corosync_conf.parse(text), running=True
-    )
+def _refuse_other_cluster(runner: Runner, spec: ClusterSpec, text: str) -> None:
+    """Refuse other members or encryption than those in use; on a stopped node, the pillar's."""
+    saved, in_use = corosync_conf.parse(text), corosync.running(runner)
+    if not in_use.items:
+        in_use = corosync_desired.build(corosync.fitted(runner, spec, {}), saved)
     stops = [
         change.address.partition(":")[2]
-        for change in differing
-        if change.address.startswith(
-            ("corosync.conf:nodelist.node[", "corosync.conf:quorum.device")
-        )
+        for change in corosync_diff.diff(in_use, saved, running=True)
+        if _OF_ALL.match(change.address)
         or (change.disruption is Disruption.CLUSTER_STOP and change.action is not Action.DELETE)
     ]
     if stops:
-        raise Refused(f"corosync runs with another {', '.join(stops)}", hint=_BY_DEPLOYMENT)
+        raise Refused(f"the cluster has another {', '.join(stops)}", hint=_BY_DEPLOYMENT)
+    corosync.accepts(runner, text)
 
 
-def _refuse_other_sbd(text: str) -> None:
-    running, saved = started_with.variables(), sysconfig.parse(text)
-    for key in ("SBD_DEVICE", "SBD_WATCHDOG_TIMEOUT") if running else ():
-        if not desired_sbd.same(key, running.get(key, ""), saved.get(key, "")):
-            raise Refused(f"sbd runs with another {key}", hint=_BY_DEPLOYMENT)
+def _refuse_other_sbd(spec: ClusterSpec, text: str) -> None:
+    in_use, saved = started_with.variables() or desired_sbd.settings(spec), sysconfig.parse(text)
+    for key in ("SBD_DEVICE", "SBD_WATCHDOG_TIMEOUT") if in_use else ():
+        if not desired_sbd.same(key, in_use.get(key, ""), saved.get(key, "")):
+            raise Refused(f"the cluster has another {key}", hint=_BY_DEPLOYMENT)
+
+
+def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
+    """Refuse what no longer fits: shorter waits for fencing, disks without their mount."""
+    derived = timeouts.derive(spec)
+    waits = {"timeout": derived.stonith_timeout, "watchdog-timeout": derived.watchdog_fencing}
+    needed = {
+        f"cib:constraint/{constraint.id}"
+        for vm in spec.vms
+        for item in spec.filesystems_of_disks(vm)
+        for constraint in on_filesystem(vm, item)
+    }
+    for change in changes:
+        name = re.sub("^cib:property/(stonith|fencing)-", "", change.address)
+        least = 0 if "fencing" in spec.as_found or change.new == "-1" else waits.get(name, 0)
+        is_short = least and (duration_of(change.new) or 0) < least
+        if is_short or (change.address in needed and change.new is None):
+            hint = "take a later backup, or single objects: only=cib/ID"
+            raise Refused(f"unsafe with today's pillar: {change.text()}", hint=hint)
 
 
 def _refuse_lost_disks(text: str) -> None:
@@ -124,6 +164,7 @@ def _cib(runner: Runner, here: Here, saved: str, only: str) -> Plan:
     changes = tuple(versions.diff(here.configuration(text), marked))
     if not changes:
         return Plan()
+    _refuse_outgrown(here.spec, changes)
     root = cib.parse(text)
     if _is_erased(root):  # as after ``_clean_up``
         etree.strip_elements(root, "lrm_resource", "transient_attributes")

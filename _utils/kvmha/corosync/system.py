@@ -37,6 +37,7 @@ _UPGRADE = (
     "nodes that still have corosync 2 form no cluster with this one: first upgrade them all, with"
     " the cluster stopped on every node"
 )
+CONTINUE = "repeat salt-run kvmha.rotate_key with live=True"
 SWITCHING = "kvmha.switching"  # in corosync's map while it has not read its new key
 
 
@@ -127,14 +128,14 @@ def write_and_reload(runner: Runner, text: str, before: str | None, path: Path =
 
 
 def is_switching(runner: Runner) -> bool:
-    """Tell whether this node has a new key or cipher on its disk that corosync has not read."""
+    """Tell whether this node has a new key on its disk that corosync has not read."""
     return SWITCHING in corosync_cmap.values(_map(runner, SWITCHING))
 
 
 def refuse_while_switching(runner: Runner) -> None:
     """Raise Refused then: every node takes part in a reload, and some may have the old key."""
     if is_switching(runner):
-        raise Refused("a change of corosync's key was cut short", hint="salt-run kvmha.deploy")
+        raise Refused("a change of corosync's key was cut short", hint=CONTINUE)
 
 
 def running(runner: Runner) -> corosync_conf.Section:

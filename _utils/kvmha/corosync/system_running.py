@@ -1,4 +1,4 @@
-"""Where the running corosync is not what its files say, and changing its encryption live."""
+"""Where the running corosync is not what its files say, and changing its key live."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.drills.quorum import rules_of
 from kvmha.schema.cluster import ClusterSpec
 
-CRYPTO = ("crypto_cipher", "crypto_hash", "crypto_model")
 # What the map of corosync 2 and 3 spells as the file does.
 _COMPARED = re.compile(r"corosync\.conf:(totem\.(token|consensus)|nodelist\.node\[.*|quorum\.\w+)")
 
@@ -63,28 +62,23 @@ def reload(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def can_switch(runner: Runner) -> bool:
-    """Tell whether corosync takes a new key or cipher by a reload: with knet, since 3.1.0."""
+    """Tell whether corosync takes a new key by a reload: with knet, since 3.1.0."""
     match = re.search(r"version '(\d+)\.(\d+)", runner.run(["corosync", "-v"]).stdout)
     transport = corosync.running(runner).section("totem").get("transport") or "knet"
     return bool(match and (int(match[1]), int(match[2])) >= (3, 1)) and transport == "knet"
 
 
-def write_crypto(runner: Runner, spec: ClusterSpec, key: str | None) -> None:
-    """Write the new key and cipher; corosync reads them at the next reload, from whichever node.
+def write_key(runner: Runner, spec: ClusterSpec, key: str | None) -> None:
+    """Write the new key; corosync reads it at the next reload, from whichever node.
 
     The mark is in corosync's own map, so that it ends with the process that has the old key.
     """
-    document = corosync_conf.parse(files.read(corosync.CONF) or "")
-    wanted = corosync_conf.flatten(build.build(spec, document))
-    for name in CRYPTO:
-        document.section("totem").set(name, wanted.get(f"totem.{name}"))
-    text = corosync_conf.render(document)
-    corosync.accepts(runner, text)
-    runner.run(["corosync-cmapctl", "-s", corosync.SWITCHING, "u8", "1"])
+    if corosync.is_running(runner):
+        runner.run(["corosync-cmapctl", "-s", corosync.SWITCHING, "u8", "1"])
     node_key.apply_authkey(runner, spec, key)
-    files.write(corosync.CONF, text)
 
 
 def end_switch(runner: Runner) -> None:
-    """Take the mark of ``write_crypto`` away."""
+    """Take the mark of ``write_key`` away, once the ring carries messages again."""
+    runner.run(corosync.RELOAD, timeout=300)  # returns when its message has gone round
     runner.run(["corosync-cmapctl", "-d", corosync.SWITCHING], ok=None)

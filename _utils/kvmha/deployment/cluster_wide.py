@@ -1,6 +1,6 @@
 """Changes that all nodes have to take at the same moment, and the cheapest way to make them.
 
-docs/adr/0035-cluster-wide-changes.md has the three ways, and why.
+docs/adr/0035-cluster-wide-changes.md has the ways, and why.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from kvmha.salt_adapter.steps import RESTART, Step, before_start
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
 STOP = "cluster:stop"
-SWITCH = "corosync:crypto"
+SWITCH = "corosync:authkey@unread"
 
 
 def of_answers(answers: Answers) -> tuple[Change, ...]:

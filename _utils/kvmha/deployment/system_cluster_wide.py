@@ -9,14 +9,13 @@ from dataclasses import replace
 
 from kvmha.core import consent, files
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.corosync import desired as corosync_desired
 from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_node_key as node_key
-from kvmha.corosync import system_running as corosync_running
 from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import restarts
 from kvmha.deployment.cluster_wide import JOURNALS, PROTOCOL, SWITCH
@@ -36,8 +35,6 @@ from kvmha.storage.gfs2 import system as gfs2
 from kvmha.storage.ocfs2 import desired as ocfs2_desired
 from kvmha.storage.ocfs2 import system as ocfs2
 from kvmha.storage.schema import Filesystem
-
-_CRYPTO = ("corosync:authkey", *(f"corosync.conf:totem.{key}" for key in corosync_running.CRYPTO))
 
 
 def plan(runner: Runner, spec: ClusterSpec, key: str | None) -> Plan:
@@ -72,12 +69,10 @@ def _of_corosync(
     changes += [
         item for item in node_key.plan_authkey(runner, spec, key).changes if item.disruption
     ]
-    for change in changes:
-        is_live = change.address in _CRYPTO and corosync_running.can_switch(runner)
-        yield replace(change, disruption=Disruption.RELOAD if is_live else STOP)
+    yield from (replace(change, disruption=STOP) for change in changes)
     if corosync.is_switching(runner):
-        text = "go on with the change of key or cipher that was cut short"
-        yield Change(Action.RUN, SWITCH, None, text, Disruption.RELOAD)
+        text = f"use the key that a rotation has left; to avoid a stop, {corosync.CONTINUE}"
+        yield Change(Action.RUN, SWITCH, None, text, STOP)
 
 
 def _takes_all(change: Change) -> bool:
@@ -138,6 +133,8 @@ def change_storage(runner: Runner, spec: ClusterSpec, addresses: Collection[str]
     """Make those of the planned changes that need a running cluster with all resources stopped."""
     if active := [item["id"] for item in pacemaker.status(runner)["resources"] if item["nodes"]]:
         raise Refused(f"{', '.join(active)} did not stop", hint="salt-run kvmha.status")
+    if "corosync.conf:totem.cluster_name" in addresses:  # Pacemaker copies it only once
+        runner.run(["crm_attribute", "--name=cluster-name", f"--update={spec.cluster.name}"])
     if PROTOCOL in addresses and spec.storage.dlm_protocol != "auto":
         _set_protocol(runner, spec.storage.dlm_protocol)
     for item in spec.storage.filesystems:
@@ -188,8 +185,8 @@ def _new_header(runner: Runner, spec: ClusterSpec, disk: str) -> None:
     header, slots = sbd.read_disk(disk)
     if header.timeouts != desired_sbd.header(spec):
         sbd.create(runner, disk, desired_sbd.header(spec))
-        for node in slots:
-            runner.run(["sbd", "-d", disk, "allocate", node])
+    for node in dict.fromkeys([*slots, *(node.name for node in spec.nodes)]):
+        runner.run(["sbd", "-d", disk, "allocate", node])
 
 
 def _rename_owner(spec: ClusterSpec, disk: str) -> None:

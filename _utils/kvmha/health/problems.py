@@ -113,7 +113,7 @@ def _unobserved(
     for node in status.snapshot.nodes:
         known = disks | set(map(storage_at, node.failing_mounts))
         if node.failing_mounts:
-            known |= {"heartbeats", "proofs", "test files"}  # read from there
+            known |= {"heartbeats", "moves", "proofs", "test files"}  # read from there
         for subject, reason in node.errors.items():
             if subject not in known and (needs is None or subject in needs):
                 what = "nothing" if subject == EVERYTHING else subject

@@ -55,6 +55,9 @@ def places(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         elif set(place.nodes) != set(place.believed):
             text = f"{label} is {_on(place.nodes)}, but Pacemaker has it {_on(place.believed)}"
             yield Problem("", text, code="MISPLACED")
+        elif not place.address and place.name in status.snapshot.node(place.nodes[0]).moving:
+            text = f"a disk of {label} is being moved: do not migrate or resume it"
+            yield Problem("", text, "if that was cut short: salt-run kvmha.deploy", "DISK_MOVING")
         elif not place.address and place.nodes == status.snapshot.paused(place.name):
             text = f"{label} is paused on {place.nodes[0]}"
             hint = f"virsh resume {place.name} there; if it pauses again, is its disk full?"

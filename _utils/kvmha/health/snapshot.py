@@ -59,7 +59,7 @@ class ObservedNode:
     says of devices. Only the DC tells ``marks``, what operators left behind. ``drift`` ({part:
     changes}) is there where it was asked for. ``proofs`` ({VM: what its last failover showed}) are
     read from the shared filesystems, and ``pending`` ({VM: changes}) is what a VM that runs here
-    takes when it next starts.
+    takes when it next starts. VMs that are ``moving`` a disk can neither migrate nor be resumed.
 
     A thorough look has also ``files`` and ``test_files`` ({filesystem: {node: SHA-256 of what it
     wrote}}) with what is read here, and ``faults`` that programs found ({program: lines}).
@@ -100,6 +100,7 @@ class ObservedNode:
     drift: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    moving: tuple[str, ...] = ()
     sbd: bool | None = None
     held: bool = False
     disks: Mapping[str, Disk] = field(default_factory=dict)

@@ -35,6 +35,7 @@ from kvmha.storage import system_answers as storage
 from kvmha.storage import system_lockspaces as dlm
 from kvmha.storage import system_marks as marks
 from kvmha.storage.iscsi import system as iscsi
+from kvmha.vms import system_move as moves
 from kvmha.vms.domain import system as vm_files
 from kvmha.vms.libvirt.system_client import Libvirt
 
@@ -87,6 +88,7 @@ def observe(
         readers["log"] = fenced
         readers["proofs"] = lambda: marks.read_proofs(spec)
         readers["restarts"] = lambda: vm_files.pending(runner, spec, planned=planned)
+        readers["moves"] = lambda: tuple(vm.name for vm in spec.vms if moves.begun(spec, vm))
         readers["disks"] = lambda: _disks(spec)
     results, errors = at_once(readers, seconds + 0.5)
     links = tuple(Link(*link) for link in results.get("links", ()))
@@ -109,6 +111,7 @@ def observe(
         fenced=tuple(results.get("log", ())),
         proofs=results.get("proofs", {}),
         pending=results.get("restarts", {}),
+        moving=results.get("moves", ()),
         sbd=results.get("sbd"),
         held=services.is_masked("pacemaker"),
         errors=errors,

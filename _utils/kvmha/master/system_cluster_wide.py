@@ -1,4 +1,4 @@
-"""Changes that all nodes take at the same moment: by one reload, or in one short stop."""
+"""Changes that all nodes take at the same moment, in one short stop."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from kvmha.core import files, serialize
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
 from kvmha.deployment import cluster_wide, restarts
@@ -19,6 +19,7 @@ from kvmha.master.system_health import observe
 from kvmha.master.system_job import Job
 from kvmha.master.system_salt import Master
 from kvmha.master.system_states import require_states
+from kvmha.pacemaker.overlay import flatten
 
 TODO = "kvmha_cluster_wide"  # in the context: what the plan of this run has found, and permitted
 _TIMES = "outages.json"
@@ -33,6 +34,7 @@ class _Stop:
     began: float = 0.0
     addresses: tuple[str, ...] = ()
     vms: tuple[str, ...] = ()
+    subject: str = ""
     written: str = ""
 
     @property
@@ -46,8 +48,7 @@ def priced(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
     """Return ``changes`` with what they mean for the VMs, and the reasons to refuse them."""
     todo = Plan(tuple(changes))
     if todo.disruption is not STOP:
-        is_begun = any(change.address == cluster_wide.SWITCH for change in changes)
-        return todo, list(_away(job)) if todo.disruption and not is_begun else []
+        return todo, []
     reasons = [*_away(job), *_obstacles(job, todo)]
     kind = _Stop(addresses=tuple(change.address for change in changes)).kind
     last = job.master.record(job.cluster, _TIMES).get(kind)
@@ -67,9 +68,18 @@ def unfinished(job: Job) -> Plan:
     """Return the rest of a stop that was cut short; nothing where there is none."""
     if not shutdown.is_changing(job):
         return Plan()
+    if (subject := _record(job).subject) not in ("", _subject(job)):
+        text = f"the stop that was cut short was planned for {subject}"
+        raise Refused(text, hint="put that back into the pillar, and finish the stop first")
     text = f"go on with the stop of {utc(_record(job).began)}, and start the cluster"
     impact = tuple(f"{vm} may be shut down and started again" for vm in _running(job))
     return Plan((Change(Action.RUN, cluster_wide.STOP, None, text, STOP),), impact=impact)
+
+
+def _subject(job: Job) -> str:
+    """Return what must not change during a stop: only a running cluster can check such changes."""
+    names = [*(node.name for node in job.cluster.nodes), *job.cluster.fencing.disks]
+    return f"cluster {job.cluster.cluster.name} with {', '.join(names)}"
 
 
 def _away(job: Job) -> Iterator[str]:
@@ -100,7 +110,12 @@ def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
 
 
 def _running(job: Job) -> list[str]:
-    return [vm for vm in job.snapshot.places if job.snapshot.active_on(f"vm-{vm}")]
+    """Return the cluster's VMs; all, where it has adopted resources whose ids name no VM."""
+    adopted = any(
+        str(item.agent).endswith(":VirtualDomain") and not item.id.startswith("vm-")
+        for item in flatten(job.cluster.cib.resources)
+    )
+    return [vm for vm in job.snapshot.places if adopted or job.snapshot.active_on(f"vm-{vm}")]
 
 
 def plan(master: Master) -> dict[str, Any]:
@@ -115,16 +130,14 @@ def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
     todo.refuse_stale(expect)
     try:
         _add_journals(job, todo)
-        if todo.disruption is Disruption.RELOAD:
-            switch(job)
-        notes = _stop(job, todo) if todo.disruption is STOP else ()
+        done = _stop(job, todo) if todo.disruption is STOP else Plan()
     except KvmhaError as error:
         command = restarts.COMMAND if todo.disruption is STOP else "salt-run kvmha.deploy"
         raise KvmhaError(
             f"{error}\nThe change is half done. Fix the cause, then: {command}"
         ) from None
     del master.context[TODO]
-    return Plan(todo.changes, notes=notes).to_dict()
+    return Plan.joined([Plan(todo.changes), done]).to_dict()
 
 
 def _add_journals(job: Job, todo: Plan) -> None:
@@ -135,61 +148,54 @@ def _add_journals(job: Job, todo: Plan) -> None:
             job.call(hosts[:1] or [job.able()], "gfs2.apply", filesystem=item.name)
 
 
-def switch(job: Job) -> None:
-    """Give all nodes the new key and cipher, then have corosync change over on all at once."""
-    name = job.cluster.cluster.name
-    nodes = [node.name for node in job.snapshot.nodes if job.snapshot.is_member(node.name)]
-    job.master.progress("writing corosync's key and cipher on all nodes")
-    keys = job.call(nodes, "kvmha_cluster_wide.crypto", step="write", confirm=name)
-    if len({str(answer.get("key")) for answer in keys.values()}) > 1:
-        raise KvmhaError("the nodes' pillars have different values of kvmha_authkey")
-    job.master.progress("switching over")
-    largest = job.snapshot.partitions[0].members
-    able = next(node for node in nodes if node in largest)
-    job.call([able], "kvmha_cluster_wide.crypto", step="reload", confirm=name)
-    job.call(nodes, "kvmha_cluster_wide.crypto", step="end", confirm=name)
-
-
-def _stop(job: Job, todo: Plan) -> tuple[str, ...]:
+def _stop(job: Job, todo: Plan) -> Plan:
+    """Return what the nodes' states have changed meanwhile, with the outages as notes."""
     master, cluster, is_fresh = job.master, job.cluster, not shutdown.is_changing(job)
     addresses = tuple(change.address for change in todo.changes[:-1])
-    stop = _Stop(time.time(), addresses, tuple(_running(job))) if is_fresh else _record(job)
+    stop = (
+        _Stop(time.time(), addresses, tuple(_running(job)), _subject(job))
+        if is_fresh
+        else _record(job)
+    )
+    changes: list[Change] = []
     if stop.written != job.pillar:
         master.keep(cluster, shutdown.CHANGING, serialize.to_dict(replace(stop, written="")))
-        _write(job, stop)
+        changes += _write(job, stop)
         master.keep(
             cluster, shutdown.CHANGING, serialize.to_dict(replace(stop, written=job.pillar))
         )
         job.snapshot = observe(master, cluster, job.pillar)
     if stop.kind == "services":
         shutdown.start_services(job)
-        require_states(master, None, "kvmha.node.fencing")  # its timeouts, before anything runs
+        changes += require_states(master, None, "kvmha.node.fencing")  # before anything runs
     shutdown.start_resources(job)
     seconds = round(time.time() - stop.began)
     files.remove(master.folder_of(cluster) / shutdown.CHANGING)
     if is_fresh:
         master.keep(cluster, _TIMES, master.record(cluster, _TIMES) | {stop.kind: seconds})
     places = observe(master, cluster, job.pillar).places
-    return tuple(
+    notes = tuple(
         f"{vm} was away for at most {seconds} s" if vm in places else f"{vm} did not start again"
         for vm in stop.vms
     )
+    shown = {change.address for change in todo.changes}
+    return Plan(tuple(change for change in changes if change.address not in shown), notes=notes)
 
 
-def _write(job: Job, stop: _Stop) -> None:
+def _write(job: Job, stop: _Stop) -> tuple[Change, ...]:
     """Stop as much as needed, and make the changes. Each step may have been taken before."""
     order = {"addresses": list(stop.addresses), "confirm": job.cluster.cluster.name}
     names = [node.name for node in job.cluster.nodes]
     if any(node.pacemaker and node.quorate for node in job.snapshot.nodes):
         shutdown.stop_resources(job, job.plan(job.able(), "stop_all"))
-        if not all(cluster_wide.needs_restart([address]) for address in stop.addresses):
-            job.call([job.able()], "kvmha_cluster_wide.storage", **order)
+        job.call([job.able()], "kvmha_cluster_wide.storage", **order)
     if stop.kind == "services":
         shutdown.stop_services(job, names)
         job.master.progress("writing the new settings")
         job.call(names[:1], "kvmha_cluster_wide.disks", **order)
         minions = [node.minion_id for node in job.cluster.nodes]
-        require_states(job.master, minions, "kvmha.node.configured")
+        return require_states(job.master, minions, "kvmha.node.configured")
+    return ()
 
 
 def _record(job: Job) -> _Stop:

@@ -117,4 +117,5 @@ def _check_gates(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[lis
     snapshot = observe(master, cluster, pillar)
     away = gates.gate("quorate").problems(cluster, snapshot)
     others = gates.gate("vms").problems(cluster, snapshot)  # looks at all
+    away += tuple(problem for problem in others if problem.code == "DISK_MOVING")
     return texts(away), texts(problem for problem in others if problem not in away)

@@ -1,57 +1,91 @@
-"""A new key for corosync, without an outage."""
+"""A new key for corosync."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
-from kvmha.core.errors import Refused
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.corosync import system_authkey as authkey
 from kvmha.corosync import system_node_key as node_key
 from kvmha.deployment import restarts
+from kvmha.deployment.cluster_wide import SWITCH
+from kvmha.master import system_authkey as master_key
 from kvmha.master import system_backup as backups
-from kvmha.master import system_cluster_wide as cluster_wide
 from kvmha.master.system_job import Job, plan_of, refuse
 from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 
+# Each node drops the old key when its own message comes back, without waiting for the others
+# (message_handler_req_exec_cfg_reconfig_crypto in cfg.c). See ADR 35.
+_RISK = "corosync rarely loses a node in the switch; that host is then fenced, and its VMs restart"
+_STEP = "kvmha_cluster_wide.key"
 
-def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
-    """Replace the key that the master keeps, and switch over; see ``salt-run kvmha.rotate_key``."""
+
+def apply(
+    master: Master, *, live: bool = False, confirm: str = "", test: bool = False
+) -> dict[str, Any]:
+    """Replace the key that the master keeps; see ``salt-run kvmha.rotate_key``."""
     job = Job.begin(master, "the rotation of its key", test=test)
     name, path = job.cluster.cluster.name, master.folder_of(job.cluster) / "authkey"
-    if "kvmha_authkey" in master.pillar or not path.exists():
-        hint = "change kvmha_authkey in the pillar, then: salt-run kvmha.deploy"
-        raise Refused("the master does not keep the key of this cluster", hint=hint)
-    if not node_key.needs_key(job.cluster):
-        raise Refused("corosync does not encrypt, so it has no key")
-    refuse(job.problems("quorate"))
     begun = _outstanding(job)
-    refuse(_objections(job, begun, path))
-    old = node_key.fingerprint(path.read_bytes())
-    new = Change(Action.UPDATE, "corosync:authkey", old, "a random key", Disruption.RELOAD)
+    refuse(list(_objections(job, begun, live=live)))
+    cost = Disruption.RELOAD if live else Disruption.NONE
+    text = "the key that is waiting" if begun else "a new random key"
+    where = "switch all nodes to" if live else "keep on the master"
+    change = Change(Action.RUN, "corosync:authkey", None, f"{where} {text}", cost)
+    notes = () if live else (f"the nodes take it in a stop of the cluster: {restarts.COMMAND}",)
     if test:
-        return (begun or Plan((new,))).noted(f"to do it, say confirm={name}").to_dict()
-    refuse_unconfirmed(confirm, name, "replaces corosync's key on all nodes")
-    notes = backups.around_change(master, "before a new key").notes
+        impact = (_RISK,) if live else ()
+        return Plan(
+            (change,), notes=(*notes, f"to do it, say confirm={name}"), impact=impact
+        ).to_dict()
+    refuse_unconfirmed(confirm, name, f"changes the key: {_RISK}" if live else "makes a new key")
+    done = Plan((change,), notes=notes).noted(
+        *backups.around_change(master, "before a new key").notes
+    )
     if not begun:
         authkey.renew(path, owner=master.opts.get("user", ""))
-    todo = begun or _outstanding(job)
-    if not todo:
-        raise Refused("the nodes' pillar brings a kvmha_authkey of its own", hint="change that")
-    cluster_wide.switch(job)
+        if not _outstanding(job):
+            raise Refused("the nodes' pillar brings a kvmha_authkey of its own", hint="change that")
+    if live:
+        _switch(job)
+        done = done.noted(*backups.around_change(master, "after a new key").notes)
+    return done.to_dict()
+
+
+def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
+    master, nodes = job.master, [node.name for node in job.cluster.nodes]
+    is_ours = "kvmha_authkey" not in master.pillar and master_key.current(master, job.cluster)
+    if not node_key.needs_key(job.cluster):
+        yield "corosync does not encrypt, so it has no key"
+    elif not (is_ours or begun):
+        yield "the key comes from the pillar (hint: change kvmha_authkey there first)"
+    if all(
+        change.address != SWITCH for change in begun.changes
+    ):  # else a node may be waiting for it
+        yield from job.problems("quorate")
+        yield from (f"{node} is out of service" for node in job.snapshot.out_of_service)
+    for change in begun.changes:
+        if not change.address.startswith("corosync:authkey"):
+            yield f"deploy this first: {change.text()}"
+    if live and not all(own.get("live") for own in job.call(nodes, "corosync.rotation").values()):
+        yield "this corosync takes a new key only when it starts (hint: leave live=True out)"
+
+
+def _switch(job: Job) -> None:
+    """Give all nodes the new key, then have corosync change over on all at once."""
+    name, members = job.cluster.cluster.name, job.snapshot.partitions[0].members
+    nodes = [node.name for node in job.snapshot.nodes if node.corosync]
+    job.master.progress("writing corosync's key on all nodes")
+    keys = job.call([node.name for node in job.cluster.nodes], _STEP, step="write", confirm=name)
+    if len({str(answer.get("key")) for answer in keys.values()}) > 1:
+        raise KvmhaError("the nodes' pillars have different values of kvmha_authkey")
+    job.master.progress("switching over")
+    job.call([node for node in nodes if node in members][:1], _STEP, step="reload", confirm=name)
+    job.call(nodes, _STEP, step="end", confirm=name)
     job.wait("quorate")
-    return todo.noted(*notes, *backups.around_change(master, "after a new key").notes).to_dict()
-
-
-def _objections(job: Job, begun: Plan, path: object) -> list[str]:
-    others = [change for change in begun.changes if not change.address.startswith("corosync:")]
-    reasons = [f"deploy this first: {change.text()}" for change in others]
-    nodes = [node.name for node in job.cluster.nodes]
-    if not all(answer.get("live") for answer in job.call(nodes, "corosync.rotation").values()):
-        hint = f"head -c 256 /dev/urandom > {path}; then at once: {restarts.COMMAND}"
-        reasons.append(f"this corosync takes a new key only when it starts (hint: {hint})")
-    return reasons
 
 
 def _outstanding(job: Job) -> Plan:

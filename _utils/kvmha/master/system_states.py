@@ -6,7 +6,7 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Plan
+from kvmha.core.plan import Change, Plan
 from kvmha.deployment import report
 from kvmha.deployment.cluster_plan import ClusterPlan
 from kvmha.master.system_salt import Master
@@ -50,11 +50,12 @@ def run_states(
     return joined | {"plan": Plan(notes=tuple(notes)).to_dict()}
 
 
-def require_states(master: Master, minions: list[str] | None, sls: str) -> None:
-    """Do the same within a job; raise KvmhaError with the states that failed."""
+def require_states(master: Master, minions: list[str] | None, sls: str) -> tuple[Change, ...]:
+    """Do the same within a job; return the changes, or raise KvmhaError with the failures."""
     result = run_states(master, minions, sls)
     if not result["result"]:
         raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))
+    return Plan.joined(node_states.plans(result).values()).changes
 
 
 def _unplanned(master: Master, node: str, done: Plan) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -15,6 +16,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.rule_helpers import known
+from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as documents
 from kvmha.vms.libvirt.system_client import Libvirt
 
@@ -89,14 +91,35 @@ def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path])
 
 def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str]]:
     """Yield who names which path: resources, the pillar, other VMs, and domains of this host."""
+    texts = []
     for primitive in cib.parse(pacemaker.require_cib(runner)).iter("primitive"):
         yield from ((primitive.get("id"), value) for value in primitive.xpath("*/nvpair/@value"))
+        configs = primitive.xpath("self::*[@type='VirtualDomain']/*/nvpair[@name='config']/@value")
+        texts += [(primitive.get("id"), text) for text in map(files.read, configs) if text]
     yield from ((source.vm, source.path) for source in sources(spec))
     yield from ((f"pool {pool.name}", pool.target or "") for pool in spec.libvirt.pools)
     libvirt = Libvirt(runner)
-    texts = [(name, libvirt.xml(name)) for name in libvirt.domains()]
+    texts += [(name, libvirt.xml(name)) for name in libvirt.domains()]
     texts += [(home.name, files.read(_xml(home)) or "") for home in _homes(spec) if home.name != vm]
-    yield from ((name, path) for name, text in texts for path in _sources(text))
+    for name, text in texts:
+        yield from ((name, path) for path in (*_sources(text), *_backing_files(runner, text)))
+
+
+def _backing_files(runner: Runner, text: str) -> Iterator[str]:
+    """Yield what the qcow2 disks of a domain stand on; only the XML of a running one names that."""
+    for path in documents.parse(text).xpath("//disk[driver/@type='qcow2']/source/@file"):
+        if (image := images.inspect(path)) and image.refers:
+            argv = [
+                "qemu-img",
+                "info",
+                "-U",
+                "--backing-chain",
+                "--output=json",
+                "-f",
+                "qcow2",
+                path,
+            ]
+            yield from (layer["filename"] for layer in json.loads(runner.run(argv).stdout))
 
 
 def _sources(text: str) -> list[str]:

@@ -19,10 +19,12 @@ from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_json
-from kvmha.disks.sources import path_of
+from kvmha.disks.sources import path_of, sources
 from kvmha.host import system as host
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.desired import of_words
 from kvmha.pacemaker.resources.vms import on_filesystem
+from kvmha.pacemaker.schema import Cib
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as documents
@@ -34,9 +36,11 @@ from kvmha.vms.schema_disks import Disk
 
 def current_path(spec: ClusterSpec, vm: Vm, disk: Disk, used: Collection[str]) -> str:
     """Return which of the ``used`` files is ``disk``: it may be on another filesystem still."""
-    wanted, others = path_of(spec, vm, disk), {path_of(spec, vm, other) for other in vm.disks}
-    namesakes = [path for path in used if disk.file and path.endswith(f"/{vm.name}/{disk.file}")]
-    return wanted if wanted in used else next((p for p in namesakes if p not in others), wanted)
+    wanted = path_of(spec, vm, disk)
+    namesakes = {path for path in used if disk.file and path.endswith(f"/{vm.name}/{disk.file}")}
+    if wanted in used or not namesakes:
+        return wanted
+    return min(namesakes - {source.path for source in sources(spec)}, default=wanted)
 
 
 def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
@@ -102,6 +106,8 @@ def move(
         files.make_folder(Path(new).parent)
         blocks.mirror(vm.name, block.target, new, on_percent)
         files.sync(Path(new).parent)
+        # Written now, so that a full filesystem cannot keep the guest paused.
+        files.write(_draft(spec, vm), _xml_with(spec, vm, block.path, new), mode=0o600)
         paused = time.monotonic()
         blocks.pivot(vm.name, block.target)
     finally:
@@ -120,19 +126,36 @@ def finish(blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
         text = f"{vm.name} uses neither {record['old']} nor {record['new']}"
         raise Refused(text, hint=f"delete what nobody needs, and {_record(spec, vm)}")
     (spare,) = both - {used}
-    path = domain.xml_path(spec, vm)
-    root = documents.parse(files.read(path) or "", where=path)
-    for source in root.xpath("devices/disk/source[@file=$spare]", spare=spare):
-        source.set("file", used)
+    if text := _xml_with(spec, vm, spare, used):
         files.sync(used)
-        files.write(path, documents.render(root), mode=0o600)
+        if files.read(_draft(spec, vm)) != text:
+            files.write(_draft(spec, vm), text, mode=0o600)
+        files.rename(_draft(spec, vm), domain.xml_path(spec, vm))
     blocks.resume(vm.name)
     resumed = time.monotonic()
+    files.remove(_draft(spec, vm))
     files.remove(spare)
     if Path(spare).parent.is_dir() and not any(Path(spare).parent.iterdir()):
         files.remove_folder(Path(spare).parent)
     files.remove(_record(spec, vm))
     return resumed
+
+
+def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str) -> str:
+    """Return the domain XML with the file ``new`` for ``old``; nothing if it does not name that."""
+    path = domain.xml_path(spec, vm)
+    root = documents.parse(files.read(path) or "", where=path)
+    named = root.xpath("devices/disk/source[@file=$old]", old=old)
+    for source in named:
+        source.set("file", new)
+    return documents.render(root) if named else ""
+
+
+def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+    """Tie ``vm`` to where its disks go; in a highstate, no other state may have done that yet."""
+    ties = tuple(tie for item in spec.filesystems_of_disks(vm) for tie in on_filesystem(vm, item))
+    if ties and pacemaker.query(runner) is not None:
+        pacemaker.apply(runner, of_words(Cib(constraints=ties), unmanaged="keep"), allow="reload")
 
 
 def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
@@ -150,6 +173,10 @@ def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
 
     if pacemaker.query(runner) is not None:
         pacemaker.edit(runner, edit)
+
+
+def _draft(spec: ClusterSpec, vm: Vm) -> Path:
+    return Path(spec.folder_of(vm), ".moving.xml")
 
 
 def _record(spec: ClusterSpec, vm: Vm) -> Path:

@@ -69,15 +69,16 @@ def apply(
                 moves.finish(blocks, spec, vm)
             for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
                 if block.path != (path := path_of(spec, vm, disk)):
+                    moves.bind_filesystems(runner, spec, vm)
                     report = percents(f"disk {disk.file} of {vm.name}")
                     seconds = moves.move(blocks, spec, vm, block, path, on_percent=report)
                     notes.append(f"{vm.name} was paused for {seconds:.1f} s to switch to {path}")
+            if moves.as_placed(spec, vm) == vm:
+                moves.release_filesystems(runner, spec, vm)
             # Sizes are read anew: a copy takes hours, and an old value could cut a disk short.
             for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
                 if 0 < block.capacity < _size(spec, disk):
                     blocks.resize(vm.name, block.target, _new_size(spec, disk, block))
-            if moves.as_placed(spec, vm) == vm:
-                moves.release_filesystems(runner, spec, vm)
     return notes
 
 

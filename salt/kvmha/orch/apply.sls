@@ -198,26 +198,27 @@ Virtual machines are in the cluster:
       - kvmha: "Stage: vms"
 {%- endif %}
 
-Each virtual machine runs once:
-  kvmha.gate:
-    - gate: vms
-    - require:
-      - kvmha: Virtual machines are in the cluster
-
+# Before the gate: a move that was cut short may have left its guest paused.
 Disks of running VMs have moved and grown:
   kvmha.states_applied:
     - minions: {{ nodes }}
     - sls: kvmha.node.disks
     - pillar: {{ allowed }}
     - require:
-      - kvmha: Each virtual machine runs once
+      - kvmha: Virtual machines are in the cluster
+
+Each virtual machine runs once:
+  kvmha.gate:
+    - gate: vms
+    - require:
+      - kvmha: Disks of running VMs have moved and grown
 
 "Stage: validation":
   kvmha.stage:
     - name: validation
     - text: reading back what each node wrote, listening for heartbeats
     - require:
-      - kvmha: Disks of running VMs have moved and grown
+      - kvmha: Each virtual machine runs once
 
 The cluster is validated:
   kvmha.validated:

@@ -17,7 +17,7 @@ def found(case: str, version: int):
     text = (ROOT / "tests/cases/corosync_export" / case / "corosync.conf").read_text()
     conf = export.export(format_conf.parse(text))["corosync"]
     names = {str(n["nodeid"]): n.get("name", f"host{n['nodeid']}") for n in conf["nodelist"]}
-    rings = enumerate(re.findall(r"ring\d_addr: *(\S+)", text), 1)
+    rings = enumerate(re.findall(r"ring\d_addr:\s*(\S+)", text), 1)
     defaults = desired.implied(format_conf.parse(text), is_old=version == 2)
     common = {
         "names": names,
