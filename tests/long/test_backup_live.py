@@ -52,7 +52,7 @@ def test_drift_is_named_with_its_author_and_stays_until_a_deployment(story):
     )
     listen = "timeout 120 salt-run state.event 'kvmha/drift/*' count=1"
     heard = story.lab.master.run(f"{listen} & salt-run kvmha.drift >/dev/null; wait").stdout
-    assert len(json.loads(heard.partition("\t")[2])["drift"]) >= 4
+    assert len(json.loads(heard.splitlines()[0].partition("\t")[2])["drift"]) >= 4
     text = run(story, "drift", 1)
     for expected in ("root with crm_attribute on ha-host2", "expected_votes: 5 -> 3", "12000 -> "):
         assert expected in text
