@@ -61,7 +61,7 @@ def test_a_new_machine_takes_the_place_of_a_node(story):
     name = min({"ha-host1", "ha-host2", "ha-host3"} - {story.host_of("web1"), story.host_of("db1")})
     story.lab.reinstall(name)
     story.until((story.lab.paths.salt / "pki/minions_denied" / name).exists)
-    assert "was the host reinstalled?" in run(story, "status", 1)
+    assert "the master denied a minion" in run(story, "status", 1)
     story.lab.master.run(f"salt-key -y -d {name}")
     story.lab.node(name).run("systemctl restart salt-minion")  # the lab accepts its key
     story.lab.wait_minions()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -75,7 +76,7 @@ def _node(entry: dict[str, Any], first: Found, minions: Mapping[str, str]) -> di
 
 
 def without_faults(pillar: dict[str, Any], problems: Iterable[Problem]) -> Iterator[str]:
-    """Take out the cluster properties that no pillar may have; yield advice about each.
+    """Take out the properties and idle keys that no pillar may have; yield advice about each.
 
     They stay in the cluster as they are.
     """
@@ -86,6 +87,13 @@ def without_faults(pillar: dict[str, Any], problems: Iterable[Problem]) -> Itera
         else [properties]
     )
     for problem in problems:
+        if problem.code == "TRANSPORT_UNFIT":
+            *steps, key = re.findall(r"\w+", problem.place)
+            owner: Any = pillar
+            for step in steps:
+                owner = owner[int(step) if step.isdigit() else step]
+            del owner[key]
+            yield f"{problem.place} {problem.message}: delete it in corosync.conf"
         name = problem.place.removeprefix("cib.properties.")
         for values in (values for values in sets if name in values):
             del values[name]
@@ -99,10 +107,9 @@ def weaknesses(pillar: Mapping[str, Any]) -> Iterator[str]:
         yield "corosync does not encrypt: take corosync.crypto_cipher and crypto_hash out"
     if len(pillar["nodes"][0]["links"]) == 1:
         yield "one network failure splits the cluster: give each node a second address in links"
-    if corosync.get("quorum", {}).get("two_node") is False:
-        yield "either node stops without the other: take corosync.quorum.two_node out"
-    if "expected_votes" in corosync.get("quorum", {}):
-        yield "votes do not follow the nodes: take corosync.quorum.expected_votes out"
+    for key in sorted({"two_node", "expected_votes"} & corosync.get("quorum", {}).keys()):
+        more = ", here and in corosync.conf" * (key == "expected_votes")  # else it is kept
+        yield f"quorum does not follow the number of nodes: take corosync.quorum.{key} out{more}"
 
 
 def text(pillar: Mapping[str, Any], advice: Sequence[str]) -> str:

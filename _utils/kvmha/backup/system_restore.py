@@ -78,6 +78,7 @@ def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -
         seconds = here.spec.deadlines.resources / 1000
         if _is_erased(cib.parse(pacemaker.require_cib(runner))):
             eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
+            runner.run(["stonith_admin", "--cleanup", "--history=*"])  # attempts without a device
         pacemaker.edit(runner, lambda root: _edit(root, objects["cib"], only))
         pacemaker.settle(runner, seconds)
 
@@ -117,7 +118,7 @@ def _refuse_other_cluster(runner: Runner, spec: ClusterSpec, text: str) -> None:
         change.address.partition(":")[2]
         for change in corosync_diff.diff(in_use, saved, running=True)
         if _OF_ALL.match(change.address)
-        or (change.disruption is Disruption.CLUSTER_STOP and change.action is not Action.DELETE)
+        or (change.disruption is Disruption.CLUSTER_STOP and change.action is Action.UPDATE)
     ]
     if stops:
         raise Refused(f"the cluster has another {', '.join(stops)}", hint=_BY_DEPLOYMENT)

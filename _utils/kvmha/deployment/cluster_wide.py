@@ -9,6 +9,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from kvmha.core.plan import Change, Disruption, Plan
+from kvmha.corosync.diff import diff
+from kvmha.corosync.format_conf import Section, flatten
 from kvmha.deployment.cluster_plan import Answers
 from kvmha.salt_adapter.steps import RESTART, Step, before_start
 
@@ -16,6 +18,20 @@ JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
 STOP = "cluster:stop"
 SWITCH = "corosync:authkey@unread"
+
+
+def to_come(written: Section, running: Section, desired: Section) -> list[Change]:
+    """Return the changes of corosync.conf that the running corosync does not have either.
+
+    Its map alone would not do: that lacks some keys and derives others, and a difference that no
+    restart removes would stop the cluster in each deployment.
+    """
+    in_use = flatten(running)
+    return [
+        change
+        for change in diff(written, desired, running=True)
+        if in_use.get(change.address.partition(":")[2]) != change.new
+    ]
 
 
 def of_answers(answers: Answers) -> tuple[Change, ...]:

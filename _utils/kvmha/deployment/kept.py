@@ -25,6 +25,8 @@ def lines(addresses: Iterable[str]) -> list[str]:
     for address in listed:
         if address.replace("/up-", "/vm-") in listed.keys() - {address}:
             continue  # what shows that a VM is up goes with it
+        if re.match(r"cib:constraint/(order|colocation)-disk-", address):
+            continue  # goes when the disk has moved
         for number, (pattern, _, _) in enumerate(_KINDS):
             if match := re.fullmatch(pattern, address):
                 kinds.setdefault(number, {})[match[1]] = None

@@ -12,6 +12,7 @@ from dataclasses import replace
 from kvmha.core.plan import Action, Allowance, Change, Disruption, Plan
 from kvmha.corosync import cost as corosync_cost
 from kvmha.corosync import diff as corosync_diff
+from kvmha.corosync.format_cmap import KEYS
 from kvmha.corosync.format_conf import FILE, Section
 from kvmha.drills import quorum
 from kvmha.fencing import desired_sbd as sbd
@@ -51,7 +52,8 @@ def _differs(timeout: int, desired: int) -> bool:
 def of_corosync(running: Section, desired: Section) -> Iterator[Change]:
     """Yield what ``desired`` says and the ``running`` corosync would read at its start only."""
     for change in corosync_diff.diff(running, desired, running=bool(running.items)):
-        if change.disruption is STOP and change.action is not Action.DELETE:
+        is_mapped = change.address.removeprefix(f"{FILE}:").startswith(KEYS)
+        if is_mapped and change.disruption is STOP and change.action is not Action.DELETE:
             yield replace(change, address=f"running:{change.address}")
 
 

@@ -17,7 +17,7 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync import system_started_with as started_with
-from kvmha.deployment import restarts
+from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.cluster_wide import JOURNALS, PROTOCOL, SWITCH
 from kvmha.deployment.restarts import STOP
 from kvmha.disks import system as blockdev
@@ -57,15 +57,10 @@ def plan(runner: Runner, spec: ClusterSpec, key: str | None) -> Plan:
 def _of_corosync(
     runner: Runner, spec: ClusterSpec, running: corosync_conf.Section, key: str | None
 ) -> Iterator[Change]:
-    written = corosync_conf.parse(files.read(corosync.CONF) or "")
+    text = files.read(corosync.CONF)
+    written = running if text is None else corosync_conf.parse(text)
     desired = corosync_desired.build(spec, written)
-    edited = {change.address for change in corosync_diff.diff(written, desired, running=True)}
-    changes = [
-        change
-        for change in corosync_diff.diff(running, desired, running=True)
-        # The map has more than the file: what corosync derives.
-        if (change.action is not Action.DELETE or change.address in edited) and _takes_all(change)
-    ]
+    changes = list(filter(_takes_all, cluster_wide.to_come(written, running, desired)))
     changes += [
         item for item in node_key.plan_authkey(runner, spec, key).changes if item.disruption
     ]

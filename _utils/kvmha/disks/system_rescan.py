@@ -18,7 +18,7 @@ def plan(spec: ClusterSpec) -> Plan:
     """Return the SCSI disks of VMs that are smaller here than the pillar says."""
     return Plan(
         tuple(
-            Change(Action.RUN, f"disk:{path}", None, f"read its size again: {values.size(size)}?")
+            Change(Action.RUN, f"disk:{path}", None, f"rescan, to see {values.size(size)}")
             for path, size in _too_small(spec).items()
         )
     )

@@ -25,6 +25,7 @@ def apply(
     master: Master, minions: Sequence[str], *, path: str = "", confirm: str = "", test: bool = False
 ) -> dict[str, Any]:
     """Return the ``pillar``, or that it was ``written``; see ``salt-run kvmha.adopt``."""
+    own_path(master.opts, path)
     if not minions:
         raise KvmhaError(
             "no minion is named", hint="salt-run kvmha.adopt ha-host1,ha-host2 test=True"
@@ -43,7 +44,7 @@ def apply(
     if test:
         return {"pillar": text, "next": f"to take it over, say confirm={name} path=FILE"}
     refuse_unconfirmed(confirm, name, f"has this master keep the key and the nodes of {name}")
-    if own_path(master.opts, path) and files.read(path) not in (None, text):
+    if path and files.read(path) not in (None, text):
         raise Refused(f"{path} exists already", hint="name a new file")
     _register(master, cluster, _ask(master, minions[:1], "kvmha_backup.collect", spec=pillar))
     after = "give it to the nodes and the master in the pillar's top.sls; then: salt-run kvmha.plan"

@@ -63,7 +63,8 @@ def own_document(
     if spec is not None and not isinstance(spec, str):
         return spec
     if "kvmha" not in pillar and pillar.get("_errors"):  # where Salt keeps why it has no more
-        raise KvmhaError("\n".join(map(str, pillar["_errors"])))
+        # The master could read its own, so the error may be an old one.
+        raise KvmhaError("\n".join(map(str, pillar["_errors"])) + f" {DIFFERS}" * bool(spec))
     document: Mapping[str, Any] = _to_plain_data(pillar.get("kvmha") or {})
     document = OwnDocument(merge(document)) if isinstance(document, dict) else document
     if spec and digest(document) != spec:

@@ -238,7 +238,7 @@ The result is backed up:
     - name: failover
     - text: whether a virtual machine was seen to survive the loss of its host
     - require:
-      - kvmha: The cluster is validated
+      - kvmha_backup: The result is backed up
 
 A virtual machine survives the loss of its host:
   kvmha.failover_proven:

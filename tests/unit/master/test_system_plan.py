@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.core import files
 from kvmha.core import fingerprint as code
-from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.deployment import preview
-from kvmha.health.snapshot import ObservedNode
-from kvmha.master import system_plan
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.master import system_plan, system_silence
 from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.steps import steps
 
@@ -90,3 +92,46 @@ def test_a_vm_that_cannot_be_planned_blocks_nothing_and_is_promised_no_start(pla
     data = plan()
     assert data["result"] and not data["starts"]
     assert data["health"] == ["ha-host1: web1.xml is no XML"]
+
+
+def test_a_stop_needs_permission_for_all_and_covers_what_is_written_meanwhile(plan, nodes):
+    stop = Disruption.CLUSTER_STOP
+    moved = Change(
+        Action.UPDATE, "corosync.conf:nodelist.node[ha-host2].ring0_addr", "a", "b", stop
+    )
+    longer = Change(Action.UPDATE, "sysconfig:sbd:SBD_WATCHDOG_TIMEOUT", "15", "30", stop)
+    nodes.planned = {
+        "corosync.plan": Plan((moved,)).to_dict(),
+        "sbd.plan": Plan((longer,)).to_dict(),
+    }
+    nodes.facts["ha-host1"]["cluster_wide"] = Plan((moved,)).to_dict()
+    data = plan(allow={"cluster_stop": ["ha-host2"]})
+    assert [line.split()[2] for line in data["refused"]] == ["cluster:stop:"]
+    assert sum("ring0_addr" in line for line in data["changed"]) == 1
+
+
+@pytest.mark.parametrize("record", ["{", '{"began": "x"}', '{"addresses": ["dlm:protocol"]}'])
+def test_a_stop_that_was_cut_short_is_all_that_is_planned(plan, tmp_path, record):
+    files.write(tmp_path / "kvmha/alpha/stop.json", record)
+    assert not plan()["result"]
+    (line,) = plan(allow="cluster_stop")["changed"]
+    assert "go on with the stop" in line
+
+
+def test_it_is_not_continued_for_other_nodes(plan, tmp_path):
+    files.write(tmp_path / "kvmha/alpha/stop.json", '{"subject": "cluster alpha with ha-host9"}')
+    with pytest.raises(Refused, match="ha-host9"):
+        plan(allow="cluster_stop")
+
+
+@pytest.mark.parametrize(
+    ("folder", "cause"),
+    [("minions_denied", "reinstalled"), ("minions_pre", "not accepted"), ("none", "no Salt key")],
+)
+def test_the_key_of_a_silent_minion_is_looked_at(make_master, spec, tmp_path, folder, cause):
+    master = make_master(None, {})
+    master.opts["pki_dir"] = tmp_path
+    for name in ("minions/ha-host1", "minions/ha-host2", f"{folder}/ha-host3"):
+        files.write(tmp_path / name, "")
+    (problem,) = system_silence.causes(master, spec, Snapshot(0, ()))
+    assert problem.place == "ha-host3" and cause in problem.message
