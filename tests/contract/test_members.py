@@ -115,6 +115,7 @@ def test_a_renamed_cluster_keeps_its_key_and_nobody_else_gets_it_so(deploy, tmp_
     deploy("alpha", NODES)
     key = tmp_path / "kvmha/alpha/authkey"
     before, renamed = key.read_bytes(), Cluster(name="beta", former_names=("alpha",))
+    (tmp_path / "kvmha/beta/backups").mkdir(parents=True)
     thief = replace(spec("beta", ["x1", "x2", "x3"]), cluster=renamed)
     assert members.folder_of(tmp_path, thief).name == "beta"
     cluster = replace(spec("beta", NODES), cluster=renamed)

@@ -58,7 +58,7 @@ def folder_of(config_dir: Path, spec: ClusterSpec) -> Path:
     That one must have the very same minions, or any pillar could claim the key of another cluster.
     """
     own = authkey.path_of(config_dir, spec.cluster.name).parent
-    if spec.cluster.former_names and not own.exists():
+    if spec.cluster.former_names and not (own / _FILE).exists():
         known = read(config_dir)
         for name in spec.cluster.former_names:
             if known.get(name) == _minions(spec):
@@ -73,6 +73,8 @@ def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -
         return
     with authkey.alone(config_dir, owner=owner):
         if (former := folder_of(config_dir, spec)) != path.parent:
+            if path.parent.exists():  # a backup that was taken before former_names was set
+                files.rename(path.parent, former / f"early-{secrets.token_hex(4)}")
             files.rename(former, path.parent)
         # Before the key: a run that ends between the two must not take the nodes for strangers.
         text = json.dumps(sorted(_minions(spec))) + "\n"

@@ -25,6 +25,7 @@ from kvmha.fencing import format_log as fencing_log
 from kvmha.fencing import system_fencer as fencer
 from kvmha.fencing import system_sbd as sbd
 from kvmha.health.snapshot import Disk, Link, ObservedNode, slots_of, storage_at
+from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_services as services
 from kvmha.pacemaker import retries
@@ -131,7 +132,7 @@ def examine(
     devices: many programs, one answer for the whole cluster.
     """
     readers: dict[str, Callable[[], Any]] = {
-        "files": lambda: {path: host.fingerprint(path) for path in shared_files},
+        "files": lambda: {path: _content(path) for path in shared_files},
         "test files": lambda: marks.read(spec),
         _VERIFY: lambda: pacemaker.verify(runner),
     }
@@ -146,6 +147,16 @@ def examine(
         faults={name: tuple(results[name]) for name in (_VERIFY, _FENCING) if name in results},
         errors={**observed.errors, **errors},
     )
+
+
+def _content(path: str) -> str:
+    """Return a digest of what has to be equal on all nodes; pcs names each node in ``SBD_OPTS``."""
+    text = files.read(path) if Path(path).name == "sbd" else None
+    if text is None:
+        return host.fingerprint(path)
+    settings = sysconfig.parse(text)
+    settings["SBD_OPTS"] = re.sub(r"-n\s*\S+", "", settings.get("SBD_OPTS", "")).strip()
+    return corosync.sha256(repr(sorted(settings.items())))
 
 
 def addresses(root: Path = Path("/")) -> tuple[str, ...]:

@@ -124,7 +124,7 @@ SHAPES = {
     "text for a mapping": (
         {"cluster": "alpha"},
         "cluster: wanted a mapping, found a text of 5 characters "
-        "(hint: its keys are name) [WRONG_KIND]",
+        "(hint: its keys are name, former_names) [WRONG_KIND]",
     ),
     "number for text": (
         {"cluster.name": 7},
