@@ -9,7 +9,8 @@ from random import Random
 
 from tests.cluster.drilling import SLOW
 from tests.cluster.story import Story
-from tests.long.day_two import confirm, edited, nodes, run
+from tests.long.base import LINK
+from tests.long.day_two import OFFER, confirm, edited, link, nodes, run
 
 VMS = ("web1", "db1")
 MEMBERS = ("ha-host1", "ha-host2", "ha-host3")
@@ -19,12 +20,13 @@ MEMBERS = ("ha-host1", "ha-host2", "ha-host3")
 class Task:
     """``commands`` follow ``salt-run kvmha.``; they may restart ``vms``, and take ``seconds``.
 
-    A drill may reset hosts, too. It heals by itself, and is not continued.
+    They may reboot ``hosts``. A drill may reset any host; it heals by itself, and is not continued.
     """
 
     commands: tuple[str, ...] = ("deploy",)
     vms: tuple[str, ...] = ()
     seconds: int = 70
+    hosts: tuple[str, ...] = ()
     is_drill: bool = False
 
 
@@ -71,12 +73,52 @@ def memory(story: Story, chance: Random) -> Task:
     return Task(("deploy", "restart_vm web1 confirm=web1"), ("web1",), 50)
 
 
-def fourth_node(story: Story, _chance: Random) -> Task:
+def second_link(story: Story, chance: Random) -> Task:
+    link(story, chance.choice([item for item in (56, 57, None) if item != _network(story)]))
+    return Task()
+
+
+def _network(story: Story) -> int | None:
     with edited(story) as pillar:
-        leaves = len(pillar["nodes"]) == 4
-        pillar["nodes"][3:] = [] if leaves else nodes(4)
+        links = pillar["nodes"][0]["links"]
+    return int(links[1].split(".")[2]) if links[1:] else None
+
+
+def fourth_node(story: Story, chance: Random) -> Task:
+    """Add or remove ha-host4; while it is the qnetd server, end that instead."""
+    with edited(story) as pillar:
+        leaves, serves = len(pillar["nodes"]) == 4, "quorum" in pillar["corosync"]
+        pillar["nodes"][3:] = [] if leaves or serves else nodes(4)
+    if serves:
+        return qdevice(story, chance)
+    link(story, _network(story))
     allow = "allow='{cluster_stop: [ha-host4], resource_restart: [web1]}'"
     return Task((f"deploy {allow}",), ("web1",), 120) if leaves else Task(seconds=180)
+
+
+def qdevice(story: Story, chance: Random) -> Task:
+    """Add or remove the quorum device on ha-host4; while that is a node, remove it instead."""
+    with edited(story) as pillar:
+        is_node = len(pillar["nodes"]) == 4
+        if pillar["corosync"].pop("quorum", None):
+            pillar["qdevice"] = {"state": "absent"}
+        elif not is_node:
+            net = {"host": f"{LINK}4", "algorithm": "lms", "tls": "required"}
+            pillar["corosync"]["quorum"] = {"device": {"model": "net", "net": net}}
+            pillar["qdevice"] = {"minion": "ha-host4"}
+    if is_node:
+        return fourth_node(story, chance)
+    (story.lab.paths.salt / "srv/pillar/kvmha_secrets.sls").write_text("kvmha_qnetd: [alpha]")
+    story.lab.master.run("salt ha-host4 saltutil.refresh_pillar wait=True")
+    return Task(seconds=120)
+
+
+def patch(story: Story, chance: Random) -> Task:
+    script = chance.choice(["true", "touch /run/reboot-required"])
+    node = chance.choice(MEMBERS)
+    story.lab.node(node).run(OFFER.format(script=script) + "sync", timeout=300)
+    command = f"patch {confirm(story)} allow='{{resource_restart: [web1]}}'"
+    return Task((command,), ("web1",), 200, hosts=(node,))
 
 
 def key(story: Story, _chance: Random) -> Task:
@@ -119,4 +161,19 @@ def drill(story: Story, chance: Random) -> Task:
     raise AssertionError("every drill is refused")
 
 
-TASKS = (token, cipher, watchdog, disk, memory, fourth_node, key, maintenance, stop, mistake, drill)
+TASKS = (
+    token,
+    cipher,
+    watchdog,
+    disk,
+    memory,
+    fourth_node,
+    key,
+    maintenance,
+    stop,
+    mistake,
+    drill,
+    second_link,
+    qdevice,
+    patch,
+)

@@ -19,6 +19,29 @@ from tests.cluster.story import Story, background
 from tests.long.base import LINK, deployed
 
 DISK = "/dev/disk/by-id/scsi-lab-"
+# Installs version 1 of a package, and offers a version 2 with the script {script}.
+OFFER = r"""
+set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
+build() {{
+    printf 'Package: probe\nVersion: %s\nArchitecture: all\nMaintainer: lab\nDescription: x\n' $1 \
+        >/tmp/probe/DEBIAN/control
+    printf '#!/bin/sh\n%s\n' "$2" >/tmp/probe/DEBIAN/postinst; chmod 755 /tmp/probe/DEBIAN/postinst
+    dpkg-deb --build /tmp/probe probe.deb
+}}
+build 1 true; dpkg --install probe.deb; build 2 '{script}'
+(cat /tmp/probe/DEBIAN/control; echo Filename: probe.deb; stat -c 'Size: %s' probe.deb
+    echo SHA256: $(sha256sum <probe.deb | cut -c-64)) >Packages
+echo 'deb [trusted=yes] file:/srv/updates ./' >/etc/apt/sources.list.d/updates.list
+"""
+# Gives the host {id} its addresses for link 1, now and at each boot.
+_ADDRESSES = """
+set -e; cd /etc/systemd/system; mkdir -p lab-identity.service.d
+echo '[Service]' >lab-identity.service.d/links.conf
+for network in 56 57; do
+    add="ip address replace 10.0.$network.{id}/24 dev vec0"
+    $add; echo "ExecStartPost=$add" >>lab-identity.service.d/links.conf
+done; sync
+"""
 
 
 @contextmanager
@@ -51,6 +74,15 @@ def edited(story: Story) -> Iterator[dict[str, Any]]:
 def nodes(*numbers: int) -> list[dict[str, Any]]:
     """Return the pillar's ``nodes`` for these hosts."""
     return [{"name": f"ha-host{n}", "id": n, "links": [f"{LINK}{n}"]} for n in numbers]
+
+
+def link(story: Story, network: int | None) -> None:
+    """Put link 1 of all nodes into the ``network`` 56 or 57; None removes it."""
+    for number, host in enumerate(story.nodes, 1):
+        host.run(_ADDRESSES.format(id=number))
+    with edited(story) as pillar:
+        for node in pillar["nodes"]:
+            node["links"][1:] = [f"10.0.{network}.{node['id']}"] if network else []
 
 
 def confirm(story: Story) -> str:

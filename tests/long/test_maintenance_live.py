@@ -7,24 +7,9 @@ from collections.abc import Iterator
 import pytest
 
 from tests.cluster.story import Story
-from tests.long.day_two import boots, edited, kill_at, lived_in, run, starts
+from tests.long.day_two import OFFER, boots, edited, kill_at, lived_in, run, starts
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
-
-# Installs version 1 of a package, and offers a version 2 with the script {script}.
-OFFER = r"""
-set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
-build() {{
-    printf 'Package: probe\nVersion: %s\nArchitecture: all\nMaintainer: lab\nDescription: x\n' $1 \
-        >/tmp/probe/DEBIAN/control
-    printf '#!/bin/sh\n%s\n' "$2" >/tmp/probe/DEBIAN/postinst; chmod 755 /tmp/probe/DEBIAN/postinst
-    dpkg-deb --build /tmp/probe probe.deb
-}}
-build 1 true; dpkg --install probe.deb; build 2 '{script}'
-(cat /tmp/probe/DEBIAN/control; echo Filename: probe.deb; stat -c 'Size: %s' probe.deb
-    echo SHA256: $(sha256sum <probe.deb | cut -c-64)) >Packages
-echo 'deb [trusted=yes] file:/srv/updates ./' >/etc/apt/sources.list.d/updates.list
-"""
 
 
 @pytest.fixture(scope="module")

@@ -11,6 +11,7 @@ from tests.long.day_two import (
     confirm,
     edited,
     kill_at,
+    link,
     lived_in,
     run,
     starts,
@@ -41,14 +42,6 @@ def test_the_key_is_rotated_though_the_run_is_killed(story):
         run(story, f"rotate_key live=True {confirm(story)}")
     assert first(story, KEY) != key and first(story, RING) == ring
     assert "Nothing to change" in run(story, "plan")
-
-
-def link(story, network: int | None) -> None:
-    with edited(story) as pillar:
-        for node in pillar["nodes"]:
-            node["links"][1:] = [f"10.0.{network}.{node['id']}"] if network else []
-            for address in node["links"][1:]:
-                story.lab.node(node["name"]).run(f"ip address replace {address}/24 dev vec0")
 
 
 @pytest.mark.parametrize("network", [56, 57, None])
