@@ -11,8 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.backup import system_lvm as lvm_backup
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Disruption
+from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.storage.lvm import format_conf as lvm_conf
@@ -171,3 +172,27 @@ def test_the_last_of_equal_settings_counts_to_lvm_too(tmp_path, monkeypatch):
     monkeypatch.setenv("LVM_SUPPRESS_FD_WARNINGS", "1")
     setting = disks.run("lvmconfig", "global/use_lvmlockd").strip()
     assert setting == f"use_lvmlockd={lvm_conf.parse(text)['global/use_lvmlockd']}"
+
+
+def test_a_backup_brings_back_a_removed_volume_but_never_drops_a_newer_one(pair):
+    runner, offline = Runner(), ["--driverloaded", "n"]
+    create = ["lvcreate", *offline, "-an", "-Zn", "-l1", "saved", "--name"]
+    for argv in (
+        ["vgcreate", "saved", os.path.realpath(pair[0])],
+        [*create, "stays"],
+        [*create, "lost"],
+    ):
+        runner.run(argv)
+    saved = lvm_backup.read(runner, "saved")
+    runner.run(["lvremove", *offline, "--yes", "saved/lost"])
+    (change,) = lvm_backup.plan(runner, "saved", saved).changes
+    assert change.address == "lvm:saved/lost"
+    lvm_backup.apply(runner, "saved", saved)
+    assert lvm_backup.plan(runner, "saved", saved) == Plan()
+
+    runner.run(["lvremove", *offline, "--yes", "saved/lost"])
+    runner.run([*create, "newer"])
+    before = lvm_backup.read(runner, "saved")
+    assert "is not restored" in lvm_backup.plan(runner, "saved", saved).notes[0]
+    lvm_backup.apply(runner, "saved", saved)
+    assert lvm_backup.read(runner, "saved") == before

@@ -28,9 +28,8 @@ OF_VM = ("domain", "disks.json")  # followed by the VM's
 BY_HAND = {
     "pillar": "edit the pillar, or the next deployment applies it again",
     "sbd-header": "a deployment writes the header that the pillar describes",
-    "lvm": "old metadata destroys newer volumes; see docs/how-to/backup.md#lvm-metadata",
 }
-KINDS = ("cib", *OF_NODE, *OF_VM, *BY_HAND)
+KINDS = ("cib", "lvm", *OF_NODE, *OF_VM, *BY_HAND)
 
 
 def kind_of(name: str) -> str:

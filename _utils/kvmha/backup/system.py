@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import re
-import tempfile
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
+from kvmha.backup import system_lvm as lvm
 from kvmha.core import files, xml_text
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
@@ -24,8 +23,6 @@ from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.desired_disks import RECORD
 
 _SECONDS = 30.0
-# Lines that say when and where vgcfgbackup ran; those about volumes are indented.
-_OF_THE_RUN = re.compile(r"^(# Generated|description|creation_).*\n", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -74,7 +71,7 @@ def collect(runner: Runner, here: Here) -> dict[str, Any]:
     for disk in here.spec.fencing.disks:
         readers[f"sbd-header/{Path(disk).name}"] = partial(_sbd_header, disk)
     for group in here.spec.storage.volume_groups:
-        readers[f"lvm/{group.name}"] = partial(_lvm, runner, group.name)
+        readers[f"lvm/{group.name}"] = partial(lvm.read, runner, group.name)
     objects, errors = at_once(readers, _SECONDS)
     live = objects.pop("cib", None)
     if text := live or host.cib():
@@ -97,11 +94,3 @@ def _sbd_header(disk: str) -> str | None:
     if header is None:
         return None
     return f"uuid: {header.uuid}\ntimeouts: {header.timeouts}\nslots: {' '.join(slots)}\n"
-
-
-def _lvm(runner: Runner, group: str) -> str | None:
-    with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
-        path = f"{folder}/metadata"
-        runner.attempt(["vgcfgbackup", "--readonly", "--file", path, group], timeout=_SECONDS)
-        text = files.read(path)
-    return text and _OF_THE_RUN.sub("", text)

@@ -11,6 +11,7 @@ from typing import Any
 from lxml import etree
 
 from kvmha.backup import objects as backup
+from kvmha.backup import system_lvm as lvm
 from kvmha.backup.system import Here, read
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError, Refused
@@ -55,10 +56,12 @@ def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") ->
     plans, reasons = [], []
     for name, text in objects.items():
         try:
-            is_cib = name == "cib"
-            plans.append(
-                _cib(runner, here, text, only) if is_cib else _file(runner, here, name, text)
-            )
+            if name == "cib":
+                plans.append(_cib(runner, here, text, only))
+            elif backup.kind_of(name) == "lvm":
+                plans.append(lvm.plan(runner, name.partition("/")[2], text))
+            else:
+                plans.append(_file(runner, here, name, text))
         except KvmhaError as error:
             reasons.append(f"{name}: {error}")
     if reasons:
@@ -69,8 +72,10 @@ def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") ->
 def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -> None:
     """Do what ``plan`` says: files first, as the CIB may start what needs them."""
     for name, text in objects.items():
-        todo = Plan() if name == "cib" else _file(runner, here, name, text)
-        if todo.disruption is Disruption.RELOAD:
+        todo = _file(runner, here, name, text) if name in here.paths else Plan()
+        if backup.kind_of(name) == "lvm":
+            lvm.apply(runner, name.partition("/")[2], text)
+        elif todo.disruption is Disruption.RELOAD:
             corosync.write_and_reload(runner, text, read(corosync.CONF))
         elif todo:
             files.write(here.paths[name], text, mode=_MODES.get(backup.kind_of(name)))

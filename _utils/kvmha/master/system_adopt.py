@@ -11,6 +11,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
+from kvmha.master import system_backup as backups
 from kvmha.master import system_lock as lock
 from kvmha.master.system_salt import Master
 from kvmha.pillar import load
@@ -61,12 +62,13 @@ def apply(
     if case.todo and confirm != vm:
         effect = "goes on running" if live else "is shut down and started again by the cluster"
         raise Refused(f"adopting {vm} was not confirmed: it {effect}", hint=f"say confirm={vm}")
+    gaps = backups.around_change(master, f"before adopting {vm}").notes if case.todo else ()
     for change in case.todo.changes:
         _STEPS[change.address.rpartition(":")[2]](master, case)
         master.progress(f"adopt: done: {change.text()}")
     if case.todo:
         _until_it_runs(master, case)
-    return case.todo.to_dict() | {"snippet": case.snippet}
+    return case.todo.noted(*gaps).to_dict() | {"snippet": case.snippet}
 
 
 def _case(

@@ -13,6 +13,7 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Allowance, AllowanceLike, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
 from kvmha.health import answers
+from kvmha.master import system_backup as backups
 from kvmha.master import system_migration as migration
 from kvmha.master import system_preflight as preflight
 from kvmha.master.system_job import Job, refuse
@@ -48,8 +49,9 @@ def apply(
     if end:
         bring_back(job, node, allowed, command)
         return Plan(todo.changes, notes=(f"{node} is in service",)).to_dict()
+    notes = list(backups.around_change(master, f"before the maintenance of {node}").notes)
     take_out(job, node, "maintenance", allowed, command)
-    notes = [f"{vm} is not in the cluster and still runs there" for vm in foreign_vms(job, node)]
+    notes += [f"{vm} is not in the cluster and still runs there" for vm in foreign_vms(job, node)]
     notes.append(f"{node} may be switched off; afterwards: {command_for(node, end=True)}")
     return Plan(todo.changes, notes=tuple(notes)).to_dict()
 

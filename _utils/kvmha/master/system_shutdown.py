@@ -11,6 +11,7 @@ from typing import Any
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
+from kvmha.master import system_backup as backups
 from kvmha.master.system_job import Job, refuse
 from kvmha.master.system_maintenance import command_for
 from kvmha.master.system_salt import Master
@@ -36,10 +37,11 @@ def stop(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, 
     if test:
         return todo.noted(f"to do it, say confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, "shuts down all VMs and stops the cluster")
+    gaps = backups.around_change(master, "before a cluster stop").notes
     if able:
         stop_resources(job, resources)
     stop_services(job, names)
-    return Plan(todo.changes, notes=("the hosts may be switched off", again)).to_dict()
+    return Plan(todo.changes, notes=(*gaps, "the hosts may be switched off", again)).to_dict()
 
 
 def start(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
