@@ -93,6 +93,17 @@ def test_a_file_in_the_new_place_is_not_overwritten(site):
     site.new.unlink()
 
 
+def test_the_backing_file_of_another_vm_does_not_move(site):
+    home = site.old.parents[1] / "clone"
+    disk = f'<disk><driver type="qcow2"/><source file="{home}/disk"/></disk>'
+    files.write(home / "clone.xml", f"<domain><devices>{disk}</devices></domain>")
+    backing = ["-u", "-F", "raw", "-b", str(site.old)]
+    Runner().run(["qemu-img", "create", "-f", "qcow2", *backing, f"{home}/disk", "1M"])
+    with pytest.raises(Refused, match="clone uses it too"):
+        site.apply(filesystem="fast")
+    files.remove_folder(home)
+
+
 class Dying(Runner):
     """Ends its process, without any cleaning up, after the command with ``word``."""
 

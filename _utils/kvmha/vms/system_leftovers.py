@@ -80,6 +80,16 @@ def apply(spec: ClusterSpec, vm: str, todo: Plan) -> None:
             files.remove_folder(folder)
 
 
+def refuse_shared(runner: Runner, spec: ClusterSpec, vm: str, path: str) -> None:
+    """Raise Refused if the file ``path`` of ``vm`` is a disk or a backing file of another VM."""
+    for home in (home for home in _homes(spec) if home.name != vm):
+        text = files.read(_xml(home)) or ""
+        used = {Path(name).resolve() for name in (*_sources(text), *_backing_files(runner, text))}
+        if Path(path).resolve() in used:
+            hint = f"give {home.name} its own copy first"
+            raise Refused(f"{path} cannot move: {home.name} uses it too", hint=hint)
+
+
 def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path]) -> None:
     real = {path.resolve() for path in doomed}
     for user, name in _uses(runner, spec, vm):

@@ -92,6 +92,7 @@ def move(
     new: str,
     *,
     on_percent: Callable[[int], None],
+    runner: Runner,
 ) -> float:
     """Move ``block`` to the file ``new``; return for how many seconds the guest was paused."""
     if not _mount_of(spec, new):
@@ -111,11 +112,11 @@ def move(
         paused = time.monotonic()
         blocks.pivot(vm.name, block.target)
     finally:
-        resumed = finish(blocks, spec, vm)
+        resumed = finish(runner, blocks, spec, vm)
     return resumed - paused
 
 
-def finish(blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
+def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
     """End the move that was ``begun``: keep the file that the guest uses, and delete the other.
 
     Returns the monotonic time at which the guest ran again.
@@ -137,6 +138,8 @@ def finish(blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
     files.remove(spare)
     if Path(spare).parent.is_dir() and not any(Path(spare).parent.iterdir()):
         files.remove_folder(Path(spare).parent)
+    if as_placed(spec, vm) == vm:
+        _release_filesystems(runner, spec, vm)
     files.remove(_record(spec, vm))
     return resumed
 
@@ -158,7 +161,7 @@ def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
         pacemaker.apply(runner, of_words(Cib(constraints=ties), unmanaged="keep"), allow="reload")
 
 
-def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+def _release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """Delete the constraints that tie ``vm`` to filesystems which its disks have left.
 
     Not before: Pacemaker could unmount one below the running guest.

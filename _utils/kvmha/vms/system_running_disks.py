@@ -14,6 +14,7 @@ from kvmha.disks.sources import path_of
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.storage.lvm.schema import volumes
 from kvmha.vms import system_disks as vm_disks
+from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_move as moves
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_blocks import Blocks
@@ -44,6 +45,7 @@ def _plan(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
         address, path = f"domain:{vm.name}:disk[{block.target}]", path_of(spec, vm, disk)
         if block.path != path:
             moves.refuse_unfit(spec, vm, block.path, path)
+            leftovers.refuse_shared(Runner(), spec, vm.name, block.path)
             changes.append(Change(Action.UPDATE, f"{address}.file", block.path, path, _LIVE))
             impact.append(
                 f"{vm.name} cannot migrate while {disk.file} is copied, then pauses briefly"
@@ -66,15 +68,15 @@ def apply(
     for vm in (vm for vm in spec.vms if vm.name in running and _plan(spec, vm, running[vm.name])):
         with vm_disks.alone(spec, vm):
             if moves.begun(spec, vm):
-                moves.finish(blocks, spec, vm)
+                moves.finish(runner, blocks, spec, vm)
             for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
                 if block.path != (path := path_of(spec, vm, disk)):
                     moves.bind_filesystems(runner, spec, vm)
                     report = percents(f"disk {disk.file} of {vm.name}")
-                    seconds = moves.move(blocks, spec, vm, block, path, on_percent=report)
+                    seconds = moves.move(
+                        blocks, spec, vm, block, path, on_percent=report, runner=runner
+                    )
                     notes.append(f"{vm.name} was paused for {seconds:.1f} s to switch to {path}")
-            if moves.as_placed(spec, vm) == vm:
-                moves.release_filesystems(runner, spec, vm)
             # Sizes are read anew: a copy takes hours, and an old value could cut a disk short.
             for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
                 if 0 < block.capacity < _size(spec, disk):
