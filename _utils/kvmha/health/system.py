@@ -18,6 +18,8 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
+from kvmha.core.values import canonical
+from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import format_tools as corosync_tools
 from kvmha.corosync import system as corosync
 from kvmha.disks import system_identity as identity
@@ -151,11 +153,15 @@ def examine(
 
 def _content(path: str) -> str:
     """Return a digest of what has to be equal on all nodes; pcs names each node in ``SBD_OPTS``."""
-    text = files.read(path) if Path(path).name == "sbd" else None
+    text = files.read(path) if Path(path).name in ("sbd", "corosync.conf") else None
     if text is None:
         return host.fingerprint(path)
-    settings = sysconfig.parse(text)
-    settings["SBD_OPTS"] = re.sub(r"-n\s*\S+", "", settings.get("SBD_OPTS", "")).strip()
+    if Path(path).name == "corosync.conf":  # each tool has its own layout
+        flat = corosync_conf.flatten(corosync_conf.parse(text))
+        settings = {key: canonical(value) for key, value in flat.items()}
+    else:
+        settings = sysconfig.parse(text)
+        settings["SBD_OPTS"] = re.sub(r"-n\s*\S+", "", settings.get("SBD_OPTS", "")).strip()
     return corosync.sha256(repr(sorted(settings.items())))
 
 
