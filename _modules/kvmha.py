@@ -156,20 +156,14 @@ def packages_apply(spec: dict[str, Any] | None = None, expect: str | None = None
 
         salt '*' kvmha.packages_apply
     """
-    plan = _packages(_cluster_of_node(spec))
+    cluster = _cluster_of_node(spec)
+    plan = _packages(cluster)
     plan.refuse_stale(expect)
     packages.remove_leftover()
     missing = packages.missing(plan)
-    if missing and _platform().family == "Debian":
-        packages.mend_dpkg(Runner())
-        with packages.nothing_starts():
-            __salt__["pkg.install"](pkgs=missing, install_recommends=False, refresh=True)
-    elif missing and _platform().family == "Suse":
-        zypper.prepare(Runner(), missing)
-        __salt__["pkg.install"](pkgs=missing)
-    elif missing:
-        __salt__["pkg.install"](pkgs=missing, refresh=True)
     if missing:
+        with packages.in_time(cluster.deadlines.packages):
+            _install(missing)
         packages.refuse_if_missing(set(missing), set(__salt__["pkg.list_pkgs"]()))
     return plan.to_dict()
 
@@ -365,6 +359,18 @@ def _cluster_of_node(spec: dict[str, Any] | None) -> ClusterSpec:
     cluster.name_of_minion(__opts__["id"])
     refuse_other_forms(__pillar__)
     return cluster
+
+
+def _install(names: list[str]) -> None:
+    if _platform().family == "Debian":
+        packages.mend_dpkg(Runner())
+        with packages.nothing_starts():
+            __salt__["pkg.install"](pkgs=names, install_recommends=False, refresh=True)
+    elif _platform().family == "Suse":
+        zypper.prepare(Runner(), names)
+        __salt__["pkg.install"](pkgs=names)
+    else:
+        __salt__["pkg.install"](pkgs=names, refresh=True)
 
 
 def _packages(cluster: ClusterSpec) -> Plan:

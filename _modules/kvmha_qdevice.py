@@ -5,8 +5,10 @@ from typing import Any
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.corosync import system_qdevice as qdevice
+from kvmha.host import system_packages as packages
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.schema.cluster import Deadlines
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_qdevice"
@@ -88,7 +90,8 @@ def sign(cluster: str, requests: dict[str, str] | None = None) -> dict[str, dict
     _refuse_stranger(cluster)
     runner = Runner()
     if not __salt__["pkg.version"](qdevice.SERVER):
-        __salt__["pkg.install"](pkgs=[qdevice.SERVER], refresh=True)
+        with packages.in_time(Deadlines().packages):
+            __salt__["pkg.install"](pkgs=[qdevice.SERVER], refresh=True)
     qdevice.serve(runner)
     own = qdevice.authority(runner)
     return {

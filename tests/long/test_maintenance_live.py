@@ -57,6 +57,17 @@ def test_updates_stop_at_a_problem_and_are_continued(story: Story) -> None:
     assert starts(story, "db1") == before
 
 
+def test_an_update_that_hangs_reaches_its_deadline(story: Story) -> None:
+    node, command = story.nodes[2], "patch confirm=alpha allow=resource_restart"
+    node.run(OFFER.format(script="until test -e /root/go; do sleep 1; done"), timeout=300)
+    with edited(story) as document:
+        document["deadlines"] = {"packages": "90s"}
+    assert "the package manager did not finish in 90 s" in run(story, command, 1)
+    node.run("touch /root/go")
+    run(story, command)
+    assert node.run("dpkg-query -Wf '${Version} ${db:Status-Status}' probe").stdout == "2 installed"
+
+
 def test_the_cluster_stops_and_starts_and_nobody_is_fenced(story: Story) -> None:
     before, booted = starts(story, "db1"), boots(story)
     kill_at(story, "stopping the cluster services", "kvmha.stop", "confirm=alpha")

@@ -11,11 +11,11 @@ import os
 import re
 import struct
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
-from kvmha.core import files
-from kvmha.core.errors import KvmhaError
+from kvmha.core import files, signals
+from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -74,6 +74,16 @@ def nothing_starts(path: str = POLICY) -> Iterator[None]:
         yield
     finally:
         remove_leftover(path)
+
+
+def in_time(milliseconds: int) -> AbstractContextManager[None]:
+    """Limit calls of Salt's ``pkg`` module, which has no timeout; raise TimedOut.
+
+    The package manager is not killed: it may be in the middle of a transaction.
+    """
+    text = f"the package manager did not finish in {milliseconds / 1000:g} s, and may still run"
+    hint = "'ps axf' shows what it waits for; if it is only slow, raise deadlines.packages"
+    return signals.deadline(milliseconds / 1000, TimedOut(text, hint=hint))
 
 
 def mend_dpkg(runner: Runner, folder: str = DPKG, *, timeout: float = 600.0) -> None:

@@ -160,6 +160,9 @@ class Deadlines:
     heartbeat: int = field(
         "duration", "Next sign of life of a guest.", default=60_000, example="1min"
     )
+    packages: int = field(
+        "duration", "Time for a package installation or update.", default=3_600_000, example="1h"
+    )
     reboot: int = field(
         "duration", "A host to answer again after a reboot.", default=1_200_000, example="20min"
     )
