@@ -1,19 +1,36 @@
-"""Make a Salt extension of this checkout: its Salt folders become parts of the package kvmha."""
+"""Make a Salt extension of this checkout: the library, and a file root for the master."""
 
 from __future__ import annotations
 
 import re
+import shutil
 from pathlib import Path
 
 from setuptools import find_packages, setup
+from setuptools.command.build_py import build_py
 
 HERE = Path(__file__).parent
 VERSION = re.search(
     r'^__version__ = "(.+)"$', (HERE / "_utils/kvmha/__init__.py").read_text(), re.MULTILINE
 )[1]
-# Below kvmha/_salt when installed; kvmha.loader tells Salt where.
-KINDS = ("modules", "states", "runners", "pillar", "executors")
-FOLDERS = {f"kvmha._salt.{kind}": f"_{kind}" for kind in KINDS}
+FOLDERS = ("_modules", "_states", "_runners", "_pillar", "_executors", "_utils/kvmha", "salt/kvmha")
+
+
+class BuildWithFileRoot(build_py):
+    """Add ``kvmha/_salt``: Salt loads the modules from there, and serves all of it to the nodes.
+
+    It has a second copy of the library, since a wheel cannot hold a symbolic link.
+    """
+
+    def run(self) -> None:
+        """Build the package afresh, without files that an earlier version left in ``build``."""
+        package = Path(self.build_lib, "kvmha")
+        shutil.rmtree(package, ignore_errors=True)
+        super().run()
+        for folder in FOLDERS:
+            target = package / "_salt" / folder.removeprefix("salt/")
+            shutil.copytree(HERE / folder, target, ignore=shutil.ignore_patterns("__pycache__"))
+
 
 setup(
     name="kvmha",
@@ -29,8 +46,9 @@ setup(
         "report": ["drawsvg>=2.4"],  # on the master: salt-run kvmha.report path=...
         "watch": ["rich>=13"],  # on the master: salt-run kvmha.watch
     },
-    packages=[*find_packages("_utils"), *FOLDERS],
-    package_dir={"": "_utils", **FOLDERS},
+    packages=find_packages("_utils"),
+    package_dir={"": "_utils"},
+    cmdclass={"build_py": BuildWithFileRoot},
     entry_points={"salt.loader": ["kvmha = kvmha.loader:dirs"]},
     zip_safe=False,
 )

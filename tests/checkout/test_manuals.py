@@ -24,7 +24,8 @@ SBD = "/etc/sysconfig/sbd"
 MANAGED = (
     ROOT / "docs/how-to/multi-linux-manager.md"
 )  # its pillars go into the form's field for YAML
-MANUALS = sorted({*(ROOT / "docs" / "how-to").glob("*.md")} - {MANAGED})
+INSTALL = ROOT / "docs/how-to/install.md"  # configures Salt, not a cluster
+MANUALS = sorted({*(ROOT / "docs" / "how-to").glob("*.md")} - {MANAGED, INSTALL})
 
 
 @check_all("manual", {path.stem: path for path in MANUALS})

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.installation import install_wheel
 from tests.salt.conftest import ROOT
 
 KINDS = ("modules", "states", "runners", "pillar", "executors", "utils")
@@ -39,15 +40,7 @@ print("FOUND" + json.dumps(found))
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory) -> Path:
     """Return a folder into which the extension was installed by pip."""
-    folder = tmp_path_factory.mktemp("wheel")
-    source = folder / "source"
-    for name in ("_utils", *(f"_{kind}" for kind in KINDS if kind != "utils")):
-        shutil.copytree(ROOT / name, source / name, ignore=shutil.ignore_patterns("__pycache__"))
-    for name in ("setup.py", "pyproject.toml", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, source)
-    pip = [sys.executable, "-m", "pip", "install", "--quiet", "--no-index", "--no-build-isolation"]
-    subprocess.run([*pip, "--no-deps", "--target", folder / "site", source], check=True)
-    return folder / "site"
+    return install_wheel(tmp_path_factory.mktemp("wheel"))
 
 
 def synced(folder: Path) -> None:
@@ -101,8 +94,11 @@ def test_modules_of_a_checkout_load(tmp_path):
 
 
 @pytest.mark.slow
-def test_installed_modules_load(tmp_path, wheel):
+def test_installed_modules_load_and_the_wheel_has_all_files_for_nodes(tmp_path, wheel):
     assert_complete(ask(tmp_path, path=str(wheel)))
+    states = [path.relative_to(ROOT / "salt") for path in ROOT.glob("salt/**/*.sls")]
+    code = [path.relative_to(ROOT) for kind in KINDS for path in ROOT.glob(f"_{kind}/**/*.py")]
+    assert not [path for path in [*states, *code] if not (wheel / "kvmha/_salt" / path).is_file()]
 
 
 def test_other_version_of_the_library_is_refused_with_what_to_do(tmp_path):

@@ -1,4 +1,4 @@
-"""The installation that README.md shows is safe on a master that is in use."""
+"""The installation that the manual shows is safe on a master that is in use."""
 
 from __future__ import annotations
 
@@ -12,16 +12,15 @@ import yaml
 
 from kvmha.pillar import load
 from tests.conftest import ROOT
+from tests.installation import block
 
-README = (ROOT / "README.md").read_text(encoding="utf-8")
-USE_IT = README[README.index("## Use it") :]
 TOP = yaml.safe_load((ROOT / "pillar/top.sls").read_text(encoding="utf-8"))["base"]
 
 
 @pytest.fixture
 def install(tmp_path):
-    """Return a function that types the first block of commands, below ``tmp_path``."""
-    commands = re.search(r"```console\n(.*?)```", USE_IT, re.DOTALL)[1]
+    """Return a function that types the commands for a clone, below ``tmp_path``."""
+    commands = block("ln -s") + block("chmod 600")
     script = re.sub(r"^[#>] ", "", commands, flags=re.MULTILINE)
     script = re.sub(r"(?<![\w.])/(srv|etc)/", rf"{tmp_path}/\1/", script)
     (tmp_path / "etc/salt/pki/master").mkdir(parents=True)
@@ -61,11 +60,12 @@ def test_installing_keeps_what_a_master_has_and_can_be_repeated(install, tmp_pat
 
 
 def test_external_pillars_in_files_of_their_own_are_joined(tmp_path):
-    """README.md sends a list in the main file there: Salt would ignore it."""
+    """The manual sends a list in the main file there: Salt would ignore it."""
     (tmp_path / "master.d").mkdir()
     (tmp_path / "master").write_text("ext_pillar: [{ignored: {}}]")
     (tmp_path / "master.d/before.conf").write_text("ext_pillar: [{ours: {}}]")
     conf = (ROOT / "salt/master.d/kvmha.conf").read_text(encoding="utf-8")
+    assert yaml.safe_load(block("ext_pillar:")) == yaml.safe_load(conf)
     (tmp_path / "master.d/kvmha.conf").write_text(conf)
     external = salt.config.master_config(str(tmp_path / "master"))["ext_pillar"]
     assert external == [{"ours": {}}, {"kvmha": {}}]
@@ -77,5 +77,4 @@ def test_top_file_names_the_nodes_of_the_example_by_their_ids(example):
     with_passwords = {target: sls for target, sls in TOP.items() if "kvmha_secrets" in sls}
     nodes = [node.minion_id for node in load(example("three_node")).nodes]
     assert with_passwords == {",".join(nodes): [{"match": "list"}, "kvmha", "kvmha_secrets"]}
-    shown = re.search(r"```yaml\n(base:.*?)```", USE_IT, re.DOTALL)[1]
-    assert yaml.safe_load(shown)["base"] == TOP
+    assert yaml.safe_load(block("match: list"))["base"] == TOP
