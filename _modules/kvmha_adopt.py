@@ -1,9 +1,4 @@
-"""A node's part in taking over what exists: ``salt-run kvmha.adopt`` and ``kvmha.adopt_vm``.
-
-``spec`` is the document below the pillar key ``kvmha``; without it the minion's own pillar is used.
-``item`` is that of the VM for ``vms`` in the pillar. ``confirm`` is the VM's name once more; with
-``test=True`` nothing is done.
-"""
+"""Adopt existing clusters and VMs: the node side of ``kvmha.adopt`` and ``kvmha.adopt_vm``."""
 
 import copy
 import logging
@@ -54,9 +49,9 @@ def __virtual__():
 
 @user_errors
 def cluster() -> dict[str, Any]:
-    """Return how this node's cluster is set up, for ``salt-run kvmha.adopt``; needs no pillar.
+    """Return this node's cluster configuration for ``salt-run kvmha.adopt``.
 
-    Changes nothing.
+    Needs no pillar. Changes nothing.
 
     CLI Example:
 
@@ -69,9 +64,10 @@ def cluster() -> dict[str, Any]:
 
 @user_errors
 def differences(spec: dict[str, Any] | None = None) -> dict[str, list[str]]:
-    """Return what would change here without each part of ``as_found``, and what does ``anyway``.
+    """List the changes that each entry of ``as_found`` holds back. Changes nothing.
 
-    Changes nothing.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The changes for each entry, and under ``anyway`` those that apply regardless.
 
     CLI Example:
 
@@ -93,7 +89,10 @@ def differences(spec: dict[str, Any] | None = None) -> dict[str, list[str]]:
 
 @user_errors
 def observe(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what this node's libvirt and cluster have of VM ``vm``. Changes nothing.
+    """Return the state of a VM in libvirt on this node and in the cluster. Changes nothing.
+
+    :param str vm: Name of the VM.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
 
     CLI Example:
 
@@ -102,7 +101,7 @@ def observe(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
         salt '*' kvmha_adopt.observe web9
     """
     if "/" in vm:
-        raise KvmhaError(f"{vm} is no name of a VM", hint="see: virsh list --all")
+        raise KvmhaError(f"{vm} is not a valid VM name", hint="see: virsh list --all")
     observed = adoption.observe(Runner(), vm)
     status = __salt__["pacemaker.status"]()
     for resource in status.get("resources", ()):
@@ -120,9 +119,14 @@ def observe(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def list_reachable(paths: list[str], bridges: list[str], networks: list[str]) -> dict[str, Any]:
-    """Return which of the paths, bridges and networks this node has. Changes nothing.
+    """Report which of the given paths, bridges and networks exist on this node.
 
-    Only of paths where a VM's disks and firmware may be: who asks learns of no other file.
+    Only locations that may hold VM disks or firmware are checked, so the caller cannot probe for
+    other files. Changes nothing.
+
+    :param list paths: Paths of disks and firmware files.
+    :param list bridges: Names of host bridges.
+    :param list networks: Names of libvirt networks.
 
     CLI Example:
 
@@ -135,7 +139,11 @@ def list_reachable(paths: list[str], bridges: list[str], networks: list[str]) ->
 
 @user_errors
 def other_changes(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the plan of what the cluster lacks of the pillar beside VM ``vm``. Changes nothing.
+    """Plan the pending Pacemaker changes, leaving out one VM. Changes nothing.
+
+    :param str vm: Name of the VM.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -149,11 +157,19 @@ def other_changes(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]
 
 
 @user_errors
-@disruptive("gives the cluster a resource for {vm}", hits="vm")
+@disruptive("adds a cluster resource for {vm}", hits="vm")
 def add_resource(
     vm: str, item: dict[str, Any], live: bool = False, spec: dict[str, Any] | None = None
 ) -> dict[str, Any]:
-    """Let the CIB have the resource of VM ``vm``; with ``live`` unmanaged, as its VM runs.
+    """Add the VM's resource to the CIB; with ``live``, as an unmanaged resource.
+
+    :param str vm: Name of the VM.
+    :param dict item: The VM's entry for ``vms`` in the pillar.
+    :param bool live: Adopt the VM while it keeps running. Default: ``False``.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str confirm: The VM's name again, as confirmation.
+    :param bool test: Only report what would be done. Default: the minion's test mode.
+    :return: The result of ``pacemaker.apply``.
 
     CLI Example:
 
@@ -172,7 +188,14 @@ def add_resource(
 @user_errors
 @disruptive("writes the XML of {vm} to its shared filesystem", hits="vm")
 def write_xml(vm: str, item: dict[str, Any], spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Write the XML of domain ``vm`` to its shared filesystem, with what the pillar says of it.
+    """Write the VM's domain XML, merged with its pillar settings, to its shared filesystem.
+
+    :param str vm: Name of the VM.
+    :param dict item: The VM's entry for ``vms`` in the pillar.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str confirm: The VM's name again, as confirmation.
+    :param bool test: Only report what would be done. Default: the minion's test mode.
+    :return: ``written``, the path of the file.
 
     CLI Example:
 
@@ -193,7 +216,13 @@ def write_xml(vm: str, item: dict[str, Any], spec: dict[str, Any] | None = None)
 @user_errors
 @disruptive("shuts {vm} down", hits="vm")
 def shut_down(vm: str, timeout: float) -> dict[str, Any]:
-    """Shut VM ``vm`` down by its power button, within ``timeout`` seconds, never by force.
+    """Shut down a VM gracefully, without ever forcing it off.
+
+    :param str vm: Name of the VM.
+    :param float timeout: Time to wait, in seconds.
+    :param str confirm: The VM's name again, as confirmation.
+    :param bool test: Only report what would be done. Default: the minion's test mode.
+    :return: ``off``, the name of the VM.
 
     CLI Example:
 
@@ -206,9 +235,14 @@ def shut_down(vm: str, timeout: float) -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("takes {vm} out of libvirt's definitions on this node", hits="vm")
+@disruptive("undefines {vm} in libvirt on this node", hits="vm")
 def undefine(vm: str) -> dict[str, Any]:
-    """Take VM ``vm`` out of libvirt's definitions on this node; a running one runs on.
+    """Undefine a VM in libvirt on this node; a running VM keeps running.
+
+    :param str vm: Name of the VM.
+    :param str confirm: The VM's name again, as confirmation.
+    :param bool test: Only report what would be done. Default: the minion's test mode.
+    :return: ``released``, the name of the VM.
 
     CLI Example:
 
@@ -221,9 +255,14 @@ def undefine(vm: str) -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("lets the cluster manage {vm}: it may stop or move it", hits="vm")
+@disruptive("hands {vm} over to the cluster, which may stop or move it", hits="vm")
 def manage_resource(vm: str) -> dict[str, Any]:
-    """Let the cluster manage the resource of VM ``vm``.
+    """Let the cluster manage the VM's resource.
+
+    :param str vm: Name of the VM.
+    :param str confirm: The VM's name again, as confirmation.
+    :param bool test: Only report what would be done. Default: the minion's test mode.
+    :return: ``managed``, the name of the VM.
 
     CLI Example:
 

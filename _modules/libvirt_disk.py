@@ -1,8 +1,4 @@
-"""Disks of VMs after their first day: growing, moving and deleting them.
-
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
-"""
+"""Grow, move and delete the disks of existing VMs."""
 
 from functools import partial
 from typing import Any
@@ -27,7 +23,10 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return which disks of the VMs that run here have to move or grow. Changes nothing.
+    """Plan moving and growing the disks of VMs running on this node. Changes nothing.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -40,7 +39,13 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``plan`` says. A guest is paused for a moment at the end of a move.
+    """Move and grow the disks of VMs running on this node.
+
+    The guest pauses briefly at the end of a move.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -60,7 +65,10 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 @user_errors
 def rescan_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the LUNs of VMs that are smaller here than the pillar says. Changes nothing.
+    """List the VM LUNs that appear smaller on this node than in the pillar. Changes nothing.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -73,7 +81,11 @@ def rescan_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def rescan_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Have the kernel and multipath read their sizes again; an error if one has not grown.
+    """Rescan the sizes of VM LUNs in the kernel and multipath; fail if a LUN has not grown.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -87,7 +99,11 @@ def rescan_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
 @user_errors
 def delete_plan(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the files that ``vm`` has left; an error if anything here uses one. Changes nothing.
+    """List the leftover files of a removed VM; fail if one is in use here. Changes nothing.
+
+    :param str vm: Name of the VM.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -102,7 +118,14 @@ def delete_plan(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def delete_apply(
     vm: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Delete them for good. ``salt-run kvmha.delete_disks`` asks all other nodes first.
+    """Permanently delete the leftover files of a removed VM.
+
+    Prefer ``salt-run kvmha.delete_disks``, which first checks all other nodes.
+
+    :param str vm: Name of the VM.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 

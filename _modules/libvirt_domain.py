@@ -1,7 +1,6 @@
-"""Virtual machines as libvirt domains: their disks and XML on the shared filesystem, and libvirt.
+"""Manage the disks and domain XML of VMs on shared filesystems, and configure libvirt.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used. Nothing here starts or stops a VM: that is the cluster's to do.
+Starting and stopping VMs is left to the cluster.
 """
 
 import logging
@@ -41,10 +40,15 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None, vm: str = "", live: bool = False) -> dict[str, Any]:
-    """Return what is missing of VM ``vm`` on its shared filesystem. Changes nothing.
+    """Plan the changes to a VM's directory, disks and domain XML. Changes nothing.
 
-    While the filesystem is not mounted here, everything is shown as missing, with a note.
-    With ``live`` the plan has, where the VM runs here, what it would take at once.
+    If the filesystem is not mounted on this node, the plan lists everything as missing and
+    includes a note.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str vm: Name of the VM.
+    :param bool live: Also change the VM if it is running on this node. Default: ``False``.
+    :return: The plan.
 
     CLI Example:
 
@@ -64,16 +68,23 @@ def apply(
     expect: str | None = None,
     live: bool = False,
 ) -> dict[str, Any]:
-    """Make the folder, the missing disks and the domain XML of VM ``vm``.
+    """Create a VM's directory and missing disks, and write its domain XML.
 
-    An existing disk is never written; a volume or device only when it is blank, half-written
-    by an earlier run, or given up by ``consent:overwrite``. An installer runs here to its end,
-    once. A running VM takes a changed XML when it next starts; with ``live``, on the node where
-    it runs, at once as far as it can: memory within its balloon, processors within their
-    maximum, disks and network cards.
-    Safe on several nodes at once: one works, by a lock on the VM's filesystem; another looks again
-    when that has ended, or is refused after ten seconds. ``expect`` is the digest of the plan that
-    was shown. Raises an error when the filesystem is not mounted here.
+    Existing disks are never overwritten. A volume or device is written only if it is blank, was
+    left incomplete by an earlier run, or is listed in ``consent:overwrite``. An installer runs
+    once, on this node, and the call waits for it.
+
+    Changes take effect at the next VM start. With ``live``, changes to balloon memory, the
+    current number of vCPUs, disks and network interfaces take effect immediately where possible.
+
+    The VM's filesystem must be mounted on this node. A lock on it makes concurrent calls safe: a
+    second node waits and then plans again, or fails after ten seconds.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str vm: Name of the VM.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :param bool live: Also change the VM if it is running on this node. Default: ``False``.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -90,13 +101,18 @@ def apply(
 
 @user_errors
 def export(xml: str = "", vm: str = "", text: str = "") -> dict[str, Any]:
-    """Return the pillar, below ``kvmha``, for a domain XML: one item of ``vms``. Changes nothing.
+    """Convert a libvirt domain to a pillar entry. Changes nothing.
 
-    ``text`` is the XML, ``xml`` the path of a file with it, for ``salt-call`` alone; they need
-    neither pillar nor libvirt. ``vm`` is the name of a domain of this host. What has no word in
-    the vocabulary is in ``raw``. Left out are passwords of screens, and whole texts with a
-    password in them: ``os.cmdline``, arguments of QEMU, strings of the firmware. Planned against
-    the same XML it changes nothing.
+    Specify exactly one of ``xml``, ``text`` and ``vm``, a domain on this host. The first two
+    need neither a pillar nor libvirt. Elements without a pillar key are exported under ``raw``.
+    Passwords of graphical consoles are omitted, as are ``os.cmdline``, QEMU arguments and
+    firmware strings that contain a password. Planning the result against the same XML shows no
+    changes.
+
+    :param str xml: Path of a domain XML file; only with ``salt-call``.
+    :param str vm: Name of the VM.
+    :param str text: Domain XML.
+    :return: ``vms`` with one entry, to put under ``kvmha``.
 
     CLI Example:
 
@@ -106,18 +122,21 @@ def export(xml: str = "", vm: str = "", text: str = "") -> dict[str, Any]:
         salt ha-host1 libvirt_domain.export vm=web1 --out=yaml
     """
     if [bool(xml), bool(vm), bool(text)].count(True) != 1:
-        hint = "give one of them: xml=PATH, vm=NAME or text=XML"
-        raise KvmhaError("which domain is meant?", hint=hint)
+        hint = "specify one of xml=PATH, vm=NAME and text=XML"
+        raise KvmhaError("expected exactly one domain to export", hint=hint)
     domain_xml = text or (Libvirt(Runner()).xml(vm) if vm else files.read(own_path(__opts__, xml)))
     if domain_xml is None:
-        raise KvmhaError(f"there is no {xml}", hint="virsh dumpxml NAME --inactive > FILE")
+        raise KvmhaError(f"{xml} does not exist", hint="virsh dumpxml NAME --inactive > FILE")
     return {"vms": [domain_codec.export(documents.parse(domain_xml, where=xml or vm or "text"))]}
 
 
 @user_errors
 @unless_as_found("libvirt")
 def host_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what libvirt on this node needs to be set to. Changes nothing.
+    """Plan the changes to libvirt's configuration on this node. Changes nothing.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -132,10 +151,13 @@ def host_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def host_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Write qemu.conf and what else libvirt needs; restart its daemon if that runs.
+    """Write qemu.conf and related settings, and restart the libvirt daemon if it is running.
 
-    Running VMs survive the restart of the daemon. ``expect`` is the digest of the plan that
-    was shown.
+    VMs keep running during the restart.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -154,10 +176,12 @@ def host_apply(spec: dict[str, Any] | None = None, expect: str | None = None) ->
 
 @user_errors
 def status() -> dict[str, Any]:
-    """Return ``domains`` (name -> state) and ``running`` (name -> processor time in ns).
+    """Return the state of the domains on this node. Changes nothing.
 
-    Those of this node only. An error when libvirt does not answer: it may run domains still.
-    Changes nothing.
+    Fails if libvirt does not respond, because domains may still be running.
+
+    :return: ``domains`` maps names to states; ``running`` maps names to CPU time in
+        nanoseconds.
 
     CLI Example:
 
@@ -174,10 +198,12 @@ def status() -> dict[str, Any]:
 
 @user_errors
 def backend() -> str:
-    """Return the way that this minion takes to libvirt: ``binding`` or ``virsh``. Changes nothing.
+    """Report how this minion connects to libvirt. Changes nothing.
 
-    The binding where Salt's Python can import libvirt-python, ``virsh`` elsewhere, as in
-    SUSE's bundle. Both answer the same.
+    The binding is used if Salt's Python can import libvirt-python. Otherwise, as in SUSE's Salt
+    Bundle, ``virsh`` is used. Both give the same results.
+
+    :return: ``binding`` or ``virsh``.
 
     CLI Example:
 
@@ -190,11 +216,13 @@ def backend() -> str:
 
 @user_errors
 def heartbeat(spec: dict[str, Any] | None = None, vm: str = "") -> dict[str, Any]:
-    """Return ``value``, a number that moves while VM ``vm`` lives, and its ``kind``.
+    """Return a counter that increases while a VM is alive. Changes nothing.
 
-    ``cpu``: nanoseconds of processor time, 0 where the VM does not run. ``serial``: bytes
-    that the guest has said, the same on every node; ``said`` is its last whole line.
-    Changes nothing.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str vm: Name of the VM.
+    :return: ``kind`` and ``value``. For ``cpu``, the value is CPU time in nanoseconds, or 0 if
+        the VM is not running here. For ``serial``, it is the console output in bytes, the same
+        on every node, and ``said`` is the last complete line.
 
     CLI Example:
 
@@ -232,10 +260,10 @@ def _fetch(source: str) -> str:
     except SaltException as error:
         raise KvmhaError(f"{source} cannot be fetched: {error}") from None
     if not path:
-        server, hint = "the Salt master", "put it below file_roots, or name a local path"
+        server, hint = "the Salt master", "put the file under file_roots, or specify a local path"
         if not source.startswith("salt://"):
-            server, hint = "its server", "see the minion's log, or name a local path"
-        raise KvmhaError(f"{server} has no {source}", hint=hint)
+            server, hint = "the web server", "see the minion log, or specify a local path"
+        raise KvmhaError(f"{source} was not found on {server}", hint=hint)
     return path
 
 

@@ -1,8 +1,7 @@
-"""Live migration: the ssh keys of the nodes, and what each node says of the VMs it may get.
+"""Manage SSH keys for live migration, and check whether this node can receive VMs.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used. The nodes' public keys are the pillar key ``kvmha_ssh``; where no
-orchestration has collected them, the nodes get them from each other by Salt's mine.
+The nodes' public keys come from the pillar key ``kvmha_ssh``. If no orchestration has collected
+them, the nodes exchange them through the Salt mine.
 """
 
 import logging
@@ -32,7 +31,10 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return which keys this node lacks, or has too much, for VMs to move. Changes nothing.
+    """Plan which migration keys to add to or remove from this node. Changes nothing.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -45,13 +47,16 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Make this node's key pair, and have it trust the other nodes' that are known.
+    """Create this node's key pair and trust the known keys of the other nodes.
 
-    Sends the public keys to Salt's mine where the pillar has none. Keeps to our own key and to
-    marked blocks in ``~/.ssh/config``, ``~/.ssh/authorized_keys`` and ``/etc/ssh/ssh_known_hosts``;
-    all of it goes when no VM moves by ssh any more. ``expect``
-    is the digest of the plan that was shown. Safe at any time. ``left`` of the answer is what still
-    differs; a key that another node sends meanwhile is left to the next run.
+    If the pillar has no public keys, this node's keys are sent to the Salt mine. Only kvmha's
+    own key and the marked blocks in ``~/.ssh/config``, ``~/.ssh/authorized_keys`` and
+    ``/etc/ssh/ssh_known_hosts`` are modified. They are removed when no VM migrates over SSH.
+    Safe to run at any time; a key that arrives during the call is added by the next run.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan, with any remaining changes under ``left``.
 
     CLI Example:
 
@@ -74,9 +79,10 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 @user_errors
 def identity(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return this node's public ``key`` and ``host_keys``; empty before it has a key.
+    """Return this node's public SSH keys. Changes nothing.
 
-    Changes nothing.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: ``key`` and ``host_keys``, or an empty mapping if the node has no key yet.
 
     CLI Example:
 
@@ -90,10 +96,12 @@ def identity(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def facts(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what this node says of each VM that it may get by migration. Changes nothing.
+    """Return this node's migration prerequisites for each VM it may receive. Changes nothing.
 
-    Judged, for all nodes together, by ``kvmha.health.migration``. The libvirt of every other
-    node is asked, at once; one that does not answer costs ``deadlines.answer``.
+    ``salt-run kvmha.migration_matrix`` evaluates the results of all nodes. The call connects to
+    libvirt on all other nodes in parallel and waits up to ``deadlines.answer`` for a response.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
 
     CLI Example:
 
@@ -126,7 +134,8 @@ def _send(cluster: ClusterSpec) -> None:
     __salt__["mine.send"](_MINE, mine_function="libvirt_migration.identity")
     name, own = cluster.name_of_minion(__opts__["id"]), identity()
     problem = (
-        "the master has not got this node's public keys (hint: does the salt-minion service run?)"
+        "the master has not received this node's public keys (hint: check that the salt-minion "
+        "service is running)"
     )
     eventually(lambda: "" if _read_mine(cluster).get(name) == own else problem, timeout=30)
 

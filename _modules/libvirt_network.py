@@ -1,8 +1,7 @@
-"""Networks of this node's libvirt. Their states are ``libvirt_domain.network_defined`` and so on.
+"""Manage libvirt networks on this node.
 
-``spec`` is the document below the pillar key ``kvmha``; without it the minion's own pillar is
-used. Where libvirt does not answer, since the cluster was not started yet, systemd is made to
-listen for it.
+The matching states are ``libvirt_domain.network_defined`` and ``network_absent``. If libvirt
+does not respond because the cluster has not started yet, its systemd sockets are started.
 """
 
 from typing import Any
@@ -23,10 +22,14 @@ def __virtual__():
 
 @user_errors
 def plan(network: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes ``network`` as the pillar says, active, and started with libvirt.
+    """Plan defining a network, starting it and enabling autostart. Changes nothing.
 
-    What the pillar has no word for is kept. *resource_restart* where it has to be stopped and
-    started while running domains are plugged into it. Changes nothing.
+    Settings without a pillar key are kept. The impact is ``resource_restart`` if the network
+    must restart while running VMs use it.
+
+    :param str network: Name of the network.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -42,7 +45,12 @@ def plan(network: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(
     network: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says. ``expect`` is the digest of the plan that was shown.
+    """Define a network from the pillar, start it and enable autostart.
+
+    :param str network: Name of the network.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -57,9 +65,13 @@ def apply(
 
 @user_errors
 def absent_plan(network: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes libvirt forget ``network``, whether the pillar knows it or not.
+    """Plan the removal of a network, which need not be in the pillar. Changes nothing.
 
-    An error names the running domains that are plugged into it. Changes nothing.
+    Fails if running VMs use the network, and lists them.
+
+    :param str network: Name of the network.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -75,7 +87,12 @@ def absent_plan(network: str, spec: dict[str, Any] | None = None) -> dict[str, A
 def absent_apply(
     network: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Stop ``network`` and have libvirt forget it; never while a running domain is on it.
+    """Stop and undefine a network; fail if a running VM uses it.
+
+    :param str network: Name of the network.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 

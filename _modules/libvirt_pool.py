@@ -1,8 +1,7 @@
-"""Storage pools of this node's libvirt, and their volumes. Their states are in ``libvirt_domain``.
+"""Manage libvirt storage pools and their volumes on this node.
 
-``spec`` is the document below the pillar key ``kvmha``; without it the minion's own pillar is
-used. Where libvirt does not answer, since the cluster was not started yet, systemd is made to
-listen for it.
+The matching states are in ``libvirt_domain``. If libvirt does not respond because the cluster
+has not started yet, its systemd sockets are started.
 """
 
 from typing import Any
@@ -23,9 +22,11 @@ def __virtual__():
 
 @user_errors
 def plan(pool: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes ``pool`` as the pillar says, active, and started with libvirt.
+    """Plan defining a pool, starting it and enabling autostart. Changes nothing.
 
-    A folder is made where there is none; nothing else is ever built. Changes nothing.
+    :param str pool: Name of the pool.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -41,7 +42,14 @@ def plan(pool: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(
     pool: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says. ``expect`` is the digest of the plan that was shown.
+    """Define a pool from the pillar, start it and enable autostart.
+
+    A missing directory is created. Any other storage must already exist.
+
+    :param str pool: Name of the pool.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -56,9 +64,13 @@ def apply(
 
 @user_errors
 def absent_plan(pool: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes libvirt forget ``pool``; what is in it stays. Changes nothing.
+    """Plan the removal of a pool, keeping its contents. Changes nothing.
 
-    An error names the running domains, and the mounts, that use a volume of it.
+    Fails if running VMs or mounts use one of its volumes, and lists them.
+
+    :param str pool: Name of the pool.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -74,7 +86,12 @@ def absent_plan(pool: str, spec: dict[str, Any] | None = None) -> dict[str, Any]
 def absent_apply(
     pool: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Stop ``pool`` and have libvirt forget it, never while it is used; what is in it stays.
+    """Stop and undefine a pool, keeping its contents; fail if it is in use.
+
+    :param str pool: Name of the pool.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -88,7 +105,11 @@ def absent_apply(
 
 @user_errors
 def volume_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what is missing of ``volume``, ``POOL/NAME`` of the pillar. Changes nothing.
+    """Plan the creation of a volume from the pillar. Changes nothing.
+
+    :param str volume: Volume, as ``POOL/NAME``.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -104,7 +125,12 @@ def volume_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[str, An
 def volume_apply(
     volume: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Make ``volume`` where it is missing. One that exists is never written.
+    """Create a volume if it is missing; an existing volume is never overwritten.
+
+    :param str volume: Volume, as ``POOL/NAME``.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -118,10 +144,14 @@ def volume_apply(
 
 @user_errors
 def volume_absent_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what it takes for ``volume``, which the pillar calls absent, to be gone.
+    """Plan the deletion of a volume that has ``state: absent``. Changes nothing.
 
-    An error names who uses it, or says which consent it takes.
-    Changes nothing.
+    Fails if the volume is in use or consent is missing. The error lists the users, or the
+    consent entry to add.
+
+    :param str volume: Volume, as ``POOL/NAME``.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -138,7 +168,12 @@ def volume_absent_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[
 def volume_absent_apply(
     volume: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Destroy ``volume`` and what is on it, with consent, and never while it is used.
+    """Delete a volume and its data; fail if it is in use or consent is missing.
+
+    :param str volume: Volume, as ``POOL/NAME``.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 

@@ -1,8 +1,4 @@
-"""virtlockd's leases on a shared filesystem: where they are kept, and which there are.
-
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
-"""
+"""Manage the lockspace: the directory on a shared filesystem that holds virtlockd's leases."""
 
 from pathlib import Path
 from typing import Any
@@ -26,7 +22,10 @@ def __virtual__():
 
 @user_errors
 def lockspace_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return whether the folder of the leases must still be made. Changes nothing.
+    """Plan the creation of the lockspace directory. Changes nothing.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :return: The plan.
 
     CLI Example:
 
@@ -41,9 +40,13 @@ def lockspace_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def lockspace_apply(
     spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Make the folder of the leases on its filesystem, which has to be mounted here.
+    """Create the lockspace directory; its filesystem must be mounted on this node.
 
-    It is never removed: a lease in it may be held. Safe at any time.
+    Safe to run at any time. The directory is never removed, because a lease may still be held.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
+    :return: The applied plan.
 
     CLI Example:
 
@@ -58,8 +61,8 @@ def lockspace_apply(
         filesystem = cluster.lockspace
         if not _is_mounted(filesystem):
             raise KvmhaError(
-                f"there is no place for leases: {filesystem.mount} is not mounted here",
-                hint=f"is the resource fs-{filesystem.name} started? see: crm_mon -1r",
+                f"cannot create the lockspace: {filesystem.mount} is not mounted here",
+                hint=f"check that resource fs-{filesystem.name} is started: crm_mon -1r",
             )
         files.make_folder(libvirt_host.lockspace(filesystem.mount), mode=0o700)
     return plan.to_dict()

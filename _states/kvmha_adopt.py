@@ -1,4 +1,4 @@
-"""An existing libvirt VM under the cluster; for the orchestration on the master."""
+"""Adopt an existing libvirt VM into the cluster, from an orchestration on the master."""
 
 from typing import Any
 
@@ -26,13 +26,20 @@ def adopted(
     confirm: str = "",
     allow: str = "resource_restart",
 ) -> dict[str, Any]:
-    """Ensure that the cluster runs VM ``vm``, which ``node``'s libvirt has; disks stay in place.
+    """Ensure that the cluster manages an existing libvirt VM, leaving its disks in place.
 
-    Shuts it down first unless ``live``. ``confirm`` must be the VM's name once more.
+    The VM is shut down first unless ``live`` is set.
+
+    :param str vm: Name of the VM. Default: the state's name.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str node: Node that has the VM. Default: detected.
+    :param bool live: Adopt the VM while it keeps running. Default: ``False``.
+    :param str confirm: The VM's name again, as confirmation.
+    :param str allow: Highest permitted impact. Default: ``resource_restart``.
 
     .. code-block:: yaml
 
-        web9 is the cluster's:
+        Adopt web9:
           kvmha_adopt.adopted:
             - vm: web9
             - confirm: web9

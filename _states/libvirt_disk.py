@@ -1,4 +1,4 @@
-"""States of the disks of VMs that are in use."""
+"""Grow and move the disks of running VMs."""
 
 from typing import Any
 
@@ -14,11 +14,14 @@ def __virtual__():
 
 
 def current(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
-    """Ensure that the VMs which run here have their disks where, and as large as, the pillar says.
+    """Ensure that the disks of VMs running here have the location and size set in the pillar.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
-        Disks of running VMs have their place and size:
+        Move and grow VM disks:
           libvirt_disk.current: []
     """
     return converged(__salt__, __opts__, name, "libvirt_disk.plan", spec, allow=allow)
@@ -27,11 +30,14 @@ def current(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 def rescanned(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that this node sees the LUNs of VMs at least as large as the pillar says.
+    """Ensure that this node sees each VM LUN with at least the size set in the pillar.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
-        LUNs that have grown are seen in their size:
+        Rescan VM LUNs:
           libvirt_disk.rescanned: []
     """
     return converged(__salt__, __opts__, name, "libvirt_disk.rescan_plan", spec, allow=allow)

@@ -1,4 +1,4 @@
-"""States of libvirt on a node: daemon, networks and pools; and of VMs on shared filesystems."""
+"""Manage VM definitions on shared filesystems, and libvirt's daemon, networks and pools."""
 
 from typing import Any
 
@@ -20,12 +20,18 @@ def defined(
     allow: str = "reload",
     live: bool = False,
 ) -> dict[str, Any]:
-    """Ensure that folder, disks and domain XML of a VM are on its shared filesystem.
+    """Ensure that a VM's directory, disks and domain XML exist on its shared filesystem.
 
-    ``vm`` is the VM's name, by default the state's. Its disks are made when missing and never
-    written again. A running VM takes a change when it next starts; with ``live`` one that runs here
-    takes at once what it can: memory within its balloon, processors within their maximum, disks and
-    network cards. ``allow: data_loss`` permits an empty disk in place of one that vanished.
+    Missing disks are created; existing disks are never overwritten. To replace a disk that has
+    disappeared with an empty one, set ``allow: data_loss``.
+
+    Changes take effect at the next VM start. With ``live``, changes to balloon memory, the
+    current number of vCPUs, disks and network interfaces take effect immediately where possible.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str vm: Name of the VM. Default: the state's name.
+    :param str allow: Highest permitted impact. Default: ``reload``.
+    :param bool live: Also change the VM if it is running on this node. Default: ``False``.
 
     .. code-block:: yaml
 
@@ -41,9 +47,12 @@ def defined(
 def host_managed(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that libvirt on this node is set up and leaves domains to the cluster.
+    """Ensure that libvirt is configured on this node and leaves starting VMs to the cluster.
 
-    A running daemon is restarted to read a changed qemu.conf; VMs survive that.
+    If qemu.conf changes, a running daemon is restarted. VMs keep running.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -59,10 +68,14 @@ def network_defined(
     spec: dict[str, Any] | None = None,
     allow: str = "reload",
 ) -> dict[str, Any]:
-    """Ensure that a network of the pillar is defined, active, and started with libvirt.
+    """Ensure that a network from the pillar is defined, active and set to autostart.
 
-    ``network`` is its name, by default the state's. ``allow: resource_restart`` permits to stop
-    and start it while running domains are plugged into it: they may lose their link by that.
+    Restarting a network that running VMs use requires ``allow: resource_restart``, because they
+    may lose their link.
+
+    :param str network: Name of the network. Default: the state's name.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -78,9 +91,13 @@ def network_absent(
     spec: dict[str, Any] | None = None,
     allow: str = "reload",
 ) -> dict[str, Any]:
-    """Ensure that libvirt has no such network, of the pillar or not, such as its ``default``.
+    """Ensure that a libvirt network does not exist, whether or not it is in the pillar.
 
-    Fails, with their names, while running domains are plugged into it.
+    Fails if running VMs use the network, and lists them.
+
+    :param str network: Name of the network. Default: the state's name.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -93,10 +110,14 @@ def network_absent(
 def pool_defined(
     name: str, pool: str = "", spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that a pool of the pillar is defined, active, and started with libvirt.
+    """Ensure that a pool from the pillar is defined, active and set to autostart.
 
-    ``pool`` is its name, by default the state's. A folder is made where there is none.
-    ``allow: resource_restart`` permits to stop and start a pool that is in use.
+    A missing directory is created. Restarting a pool that is in use requires ``allow:
+    resource_restart``.
+
+    :param str pool: Name of the pool. Default: the state's name.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -109,7 +130,13 @@ def pool_defined(
 def pool_absent(
     name: str, pool: str = "", spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that libvirt has no such pool; what is in it stays. Fails while it is in use.
+    """Ensure that a libvirt pool does not exist.
+
+    Its contents are kept. Fails if the pool is in use.
+
+    :param str pool: Name of the pool. Default: the state's name.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -122,9 +149,13 @@ def pool_absent(
 def volume_present(
     name: str, volume: str = "", spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that a volume of the pillar is there; one that exists is kept as it is.
+    """Ensure that a volume from the pillar exists.
 
-    ``volume`` is ``POOL/NAME``, by default the state's name. Its pool has to be active.
+    The pool must be active. An existing volume is left unchanged.
+
+    :param str volume: Volume, as ``POOL/NAME``. Default: the state's name.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -137,9 +168,13 @@ def volume_present(
 def volume_absent(
     name: str, volume: str = "", spec: dict[str, Any] | None = None, allow: str = "data_loss"
 ) -> dict[str, Any]:
-    """Ensure that a volume that the pillar calls *absent* is gone, if consent names its path.
+    """Ensure that a volume with ``state: absent`` in the pillar is deleted.
 
-    ``volume`` is ``POOL/NAME``, by default the state's name. Fails while anybody uses it.
+    Requires consent for the volume's path. Fails if the volume is in use.
+
+    :param str volume: Volume, as ``POOL/NAME``. Default: the state's name.
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``data_loss``.
 
     .. code-block:: yaml
 

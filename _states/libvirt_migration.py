@@ -1,4 +1,4 @@
-"""States of live migration on a node."""
+"""Prepare a node for live migration."""
 
 from typing import Any
 
@@ -14,13 +14,16 @@ def __virtual__():
 
 
 def ready(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
-    """Ensure that this node has its key for migrations, and trusts those of the other nodes.
+    """Ensure that this node has an SSH key for migration and trusts the other nodes' keys.
 
-    Without a VM that moves by ssh, ensures that nothing of that is left.
+    If no VM migrates over SSH, the key and the trust entries are removed.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
-        Nodes may send each other virtual machines:
+        Set up migration keys:
           libvirt_migration.ready: []
     """
     return committed(

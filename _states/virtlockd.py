@@ -1,4 +1,4 @@
-"""States of virtlockd, which keeps a VM from running on two nodes."""
+"""Set up virtlockd, which prevents a VM from running on two nodes."""
 
 from typing import Any
 
@@ -16,14 +16,17 @@ def __virtual__():
 def lockspace_made(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that virtlockd's leases have their folder on the shared filesystem.
+    """Ensure that virtlockd's lockspace directory exists on the shared filesystem.
 
-    virtlockd would make one by itself, but below the mount point when the filesystem comes
-    later than the daemon.
+    Otherwise virtlockd creates it on the local disk, underneath the mount point, if it starts
+    before the filesystem is mounted.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
-        Leases of disks have their place:
+        Create the lockspace:
           virtlockd.lockspace_made: []
     """
     return converged(__salt__, __opts__, name, "virtlockd.lockspace_plan", spec, allow=allow)

@@ -116,7 +116,7 @@ def test_every_rule_has_a_case():
 @check_all("rule", RULES)
 def test_every_rule_says_what_and_why(rule):
     assert rule.check.__doc__
-    assert rule.check.__doc__.split()[0] in ("Want", "Refuse", "Keep")
+    assert rule.check.__doc__.split()[0] in ("Want", "Require", "Refuse", "Keep")
 
 
 def places(cls, prefix=""):

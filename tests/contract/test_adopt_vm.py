@@ -132,9 +132,10 @@ def test_all_that_is_in_the_way_is_told_and_nothing_is_touched(cluster, define):
     with pytest.raises(CommandExecutionError) as refused:
         cluster.master().call(adopt.apply, vm="local1", node="ha-host1", confirm="local1")
     for reason in (
-        "local1 is defined on ha-host2 too (hint: virsh undefine --keep-nvram local1 there",
-        f"{disk} is not where all nodes see it (hint: move it to {cluster.store}/",
-        "bridge br9 is missing on ha-host1, ha-host2 (hint: make it there)",
+        "local1 is defined on ha-host2 too (hint: on that node, shut it down and run"
+        " virsh undefine --keep-nvram local1",
+        f"{disk} is not on shared storage (hint: move it to {cluster.store}/",
+        "bridge br9 is missing on ha-host1, ha-host2 (hint: create it there)",
         "the cluster is not as the pillar says: ~ cib:property/stonith-timeout: 99s -> 71s",
     ):
         assert reason in str(refused.value)

@@ -203,7 +203,7 @@ def test_what_needs_a_restart_says_so(guest_of, pillar, changed):
     plan = guest_of(changed(pillar, {"vms[0].memory": "128MiB"}))
     plan = guest_of(changed(pillar, {"vms[0].memory": "128MiB"}))
     assert not plan
-    assert "# when it next starts: ~ domain:web1:memory: 64MiB -> 128MiB" in plan.text()
+    assert "# at the next VM start: ~ domain:web1:memory: 64MiB -> 128MiB" in plan.text()
 
 
 def test_what_somebody_plugged_in_by_hand_stays(guest_of, pillar, libvirt, tmp_path):

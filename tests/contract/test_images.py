@@ -93,13 +93,15 @@ def test_an_existing_disk_is_never_replaced(tmp_path, source):
 
 def test_a_source_that_does_not_fit_is_refused_before_anything_is_written(tmp_path, source):
     disk = tmp_path / "disk0.raw"
-    with pytest.raises(KvmhaError, match=r"holds 2MiB, the disk only 1MiB \(hint: raise"):
+    with pytest.raises(
+        KvmhaError, match=r"needs 2MiB, but the disk has only 1MiB \(hint: increase"
+    ):
         make(disk, size=MIB, source=str(source))
     assert [path.name for path in tmp_path.iterdir()] == ["source.raw"]
 
 
 def test_a_missing_source_is_named(tmp_path):
-    with pytest.raises(KvmhaError, match="source /nowhere is not on this node"):
+    with pytest.raises(KvmhaError, match="source /nowhere does not exist on this node"):
         make(tmp_path / "disk0.raw", source="/nowhere")
 
 
@@ -206,7 +208,7 @@ def test_images_of_other_formats_are_no_source(tmp_path):
         if subprocess.run(argv, capture_output=True, check=False).returncode or not source.exists():
             continue  # filters, and protocols of the network
         made.add(name)
-        with pytest.raises(KvmhaError, match=f"is a {name} image, neither raw nor qcow2"):
+        with pytest.raises(KvmhaError, match=f"is a {name} image, expected raw or qcow2"):
             make(tmp_path / "disk0.raw", source=str(source))
     assert made >= {"vmdk", "vhdx", "vpc", "vdi", "qcow"}
 

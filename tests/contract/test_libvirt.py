@@ -92,7 +92,9 @@ def test_domains_of_the_test_driver_are_listed_with_one_program():
 
 def test_a_daemon_that_is_away_is_an_error_and_not_an_empty_host(tmp_path):
     away = Libvirt(Runner(), f"qemu:///system?socket={tmp_path}/no-sock")
-    with pytest.raises(CommandFailed, match=r"Failed to connect socket.*hint: is the libvirt"):
+    with pytest.raises(
+        CommandFailed, match=r"Failed to connect socket.*hint: check that the libvirt"
+    ):
         away.domains()
 
 

@@ -159,7 +159,7 @@ def test_a_missing_source_is_an_error_that_leaves_no_disk(states, mounted, pilla
     pillar["vms"][0]["disks"][0]["source"] = "salt://kvmha-lab/typo.img"
     ret = states(False)["libvirt_domain.defined"]("web1")
     assert ret["result"] is False
-    assert "the Salt master has no salt://kvmha-lab/typo.img" in ret["comment"]
+    assert "salt://kvmha-lab/typo.img was not found on the Salt master" in ret["comment"]
     assert contents(mounted) == {}
 
 

@@ -81,13 +81,15 @@ def test_both_ways_answer_the_same_and_fail_in_the_same_words(asked):
     binding, virsh = both(ASKED[asked])
     assert binding == virsh
     if asked.startswith("no_"):
-        assert "hint: is the libvirt daemon running?" in virsh
+        assert "hint: check that the libvirt daemon is running" in virsh
 
 
 @WAYS
 def test_a_daemon_that_is_away_is_an_error_and_not_an_empty_host(way, tmp_path):
     away = Libvirt(Runner(), f"qemu:///system?socket={tmp_path}/no-sock", way)
-    with pytest.raises(CommandFailed, match=r"Failed to connect socket.*hint: is the libvirt"):
+    with pytest.raises(
+        CommandFailed, match=r"Failed to connect socket.*hint: check that the libvirt"
+    ):
         away.domains()
 
 

@@ -147,7 +147,7 @@ def test_objects_of_the_test_driver_are_planned_and_keep_their_uuid(backend, exa
     observed = build.Observed(defined=text, live=text, autostart=True)
     lines = build.plan(desired, observed).text()
     assert "~ network:default:type: nat -> bridge" in lines
-    assert "! network:default:restart: stop and start" in lines
+    assert "! network:default:restart: restart to apply" in lines
     before, after = (etree.fromstring(xml) for xml in (text, build.desired_xml(desired, observed)))
     assert after.findtext("uuid") == before.findtext("uuid")
     assert after.find("ip") is None
@@ -217,7 +217,7 @@ def test_a_pool_and_its_volumes_come_and_go(libvirt, state, pillar, changed, tmp
     folder = tmp_path / "a" / "pool"
     first = state("volume_present", "images/plain.raw", test=True)
     assert first["result"] is None
-    assert "pool images is absent here yet" in first["comment"]
+    assert "pool images is still absent on this node" in first["comment"]
     done = settled(state, "pool_defined", "images")
     assert f"mkdir {folder}" in done["comment"]
     assert folder.is_dir()
@@ -234,7 +234,7 @@ def test_a_pool_and_its_volumes_come_and_go(libvirt, state, pillar, changed, tmp
         assert f"{folder}/plain.raw carries a volume of 1MiB" in ret["comment"]
         assert "consent: {overwrite" in ret["comment"]
     preview = state("volume_absent", "images/one.qcow2", document=gone)
-    assert "the pillar wants volume images/one.qcow2" in preview["comment"]
+    assert "volume images/one.qcow2 is present in the pillar" in preview["comment"]
     agreed = changed(gone, {"consent": {"overwrite": disks.consent(ret["comment"])}})
     settled(state, "volume_absent", "images/plain.raw", document=agreed)
     assert sorted(path.name for path in folder.iterdir()) == ["one.qcow2"]
@@ -253,7 +253,7 @@ def test_a_folder_with_foreign_files_is_taken_as_it_is(libvirt, state, tmp_path)
     assert folder.stat().st_mode & 0o777 == 0o750
     ret = state("volume_present", "images/plain.raw")
     assert (ret["result"], ret["changes"]) == (True, {}), ret["comment"]
-    assert "an existing volume is kept as it is" in ret["comment"]
+    assert "existing volumes are not resized" in ret["comment"]
     assert (folder / "plain.raw").read_bytes() == b"somebody's" * 100
 
 

@@ -73,21 +73,21 @@ def test_a_disk_grows_and_never_shrinks(site):
     for size in ("3MiB", "1MiB"):
         site.apply(size=size)
         assert site.blocks.listed()["web1"][0].capacity == site.old.stat().st_size == 3 * 1024**2
-    assert "no disk shrinks" in vm_files.not_done(site.spec(), site.spec().vms[0], runs=True)[0]
+    assert "disks cannot shrink" in vm_files.not_done(site.spec(), site.spec().vms[0], runs=True)[0]
 
 
 def test_no_empty_disk_is_made_in_the_new_place(site, changed):
     spec = site.spec(filesystem="fast")
     assert not vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
     spec = load(changed(site.pillar, {"vms[0].filesystem": "fast"}))
-    with pytest.raises(Refused, match="give it filesystem: vmstore"):
+    with pytest.raises(Refused, match="set filesystem: vmstore"):
         vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
 
 
 def test_a_file_in_the_new_place_is_not_overwritten(site):
     site.new.parent.mkdir()
     site.new.write_text("another's")
-    with pytest.raises(Refused, match="exists already"):
+    with pytest.raises(Refused, match="already exists"):
         site.apply(filesystem="fast")
     assert site.new.read_text() == "another's"
     site.new.unlink()
@@ -142,7 +142,7 @@ def test_files_of_a_former_vm_go_unless_another_stands_on_them(site, tmp_path, m
         disk = f'<disk><driver type="qcow2"/><source file="{store}/{name}/disk"/></disk>'
         files.write(store / name / f"{name}.xml", f"<domain><devices>{disk}</devices></domain>")
         runner.run(["qemu-img", "create", "-f", "qcow2", *backing, f"{store}/{name}/disk", "1M"])
-    for name, reason in (("base", "clone uses"), ("web1", "is in the pillar")):
+    for name, reason in (("base", "clone uses"), ("web1", "is still in the pillar")):
         with pytest.raises(Refused, match=reason):
             leftovers.plan(runner, site.spec(), name)
     assert not leftovers.plan(runner, site.spec(), "../vmstore/web1")

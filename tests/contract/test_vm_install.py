@@ -44,7 +44,7 @@ def test_a_run_that_was_cut_short_is_followed_by_one_that_waits(spec, libvirt, i
     disk.write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
     vm_disks.note_install(spec, vm, domain_disks.STARTED)
 
-    with pytest.raises(TimedOut, match="the installer of web1 still runs"):
+    with pytest.raises(TimedOut, match="the installer of web1 is still running"):
         install(1000, print)
     assert vm_disks.observe(Runner(), spec, vm, {}).install == domain_disks.STARTED
     eventually(lambda: is_below(disk, 2), timeout=60, interval=0.2)
@@ -58,7 +58,7 @@ def test_a_run_that_was_cut_short_is_followed_by_one_that_waits(spec, libvirt, i
 
     install(60_000, end_it)
     assert [said.split(" after ")[0] for said in told] == [
-        "the installer of web1 runs",
+        "the installer of web1 is running",
         "the installer of web1 ended",
     ]
     assert vm_disks.observe(Runner(), spec, vm, {}).install == domain_disks.FINISHED

@@ -121,7 +121,7 @@ def test_a_vm_on_a_local_disk_is_refused_and_left_alone(breadth):
         before = node.run("virsh dumpxml local1").stdout
         ret = adopt(breadth, "local1", "confirm=local1")
         assert ret["result"] is False
-        assert "/srv/local/disk0.raw is not where all nodes see it" in ret["comment"]
+        assert "/srv/local/disk0.raw is not on shared storage" in ret["comment"]
         assert "hint: move it to /srv/vmstore/" in ret["comment"]
         assert node.run("virsh dumpxml local1").stdout == before
     finally:

@@ -209,7 +209,7 @@ def test_a_foreign_line_in_the_keys_of_the_pillar_is_refused(states, homes, pill
     bad = pillar | {"kvmha_ssh": {"ha-host2": {"key": 'command="id" ssh-ed25519 AAAA'}}}
     ret, home = ready(states, homes, "ha-host1", bad)
     assert ret["result"] is False
-    assert "kvmha_ssh of ha-host2: this is no public key" in ret["comment"]
+    assert "kvmha_ssh of ha-host2: not an SSH public key" in ret["comment"]
     assert list(home.iterdir()) == []
 
 

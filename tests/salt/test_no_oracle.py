@@ -111,7 +111,10 @@ def test_a_document_of_his_own_tries_no_password(ask, example, changed):
 def test_no_vm_is_adopted_with_a_file_of_its_host(ask, name):
     item = {"name": "web9", "memory": "1GiB", "disks": [{"source": "/etc/shadow"}]}
     answer = ask(name, vm="web9", item=item, confirm="web9", test=False)
-    assert "/etc/shadow: a VM that is adopted has no file there (hint: name it in vms" in answer
+    assert (
+        "/etc/shadow: an adopted VM cannot have files in this location (hint: add the file"
+        in answer
+    )
 
 
 def test_a_password_in_the_minions_own_pillar_is_planned(make_opts, example):

@@ -117,7 +117,7 @@ def changes(spec: ClusterSpec, vm: Vm, observed: str | None) -> list[Change]:
     """
     if vm.monitor is None or observed == script(spec, vm):
         return []
-    old = None if observed is None else "another program"
+    old = None if observed is None else "a different script"
     checks = "; ".join(_describe_checks(vm.monitor))
     return [Change.between(f"domain:{vm.name}:monitor", old, checks)]
 
@@ -139,7 +139,7 @@ def _describe_checks(monitor: Monitor) -> Iterator[str]:
     if monitor.guest_agent:
         yield "guest agent"
     if monitor.serial:
-        yield f"serial line within {duration(monitor.serial.max_age)}"
+        yield f"serial output within {duration(monitor.serial.max_age)}"
     if monitor.tcp:
         yield f"tcp {monitor.tcp.host}:{monitor.tcp.port}"
     if monitor.http:

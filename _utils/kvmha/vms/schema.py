@@ -21,15 +21,17 @@ class Libvirt:
 
     qemu_conf: Mapping[str, str | int | bool] = field(
         "scalars",
-        "Further settings of /etc/libvirt/qemu.conf.",
+        "Additional settings for /etc/libvirt/qemu.conf.",
         default=dict,
         example={"security_driver": "none"},
     )
-    migration: Migration = field("object", "How VMs move live.", of=Migration, default=Migration)
+    migration: Migration = field(
+        "object", "Live migration settings.", of=Migration, default=Migration
+    )
     locking: str = field(
         "text",
-        "Locks on the disks of running VMs, so that no VM is started twice. `virtlockd`"
-        " keeps them on a cluster filesystem.",
+        "Disk locking, which prevents a VM from being started twice. `virtlockd` keeps its locks "
+        "on a cluster filesystem.",
         default="none",
         choices=("none", "virtlockd"),
         example="virtlockd",
@@ -50,19 +52,21 @@ class Libvirt:
 
 @vocabulary(frozen=True)
 class Interface:
-    """``vms[].interfaces[]``: one network card, plugged into a `bridge` or a `network`."""
+    """``vms[].interfaces[]``: one network interface, connected to a `bridge` or a `network`."""
 
     ONE_OF: ClassVar[tuple[str, ...]] = ("bridge", "network")
 
-    bridge: str = field("name", "Bridge of the host.", default="", example="br0")
-    network: str = field("name", "One of `libvirt.networks`.", default="", example="lan")
+    bridge: str = field("name", "Host bridge to connect to.", default="", example="br0")
+    network: str = field(
+        "name", "Network to connect to, from `libvirt.networks`.", default="", example="lan"
+    )
     mac: str = field(
         "text",
         "MAC address. Default: derived from the virtual machine's name.",
         default="",
         example="52:54:00:12:34:56",
     )
-    model: str = field("text", "Model of the card.", default="virtio", example="virtio")
+    model: str = field("text", "Device model of the interface.", default="virtio", example="virtio")
 
 
 @vocabulary(frozen=True)
@@ -71,11 +75,12 @@ class Vm(Removable):
 
     name: str = field("name", "Name of the virtual machine.", example="db1")
     state: str = state(
-        "Whether the cluster has it. `absent` shuts it down and takes it out; its disks stay.",
+        "`absent` shuts the virtual machine down and removes it from the cluster. Its disks are "
+        "kept.",
         example="present",
     )
-    memory: int = field("size", "Memory.", example="2GiB")
-    vcpus: int = field("integer", "Number of virtual processors.", default=1, minimum=1, example=2)
+    memory: int = field("size", "Memory size.", example="2GiB")
+    vcpus: int = field("integer", "Number of virtual CPUs.", default=1, minimum=1, example=2)
     filesystem: str = field(
         "name",
         "Cluster filesystem for the virtual machine's files. Default: the first one.",
@@ -85,16 +90,16 @@ class Vm(Removable):
     disks: tuple[Disk, ...] = field(
         "object", "Disks of the virtual machine.", many=True, of=Disk, default=()
     )
-    seed: Seed = field("object", "What cloud-init reads at its start.", of=Seed, default=Seed)
+    seed: Seed = field("object", "cloud-init configuration for the guest.", of=Seed, default=Seed)
     install: Install = field(
-        "object", "The installer that fills its disks.", of=Install, default=Install
+        "object", "Installer that runs once on new disks.", of=Install, default=Install
     )
     interfaces: tuple[Interface, ...] = field(
-        "object", "Network cards of the virtual machine.", many=True, of=Interface, default=()
+        "object", "Network interfaces of the virtual machine.", many=True, of=Interface, default=()
     )
     type: str = field(
         "text",
-        "Hypervisor. `qemu` emulates the processor and is slow.",
+        "Hypervisor. `qemu` emulates the CPU and is slow.",
         default="kvm",
         choices=("kvm", "qemu"),
         example="kvm",
@@ -104,20 +109,20 @@ class Vm(Removable):
     )
     heartbeat: str = field(
         "text",
-        "What shows that the guest is alive: its processor time, or output on its serial console.",
+        "How kvmha verifies that the guest is alive: CPU time, or output on the serial console.",
         default="cpu",
         choices=("cpu", "serial"),
         example="cpu",
     )
     domain: Domain | None = field(
         "object",
-        "What else libvirt is told, laid over what the other keys make.",
+        "Additional libvirt domain settings, merged over those from the other keys.",
         of=Domain,
         default=None,
     )
     prefer: tuple[str, ...] = field(
         "name",
-        "Nodes that the virtual machine prefers, the best first.",
+        "Preferred nodes, in order of preference.",
         many=True,
         default=(),
         example=["ha-host1"],
@@ -132,17 +137,17 @@ class Vm(Removable):
     tier: str = field("name", "Tier that the virtual machine belongs to.", default="", example="db")
     priority: int | None = field(
         "integer",
-        "If not all virtual machines have room, those with the highest priority run. Default: 0.",
+        "If capacity is short, virtual machines with a higher priority run first. Default: 0.",
         default=None,
         minimum=0,
         maximum=1_000_000,
         example=10,
     )
     monitor: Monitor | None = field(
-        "object", "What has to be true inside it.", of=Monitor, default=None
+        "object", "Health checks of the guest.", of=Monitor, default=None
     )
     watchdog: Watchdog | None = field(
-        "object", "Watchdog for its guest.", of=Watchdog, default=None
+        "object", "Watchdog device for the guest.", of=Watchdog, default=None
     )
     migrate: bool = field(
         "boolean",
@@ -150,35 +155,35 @@ class Vm(Removable):
         default=False,
         example=True,
     )
-    allow: str = allow("The worst interruption of this virtual machine that a change may cause.")
+    allow: str = allow("Highest impact that a change may have on this virtual machine.")
     params: Mapping[str, str | int | bool] = field(
         "scalars",
-        "Further parameters of the resource agent ocf:heartbeat:VirtualDomain.",
+        "Additional parameters for the resource agent ocf:heartbeat:VirtualDomain.",
         default=dict,
         example={"migration_downtime": 500},
     )
     start_timeout: int = field(
-        "duration", "How long a start may take.", default=120_000, example="2min"
+        "duration", "Timeout for starting the virtual machine.", default=120_000, example="2min"
     )
     stop_timeout: int = field(
         "duration",
-        "How long a shutdown may take. After that, the node is fenced.",
+        "Timeout for stopping the virtual machine. If it expires, the node is fenced.",
         default=180_000,
         example="3min",
     )
     migrate_to_timeout: int | None = optional_field(
         "duration",
-        "How long a live migration may take. Default: as long as a shutdown.",
+        "Timeout for a live migration on the source node. Default: `stop_timeout`.",
         example="10min",
     )
     migrate_from_timeout: int | None = optional_field(
         "duration",
-        "How long the new node may take to take over. Default: as long as a start.",
+        "Timeout for completing a live migration on the target node. Default: `start_timeout`.",
         example="2min",
     )
     monitor_interval: int = field(
-        "duration", "Time between two checks.", default=20_000, example="20s"
+        "duration", "Interval of the monitor operation.", default=20_000, example="20s"
     )
     monitor_timeout: int = field(
-        "duration", "How long a check may take.", default=60_000, example="60s"
+        "duration", "Timeout of the monitor operation.", default=60_000, example="60s"
     )

@@ -8,18 +8,18 @@ from kvmha.schema.fields import field
 
 @vocabulary(frozen=True)
 class Disk:
-    """``vms[].disks[]``: one disk: a `file`, a logical `volume`, or a `device` of the SAN."""
+    """``vms[].disks[]``: one disk: an image `file`, a logical `volume`, or a SAN `device`."""
 
     file: str = field(
         "text",
-        "Image file, in the virtual machine's own folder or with its full path.",
+        "Image file: a name in the virtual machine's directory, or an absolute path.",
         default="",
         example="disk0.raw",
     )
     filesystem: str = field(
         "name",
-        "Cluster filesystem for the file. Default: the virtual machine's. After a change, the file"
-        " moves while the guest runs.",
+        "Cluster filesystem for the file. Changing it moves the file while the guest runs. "
+        "Default: the virtual machine's filesystem.",
         default="",
         example="vmstore",
     )
@@ -45,20 +45,21 @@ class Disk:
     )
     source: str = field(
         "text",
-        "Image that a new disk is filled with: `salt://`, `http(s)://`, or a path on "
-        "the node. Empty: a blank disk.",
+        "Image to copy to a new disk: `salt://`, `http(s)://`, or a path on the node. Default: a "
+        "blank disk.",
         default="",
         example="salt://images/leap.raw",
     )
     checksum: str = field(
         "text",
-        "Checksum of the image: `sha256:` or `sha512:` and its digits. Empty: not checked.",
+        "Checksum of the image: `sha256:` or `sha512:` followed by the digest. Default: not "
+        "verified.",
         default="",
         example="sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
     )
     existing: bool = field(
         "boolean",
-        "Use the volume or device with the data on it.",
+        "Use the volume or device with its existing data.",
         default=False,
         example=True,
     )
@@ -83,15 +84,15 @@ class Disk:
 
 @vocabulary(frozen=True)
 class Seed:
-    """``vms[].seed``: settings for cloud-init, on a small disk that the guest reads when it starts.
+    """``vms[].seed``: cloud-init configuration, on a small disk that the guest reads at boot.
 
-    A text that begins with `salt://` is fetched. `secret:NAME` is the value NAME of the pillar
-    key `kvmha_secrets`: the way for texts with passwords.
+    A value that begins with `salt://` is fetched from the master. For content with passwords,
+    use `secret:NAME`, which refers to NAME in the pillar key `kvmha_secrets`.
     """
 
     user_data: str = field(
         "word",
-        "Content of `user-data`, or where it is.",
+        "Content of `user-data`: the text itself, `salt://...` or `secret:NAME`.",
         default="",
         example="salt://seeds/web1.yaml",
         lines=True,
@@ -114,10 +115,10 @@ class Seed:
 
 @vocabulary(frozen=True)
 class Install:
-    """``vms[].install``: installation from a medium, once, before the cluster starts the VM.
+    """``vms[].install``: an installation that runs once, before the cluster starts the VM.
 
-    Either an `iso` to boot from, or `kernel` and `initrd`; paths on the nodes, `salt://` or
-    `http(s)://`. The installer's first restart or power-off is its end.
+    Set either `iso`, or `kernel` and `initrd`. Each is a path on the nodes, `salt://` or
+    `http(s)://`. The installation ends when the installer first reboots or powers off.
     """
 
     iso: str = field(
@@ -125,7 +126,7 @@ class Install:
     )
     checksum: str = field(
         "text",
-        "Checksum of the medium. Empty: not checked.",
+        "Checksum of the ISO image. Default: not verified.",
         default="",
         example="sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
     )
@@ -134,7 +135,7 @@ class Install:
         "text", "Initial RAM disk of the installer.", default="", example="salt://leap/initrd"
     )
     cmdline: str = field(
-        "text", "The kernel's command line.", default="", example="install=http://192.168.56.1/leap"
+        "text", "Kernel command line.", default="", example="install=http://192.168.56.1/leap"
     )
     answers: str = field(
         "word",
@@ -151,7 +152,7 @@ class Install:
     )
     timeout: int = field(
         "duration",
-        "How long the installation may take.",
+        "Timeout for the installation.",
         default=7_200_000,
         minimum=1000,
         example="2h",

@@ -12,31 +12,31 @@ _URL = re.compile(r"http://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)?"
 
 @vocabulary(frozen=True)
 class SerialProbe:
-    """``vms[].monitor.serial``: the guest says something on its first serial line."""
+    """``vms[].monitor.serial``: checks for recent output on the guest's first serial port."""
 
     max_age: int = field(
-        "duration", "Longest silence of a guest that works.", default=30_000, example="30s"
+        "duration", "Maximum time since the last output.", default=30_000, example="30s"
     )
 
 
 @vocabulary(frozen=True)
 class TcpProbe:
-    """``vms[].monitor.tcp``: a port of the guest takes connections."""
+    """``vms[].monitor.tcp``: checks that a TCP port of the guest accepts connections."""
 
-    host: str = field("text", "Name or address of the guest.", example="192.168.56.20")
-    port: int = field("integer", "Port.", minimum=1, maximum=65535, example=5432)
+    host: str = field("text", "Host name or IP address of the guest.", example="192.168.56.20")
+    port: int = field("integer", "TCP port.", minimum=1, maximum=65535, example=5432)
 
 
 @vocabulary(frozen=True)
 class HttpProbe:
-    """``vms[].monitor.http``: the guest answers a request."""
+    """``vms[].monitor.http``: checks that the guest responds to an HTTP request."""
 
     url: str = field(
-        "text", "What is asked for; http alone.", example="http://192.168.56.20/health"
+        "text", "URL to request. HTTPS is not supported.", example="http://192.168.56.20/health"
     )
     expect: str = field(
         "text",
-        "Text in the answer; empty: a status below 400 suffices.",
+        "Text that the response must contain. Default: any response with a status below 400.",
         default="",
         example="ready",
     )
@@ -44,21 +44,21 @@ class HttpProbe:
 
 @vocabulary(frozen=True)
 class Monitor:
-    """``vms[].monitor``: a VM is up when all of this is true, and restarted when it is no more."""
+    """``vms[].monitor``: guest health checks. The VM is restarted if any of them fails."""
 
     guest_agent: bool = field(
-        "boolean", "The QEMU guest agent in it answers.", default=False, example=True
+        "boolean", "Check that the QEMU guest agent responds.", default=False, example=True
     )
     serial: SerialProbe | None = field(
-        "object", "It says something on its serial line.", of=SerialProbe, default=None
+        "object", "Check for recent output on the serial console.", of=SerialProbe, default=None
     )
     tcp: TcpProbe | None = field(
-        "object", "One of its ports takes connections.", of=TcpProbe, default=None
+        "object", "Check that a TCP port accepts connections.", of=TcpProbe, default=None
     )
-    http: HttpProbe | None = field("object", "It answers over HTTP.", of=HttpProbe, default=None)
+    http: HttpProbe | None = field("object", "Check an HTTP URL.", of=HttpProbe, default=None)
     timeout: int = field(
         "duration",
-        "How long one check goes on asking before the guest counts as hung.",
+        "How long failing checks are retried before the guest is considered hung.",
         default=20_000,
         minimum=1000,
         example="20s",
@@ -67,7 +67,7 @@ class Monitor:
 
 @vocabulary(frozen=True)
 class Watchdog:
-    """``vms[].watchdog``: a watchdog inside the VM, which its guest has to feed."""
+    """``vms[].watchdog``: a virtual watchdog device, which the guest must feed."""
 
     model: str = field(
         "text",
@@ -78,7 +78,7 @@ class Watchdog:
     )
     action: str = field(
         "text",
-        "What follows when it is not fed: `poweroff` has the cluster start the VM again.",
+        "Action when the watchdog fires. After `poweroff`, the cluster restarts the VM.",
         default="reset",
         choices=("reset", "shutdown", "poweroff", "pause", "none", "dump", "inject-nmi"),
         example="reset",

@@ -72,7 +72,7 @@ def alone(spec: ClusterSpec, vm: Vm) -> Iterator[None]:
     """
     path = Path(spec.folder_of(vm)).with_name(f".{vm.name}.lock")
     with files.opened(path, "append") as stream:
-        busy = f"{vm.name} is being made by another run, here or on another node"
+        busy = f"{vm.name} is being created by another run, on this node or another one"
         blockdev.lock(stream.fileno(), busy)
         yield
 
@@ -98,8 +98,8 @@ def make_block(
     with blockdev.held(name) as taken:
         path, size = taken.path, disk_io.size(taken.path)
         if size < disk.size:
-            hint = "is it the right one?"
-            raise KvmhaError(f"{name} has {size} bytes, not {disk.size}", hint=hint)
+            hint = "check that the pillar names the right disk and size"
+            raise KvmhaError(f"{name} has {size} bytes, expected at least {disk.size}", hint=hint)
         state = _state(runner, spec, vm, disk, path)
         if state != domain_disks.FILLED:
             lost = _loss(runner, path, state, _entry(spec, vm, disk))
@@ -180,10 +180,10 @@ def install(
     libvirt = Libvirt(runner)
     if not libvirt.is_active(vm.name):
         libvirt.create(domain.render(root))
-    on_progress(f"the installer of {vm.name} runs")
+    on_progress(f"the installer of {vm.name} is running")
 
     def missing() -> str:
-        return f"the installer of {vm.name} still runs" if libvirt.is_active(vm.name) else ""
+        return f"the installer of {vm.name} is still running" if libvirt.is_active(vm.name) else ""
 
     seconds = eventually(missing, timeout=vm.install.timeout / 1000, interval=5)
     on_progress(f"the installer of {vm.name} ended after {seconds:.0f} s")
@@ -193,7 +193,7 @@ def install(
         if head.count(0) == len(head):
             raise KvmhaError(
                 f"the installer of {vm.name} ended and left {first.place} empty",
-                hint="see what it said on its console; run this again to try once more",
+                hint="check the installer's console output, then repeat the command",
             )
     note_install(spec, vm, domain_disks.FINISHED)
 
@@ -235,7 +235,9 @@ def _copy(source: str, path: str) -> None:
     try:
         files.copy(source, path, mode=0o644)
     except FileNotFoundError:
-        raise KvmhaError(f"{source} is not on this node", hint="check the source") from None
+        raise KvmhaError(
+            f"{source} does not exist on this node", hint="check the paths in vms[].install"
+        ) from None
 
 
 def _make_iso(runner: Runner, options: list[str]) -> None:
@@ -243,9 +245,7 @@ def _make_iso(runner: Runner, options: list[str]) -> None:
         argv, env = [*maker, *options], {"SOURCE_DATE_EPOCH": _EPOCH}
         if runner.attempt(argv, ok=(0,), env=env, timeout=300):
             return
-    raise KvmhaError(
-        "there is no program that writes ISO images on this node", hint="install xorriso"
-    )
+    raise KvmhaError("this node has no program to create ISO images", hint="install xorriso")
 
 
 def _observe_block(runner: Runner, spec: ClusterSpec, vm: Vm, disk: Disk) -> domain_disks.Block:
@@ -279,9 +279,11 @@ def _state(runner: Runner, spec: ClusterSpec, vm: Vm, disk: Disk, path: str) -> 
         was, now = entry.get("identity", ""), identity.identity(path)
         if was and now and was != now:
             raise KvmhaError(
-                f"{path} is another disk than the one that {vm.name} has: {now}, not {was}",
-                hint="name the right one, by /dev/disk/by-id; or take this one as it is with "
-                f"existing: true, or as a new one without its entry in {_record_path(spec, vm)}",
+                f"{path} is not the disk that {vm.name} was created with: expected {was}, found "
+                f"{now}",
+                hint="specify the original disk with its /dev/disk/by-id name; to use this disk "
+                "with its data, set existing: true; to use it as a new disk, remove its "
+                f"entry from {_record_path(spec, vm)}",
             )
     if state in (domain_disks.STARTED, domain_disks.FILLED):
         note = blockdev.read_note(path)
@@ -318,8 +320,8 @@ def _read_record(spec: ClusterSpec, vm: Vm) -> dict[str, Any]:
         record = json.loads(text) if text else {}
     except ValueError:
         raise KvmhaError(
-            f"{path} is no JSON: it says which disks of {vm.name} are written",
-            hint="repair it, or delete it and say existing: true for disks in use",
+            f"{path} is not valid JSON; it records which disks of {vm.name} have been written",
+            hint="repair the file, or delete it and set existing: true for the disks in use",
         ) from None
     return dict(record)
 

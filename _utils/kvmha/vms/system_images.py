@@ -72,10 +72,13 @@ def verify(path: str | Path, checksum: str) -> None:
             while block := reader.read(_BLOCK):
                 digest.update(block)
     except FileNotFoundError:
-        raise KvmhaError(f"{path} is not on this node", hint="check the source") from None
+        raise KvmhaError(
+            f"{path} does not exist on this node", hint="check the image's path in the pillar"
+        ) from None
     if digest.hexdigest() != expected:
         raise KvmhaError(
-            f"{path} has {name}:{digest.hexdigest()}, not the {name}:{expected} of the pillar",
+            f"{path} has the wrong checksum: expected {name}:{expected}, found "
+            f"{name}:{digest.hexdigest()}",
             hint="fetch the image again, or correct the checksum",
         )
 
@@ -230,7 +233,7 @@ def _opened(path: str | Path, size: int) -> Iterator[_Source]:
         stream = files.trusted(path)
     except FileNotFoundError:
         hint = "check disks[].source"
-        raise KvmhaError(f"source {path} is not on this node", hint=hint) from None
+        raise KvmhaError(f"source {path} does not exist on this node", hint=hint) from None
     with stream:
         source = _Source(str(path), stream, _identified(stream))
         _refuse_unfit(source, size)
@@ -241,18 +244,19 @@ def _refuse_unfit(source: _Source, size: int) -> None:
     name, image = source.name, source.image
     if image.format not in ("raw", "qcow2"):
         raise KvmhaError(
-            f"source {name} is a {image.format} image, neither raw nor qcow2",
+            f"source {name} is a {image.format} image, expected raw or qcow2",
             hint=f"if you trust it: qemu-img convert -f {image.format} -O qcow2 {name} NEW",
         )
     if image.refers:
         raise KvmhaError(
-            f"source {name} refers to {image.refers}: any file of this host could be read by it",
+            f"source {name} refers to {image.refers}, which could expose any file on this host",
             hint=f"if you trust it: qemu-img convert -f qcow2 -O qcow2 {name} NEW",
         )
     if image.size > size:
         raise KvmhaError(
-            f"source {name} holds {values.size(image.size)}, the disk only {values.size(size)}",
-            hint="raise the size of the disk",
+            f"source {name} needs {values.size(image.size)}, but the disk has only "
+            f"{values.size(size)}",
+            hint="increase the size of the disk",
         )
 
 
@@ -301,7 +305,9 @@ def _convert(
     )
     after = os.fstat(source.stream.fileno())
     if before.st_mtime_ns != after.st_mtime_ns:
-        raise KvmhaError(f"{source.name} changed while it was read", hint="run this again")
+        raise KvmhaError(
+            f"{source.name} changed while it was being read", hint="repeat the command"
+        )
 
 
 def _copy_sparse(source: _Source, target: Path, on_progress: OnProgress) -> None:

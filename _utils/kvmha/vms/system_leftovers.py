@@ -36,11 +36,13 @@ def _homes(spec: ClusterSpec) -> Iterator[Path]:
 def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
     """Return each file that goes with ``vm``; raise Refused while anything here may need one."""
     if any(other.name == vm for other in spec.vms):
-        raise Refused(f"{vm} is in the pillar", hint="give it state: absent, and deploy that")
+        raise Refused(
+            f"{vm} is still in the pillar", hint="set state: absent for the VM and deploy first"
+        )
     homes = [folder for folder in folders(spec) if folder.name == vm]
     if not homes:
         names = [folder.name for folder in folders(spec)]
-        return Plan(notes=(f"{vm} has left no folder; {known(vm, names)}",))
+        return Plan(notes=(f"no leftover directory found for {vm}; {known(vm, names)}",))
     disks = [Path(path) for home in homes for path in _sources(files.read(_xml(home)) or "")]
     annexes = [Path(item.mount, vm) for item in spec.storage.filesystems]
     doomed = [path for path in disks if path.parent in annexes and path.parent not in homes]
@@ -63,7 +65,7 @@ def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
             for path in doomed
         ),
         notes=tuple(
-            f"{path} is outside its folder, and stays"
+            f"{path} is outside the VM's directory and is kept"
             for path in disks
             if path.exists() and path not in doomed
         ),
@@ -95,7 +97,10 @@ def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path])
     for user, name in _uses(runner, spec, vm):
         path = Path(name).resolve()
         if name.startswith("/") and real & {path, *path.parents}:
-            hint = f"{{name: {vm}, memory: 1GiB, state: absent}} below vms takes {vm} out"
+            hint = (
+                f"to remove {vm} from the cluster, add {{name: {vm}, memory: 1GiB, state: "
+                f"absent}} to vms and deploy"
+            )
             raise Refused(f"{user} uses {name}", hint=hint if user == f"vm-{vm}" else "")
 
 

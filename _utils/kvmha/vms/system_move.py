@@ -70,11 +70,15 @@ def refuse_unfit(spec: ClusterSpec, vm: Vm, old: str, new: str) -> None:
     if new in begun(spec, vm).values():
         return
     if Path(new).exists():
-        raise Refused(f"{old} cannot move: {new} exists already", hint="move that file away")
+        raise Refused(
+            f"cannot move {old}: {new} already exists", hint="rename or remove the existing file"
+        )
     mount, needed = _mount_of(spec, new), Path(old).stat().st_size
     if mount and (free := shutil.disk_usage(mount).free) < needed:
-        sizes = f"{values.rounded_size(free)} free, and it may need {values.rounded_size(needed)}"
-        raise Refused(f"{old} cannot move: {mount} has {sizes}")
+        sizes = (
+            f"{values.rounded_size(free)} free, but the disk may need {values.rounded_size(needed)}"
+        )
+        raise Refused(f"cannot move {old}: {mount} has {sizes}")
 
 
 def _mount_of(spec: ClusterSpec, path: str) -> str:
@@ -125,7 +129,9 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
     both, used = {record["old"], record["new"]}, blocks.end_mirror(vm.name, record["target"])
     if used not in both:
         text = f"{vm.name} uses neither {record['old']} nor {record['new']}"
-        raise Refused(text, hint=f"delete what nobody needs, and {_record(spec, vm)}")
+        raise Refused(
+            text, hint=f"delete the files that are no longer needed, then {_record(spec, vm)}"
+        )
     (spare,) = both - {used}
     if text := _xml_with(spec, vm, spare, used):
         files.sync(used)

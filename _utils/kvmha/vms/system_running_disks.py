@@ -39,7 +39,7 @@ def plan(blocks: Blocks, spec: ClusterSpec) -> Plan:
 def _plan(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
     changes, impact = [], []
     if record := moves.begun(spec, vm):
-        text = f"clean up after a move to {record['new']} that was cut short"
+        text = f"clean up after an interrupted move to {record['new']}"
         changes.append(Change(Action.RUN, f"domain:{vm.name}:move", None, text, _LIVE))
     for disk, block in _pairs(spec, vm, used):
         address, path = f"domain:{vm.name}:disk[{block.target}]", path_of(spec, vm, disk)
@@ -48,14 +48,15 @@ def _plan(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
             leftovers.refuse_shared(Runner(), spec, vm.name, block.path)
             changes.append(Change(Action.UPDATE, f"{address}.file", block.path, path, _LIVE))
             impact.append(
-                f"{vm.name} cannot migrate while {disk.file} is copied, then pauses briefly"
+                f"{vm.name} cannot migrate while {disk.file} is copied, and pauses briefly at the "
+                "end"
             )
         if 0 < block.capacity < _size(spec, disk):
             old, new = map(values.size, (block.capacity, _size(spec, disk)))
             changes.append(Change(Action.UPDATE, f"{address}.size", old, new, _LIVE))
             if disk.bus in ("ide", "sata"):
                 impact.append(
-                    f"{vm.name} may see the size of its {disk.bus} disk only at its next boot"
+                    f"{vm.name} may not see the new size of its {disk.bus} disk until its next boot"
                 )
     return Plan(tuple(changes), impact=tuple(impact))
 
@@ -100,6 +101,9 @@ def _size(spec: ClusterSpec, disk: Disk) -> int:
 def _new_size(spec: ClusterSpec, disk: Disk, block: Block) -> int:
     size = disk_io.size(block.path) if disk.is_block else disk.size
     if size < _size(spec, disk):
-        text = f"{block.path} has {values.size(size)}, not {values.size(_size(spec, disk))}"
-        raise KvmhaError(text, hint="enlarge it first, or correct the size in the pillar")
+        text = (
+            f"{block.path} has {values.size(size)}, expected at least "
+            f"{values.size(_size(spec, disk))}"
+        )
+        raise KvmhaError(text, hint="enlarge the device first, or correct the size in the pillar")
     return size

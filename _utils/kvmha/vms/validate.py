@@ -16,23 +16,25 @@ _INTERFACE_NAME = 15
 
 @rule()
 def vm_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a name per VM: it becomes a domain, a resource and a folder."""
+    """Require unique VM names: each names a domain, a resource and a directory."""
     hint = "give every VM its own name"
     yield from repeated_in("vms", spec.vms, hint=hint, code="VM_NAME_DUPLICATE")
 
 
 @rule("storage.filesystems[].name", "vms[].filesystem")
 def vms_have_a_filesystem(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want each VM on a cluster filesystem, where every node finds its disks."""
+    """Require a cluster filesystem for each VM, so that every node can access its disks."""
     names = [filesystem.name for filesystem in spec.storage.filesystems]
     if spec.vms and not names:
-        message = f"is empty, and {', '.join(vm.name for vm in spec.vms)} need a filesystem"
+        message = (
+            f"is empty, but a filesystem is required for {', '.join(vm.name for vm in spec.vms)}"
+        )
         missing = dict.fromkeys(vm.filesystem for vm in spec.vms if vm.filesystem) or ["vmstore"]
         items = ", ".join(
             f"{{name: {name}, device: /dev/disk/by-id/scsi-{name}, mount: /srv/{name}}}"
             for name in missing
         )
-        hint = f"write below storage, with the names of your disks: filesystems: [{items}]"
+        hint = f"add this under storage, with the names of your disks: filesystems: [{items}]"
         yield Problem("storage.filesystems", message, hint, "VM_HOMELESS")
         return
     for index, vm in enumerate(spec.vms):
@@ -44,7 +46,7 @@ def vms_have_a_filesystem(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("nodes[].name", "vms[].prefer[]", "vms[].avoid[]")
 def placement_names_nodes(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want ``prefer`` and ``avoid`` to name nodes of this cluster."""
+    """Require ``prefer`` and ``avoid`` to name nodes of this cluster."""
     names = [node.name for node in spec.nodes]
     for i, vm in enumerate(spec.vms):
         for field, nodes in (("prefer", vm.prefer), ("avoid", vm.avoid)):
@@ -57,31 +59,33 @@ def placement_names_nodes(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule()
 def placement_is_consistent(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse to prefer and to avoid the same node."""
+    """Refuse a node that is in both ``prefer`` and ``avoid``."""
     for i, vm in enumerate(spec.vms):
         for j, name in enumerate(vm.avoid):
             if name in vm.prefer:
                 place = f"vms[{i}].avoid[{j}]"
-                message = f"'{vm.name}' prefers '{name}' too"
-                yield Problem(place, message, "take it out of one list", "PLACEMENT_CONTRADICTS")
+                message = f"'{vm.name}' both prefers and avoids '{name}'"
+                yield Problem(
+                    place, message, "remove the node from prefer or avoid", "PLACEMENT_CONTRADICTS"
+                )
 
 
 @rule("nodes[].name", "vms[].avoid[]")
 def placement_leaves_two_nodes(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want two nodes left for each VM, or it is not highly available."""
+    """Require at least two eligible nodes for each VM, so that it can fail over."""
     names = {node.name for node in spec.nodes}
     for index, vm in enumerate(spec.vms):
         left = names - set(vm.avoid)
         if len(left) < 2 <= len(names):
             where = f"only '{left.pop()}' is" if left else "no node is"
             message = f"{where} left for '{vm.name}'"
-            hint = "leave it two nodes to run on"
+            hint = "shorten avoid so that the VM can run on at least two nodes"
             yield Problem(f"vms[{index}].avoid", message, hint, "PLACEMENT_TOO_NARROW")
 
 
 @rule("vms[].interfaces[].bridge", "libvirt.networks")
 def bridge_names_fit(spec: ClusterSpec) -> Iterator[Problem]:
-    """Keep bridges within 15 characters (linux/if.h, IFNAMSIZ)."""
+    """Keep bridge names within 15 characters (linux/if.h, IFNAMSIZ)."""
     bridges = [
         (f"vms[{i}].interfaces[{j}].bridge", card.bridge)
         for i, vm in enumerate(spec.vms)
@@ -93,13 +97,13 @@ def bridge_names_fit(spec: ClusterSpec) -> Iterator[Problem]:
     for place, name in bridges:
         if len(name) > _INTERFACE_NAME:
             message = f"{name!r} has {len(name)} characters"
-            hint = f"Linux allows {_INTERFACE_NAME}"
+            hint = f"Linux allows at most {_INTERFACE_NAME} characters"
             yield Problem(place, message, hint, "BRIDGE_LONG")
 
 
 @rule("vms[].interfaces[].mac")
 def macs_are_unicast(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a MAC of six bytes with an even first one, as libvirt does; each once."""
+    """Require unique unicast MAC addresses: six bytes, the first of them even."""
     cards = [
         (f"vms[{i}].interfaces[{j}].mac", vm.name, card.mac)
         for i, vm in enumerate(spec.vms)
@@ -108,15 +112,15 @@ def macs_are_unicast(spec: ClusterSpec) -> Iterator[Problem]:
     ]
     for place, _, mac in cards:
         if not _MAC.match(mac) or int(mac[:2], 16) % 2:
-            message = "is no address of a network card"
+            message = "is not a unicast MAC address"
             yield Problem(place, message, "for example 52:54:00:12:34:56", "BAD_MAC")
     lowered = ((place, owner, mac.lower()) for place, owner, mac in cards)
-    yield from repeated(lowered, hint="leave it empty to derive one", code="MAC_DUPLICATE")
+    yield from repeated(lowered, hint="omit mac to get a generated address", code="MAC_DUPLICATE")
 
 
 @rule("vms", "vms[].name", "validate.vm")
 def validation_names_a_vm(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want ``validate.vm`` to be one of the VMs."""
+    """Require ``validate.vm`` to name one of the VMs."""
     names = [vm.name for vm in spec.vms if vm.present]
     if spec.validate.vm and spec.validate.vm not in names:
         message = f"there is no VM '{spec.validate.vm}'"
@@ -125,7 +129,9 @@ def validation_names_a_vm(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("vms", "validate.failover")
 def failover_needs_a_vm(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a VM to fail over before trying that."""
+    """Require a VM if the failover test is enabled."""
     if spec.validate.failover and not any(vm.present for vm in spec.vms):
-        hint = "name one under vms, or leave failover out"
-        yield Problem("validate.failover", "there is no VM to move", hint, "FAILOVER_WITHOUT_VM")
+        hint = "add a VM to vms, or remove validate.failover"
+        yield Problem(
+            "validate.failover", "there is no VM for the failover test", hint, "FAILOVER_WITHOUT_VM"
+        )

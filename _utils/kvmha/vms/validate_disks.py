@@ -20,12 +20,14 @@ OURS = ("serial.log", "monitor", "disks.json", "seed.iso", "answers.iso")
 
 @rule("vms[].disks[].file", "vms[].disks[].volume", "vms[].disks[].device")
 def disks_have_one_place(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want each disk to be one of a file, a volume and a device."""
+    """Require exactly one of ``file``, ``volume`` and ``device`` for each disk."""
     for place, _, disk in _disks(spec):
         keys = [key for key in ("file", "volume", "device") if getattr(disk, key)]
         if len(keys) != 1:
-            message = f"says {' and '.join(keys)}" if keys else "says not where it is"
-            yield Problem(place, message, "one of file, volume, device", "DISK_PLACE")
+            message = f"sets {' and '.join(keys)}" if keys else "has no file, volume or device"
+            yield Problem(
+                place, message, "set exactly one of file, volume and device", "DISK_PLACE"
+            )
 
 
 @rule(
@@ -35,20 +37,23 @@ def disks_have_one_place(spec: ClusterSpec) -> Iterator[Problem]:
     "vms[].disks[].file",
 )
 def disks_are_on_shared_filesystems(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a disk's own filesystem on all nodes, and a file name by which it is known anywhere."""
+    """Require a disk with ``filesystem`` to be on OCFS2 or GFS2, under a unique file name."""
     shared = [item.name for item in spec.storage.filesystems if item.is_shared]
     for place, vm, disk in _disks(spec):
         if not disk.filesystem:
             continue
         if disk.filesystem not in shared:
             message, hint = (
-                f"{disk.filesystem!r} is no OCFS2 or GFS2",
+                f"{disk.filesystem!r} is not an OCFS2 or GFS2 filesystem",
                 known(disk.filesystem, shared),
             )
         elif not disk.file or "/" in disk.file:
-            message, hint = "is for a file without a path", "take it out"
+            message, hint = "applies only to a file name without a path", "remove this key"
         elif [other.file for other in vm.disks].count(disk.file) > 1:
-            message, hint = f"{vm.name} has another {disk.file}", "give each file its own name"
+            message, hint = (
+                f"{vm.name} has another disk named {disk.file}",
+                "give each file its own name",
+            )
         else:
             continue
         yield Problem(f"{place}.filesystem", message, hint, "DISK_FILESYSTEM")
@@ -56,24 +61,24 @@ def disks_are_on_shared_filesystems(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("storage.filesystems[].mount")
 def disk_files_stay_inside(spec: ClusterSpec) -> Iterator[Problem]:
-    """Keep disks below the VM's folder or its filesystem, and off the files that we put there."""
+    """Keep disk files in the VM's directory or filesystem, and refuse reserved file names."""
     for place, vm, disk in _disks(spec):
         filesystem = spec.filesystem_of(vm)
         mount = f"{filesystem.mount}/" if filesystem else "/"
         inside = disk.file.removeprefix(mount) if disk.file.startswith(mount) else disk.file
         parts = inside.split("/")
         if disk.file and (".." in parts or "" in parts):
-            message = "leaves the VM's folder"
-            hint = f"a relative path without '..', or one below {mount}"
+            message = "is outside the VM's directory"
+            hint = f"use a relative path without '..', or an absolute path under {mount}"
             yield Problem(f"{place}.file", message, hint, "DISK_OUTSIDE")
         elif disk.file in (f"{vm.name}.xml", *OURS):
-            message = f"{disk.file} is a file of ours in the VM's folder"
+            message = f"the file name {disk.file} is reserved for kvmha"
             yield Problem(f"{place}.file", message, "for example disk0.raw", "DISK_RESERVED")
 
 
 @rule("vms[].name", "vms[].filesystem", "storage.filesystems[].mount")
 def disk_files_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a file per disk, unless VMs share it: QEMU refuses to open one twice for writing."""
+    """Require a separate file for each unshared disk: QEMU allows only one writer."""
     first: dict[str, Source] = {}
     for source in sources(spec):
         if not (source.simple and source.place.endswith(".file")):
@@ -87,30 +92,30 @@ def disk_files_differ(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("vms[].disks[].format")
 def block_disks_are_raw(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want volumes and devices raw: QEMU does not grow a qcow2 beyond the device below it."""
+    """Require raw format on volumes and devices: qcow2 could outgrow the device."""
     for place, _, disk in _disks(spec):
         if disk.is_block and disk.format != "raw":
-            message = f"{disk.place} cannot be {disk.format}"
-            hint = "leave format out; a qcow2 source is converted"
+            message = f"{disk.place} is a block device and must be raw, not {disk.format}"
+            hint = "remove format; a qcow2 source is converted to raw"
             yield Problem(f"{place}.format", message, hint, "BLOCK_NOT_RAW")
 
 
 @rule("vms[].disks[].source")
 def disk_sources_are_reachable(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a source that a node can fetch: ``salt://``, ``http(s)://`` or a path on the node."""
+    """Require each image source to be ``salt://``, ``http(s)://`` or a path on the node."""
     sources = [(f"{place}.source", disk.source) for place, _, disk in _disks(spec)]
     for i, vm in enumerate(spec.vms):
         for key in ("iso", "kernel", "initrd"):
             sources.append((f"vms[{i}].install.{key}", getattr(vm.install, key)))
     for place, source in sources:
         if source and not source.startswith(_REACHABLE):
-            message = "is neither salt://, http(s):// nor an absolute path"
+            message = "must be a salt:// or http(s):// URL, or an absolute path"
             yield Problem(place, message, "for example salt://images/leap.raw", "DISK_SOURCE")
 
 
 @rule("vms[].disks[].source", "vms[].install.iso")
 def checksums_belong_to_a_source(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want ``sha256:`` or ``sha512:`` with all its digits, beside the image that it is of."""
+    """Require each checksum to be a full ``sha256:`` or ``sha512:`` digest, with an image."""
     images = [(f"{place}.checksum", disk.checksum, disk.source) for place, _, disk in _disks(spec)]
     images += [
         (f"vms[{i}].install.checksum", vm.install.checksum, vm.install.iso)
@@ -118,43 +123,52 @@ def checksums_belong_to_a_source(spec: ClusterSpec) -> Iterator[Problem]:
     ]
     for place, checksum, source in images:
         if checksum and not _CHECKSUM.match(checksum):
-            message = "is no checksum"
-            yield Problem(place, message, "sha256: and 64 hexadecimal digits", "BAD_CHECKSUM")
+            message = "is not a valid checksum"
+            yield Problem(
+                place,
+                message,
+                "use sha256: followed by 64 hexadecimal digits, or sha512: followed by 128",
+                "BAD_CHECKSUM",
+            )
         elif checksum and not source:
-            message = "there is no image that it could be of"
-            yield Problem(place, message, "name the source, or take it out", "CHECKSUM_ALONE")
+            message = "there is no image to verify"
+            yield Problem(
+                place, message, "specify the image, or remove the checksum", "CHECKSUM_ALONE"
+            )
 
 
 @rule("vms[].disks[].source", "vms[].disks[].existing")
 def existing_disks_are_not_filled(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse ``existing`` for a file, which is kept anyway, and beside a source."""
+    """Refuse ``existing`` together with ``source``, or with ``file``: files are always kept."""
     for place, _, disk in _disks(spec):
         if disk.existing and disk.file:
-            message = "an existing file is always kept"
-            yield Problem(f"{place}.existing", message, "take it out", "EXISTING_FILE")
+            message = "does not apply to files, which are always kept"
+            yield Problem(f"{place}.existing", message, "remove existing", "EXISTING_FILE")
         elif disk.existing and disk.source:
-            message = "what is on it would be replaced by the source"
-            yield Problem(f"{place}.existing", message, "take one of them out", "EXISTING_FILLED")
+            message = "conflicts with source, which would overwrite the existing data"
+            yield Problem(
+                f"{place}.existing", message, "remove either existing or source", "EXISTING_FILLED"
+            )
 
 
 @rule("vms[].install", "vms[].disks")
 def installers_are_complete(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want one medium, an ``iso`` or ``kernel`` with ``initrd``, and a disk to install on."""
+    """Require a disk and either ``iso`` or ``kernel`` with ``initrd`` for an installation."""
     for i, vm in enumerate(spec.vms):
         installer, place = vm.install, f"vms[{i}].install"
         if installer.iso and installer.kernel:
-            hint = "name iso, or kernel and initrd"
-            yield Problem(place, "there are two installers", hint, "INSTALL_TWICE")
+            hint = "set either iso, or kernel and initrd"
+            yield Problem(place, "sets both iso and kernel", hint, "INSTALL_TWICE")
         elif installer.kernel and not installer.initrd:
-            yield Problem(place, "the kernel has no initrd", "name it", "INSTALL_INITRD")
+            yield Problem(place, "sets kernel without initrd", "set initrd", "INSTALL_INITRD")
         elif not installer.is_wanted and (
             installer.initrd or installer.cmdline or installer.answers
         ):
-            hint = "name iso, or kernel and initrd"
-            yield Problem(place, "there is no installer", hint, "INSTALL_NOTHING")
+            hint = "set either iso, or kernel and initrd"
+            yield Problem(place, "sets neither iso nor kernel", hint, "INSTALL_NOTHING")
         elif installer.is_wanted and not vm.disks:
             message = f"'{vm.name}' has no disk to install on"
-            yield Problem(place, message, "name one under disks", "INSTALL_DISKLESS")
+            yield Problem(place, message, "add a disk to disks", "INSTALL_DISKLESS")
 
 
 def _disks(spec: ClusterSpec) -> Iterator[tuple[str, Vm, Disk]]:

@@ -13,44 +13,47 @@ from kvmha.vms.schema_monitor import Monitor, place_of
 
 @rule("vms[].monitor")
 def monitors_ask_something(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a question in each ``monitor``, or it would say nothing about the guest."""
+    """Require at least one check in each ``monitor``."""
     for place, _, monitor in _monitors(spec):
         if not (monitor.guest_agent or monitor.serial or monitor.tcp or monitor.http):
-            hint = "guest_agent: true, serial, tcp or http"
-            yield Problem(place, "asks nothing", hint, "MONITOR_EMPTY")
+            hint = "set guest_agent: true, serial, tcp or http"
+            yield Problem(place, "has no checks", hint, "MONITOR_EMPTY")
 
 
 @rule("vms[].heartbeat")
 def silence_needs_a_log(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want ``heartbeat: serial`` where the serial line is asked: only then it has a file."""
+    """Require ``heartbeat: serial`` for the serial check, which reads the console log."""
     for place, index, monitor in _monitors(spec):
         if monitor.serial and spec.vms[index].heartbeat != "serial":
-            message = f"'{spec.vms[index].name}' has no file for its serial line"
-            hint = f"vms[{index}].heartbeat: serial"
+            message = f"'{spec.vms[index].name}' does not log its serial console"
+            hint = f"set vms[{index}].heartbeat: serial"
             yield Problem(f"{place}.serial", message, hint, "SERIAL_WITHOUT_LOG")
 
 
 @rule()
 def monitors_end_in_time(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want ``monitor.timeout`` below half of ``monitor_timeout``: the agent has to end before."""
+    """Keep ``monitor.timeout`` within half of ``monitor_timeout``, so the agent ends in time."""
     for place, index, monitor in _monitors(spec):
         limit = spec.vms[index].monitor_timeout
         if monitor.timeout * 2 > limit:
-            message = f"{duration(monitor.timeout)} are more than half of {duration(limit)}"
-            hint = f"at most {duration(limit // 2)}, or a longer vms[{index}].monitor_timeout"
+            message = (
+                f"{duration(monitor.timeout)} is more than half of monitor_timeout "
+                f"({duration(limit)})"
+            )
+            hint = f"set at most {duration(limit // 2)}, or increase vms[{index}].monitor_timeout"
             yield Problem(f"{place}.timeout", message, hint, "MONITOR_TOO_LONG")
 
 
 @rule()
 def probes_name_a_place(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a host that can be asked, over plain HTTP: nothing on the hosts checks a certificate."""
+    """Require a valid host for ``tcp`` and a plain HTTP URL for ``http``, which has no TLS."""
     for place, _, monitor in _monitors(spec):
         if monitor.tcp and not _is_host(monitor.tcp.host):
-            message = "is no name or address"
+            message = "is not a host name or IP address"
             yield Problem(f"{place}.tcp.host", message, "for example 192.168.56.20", "PROBE_HOST")
         if monitor.http and place_of(monitor.http.url) is None:
-            message = "is no http:// address"
-            hint = "for example http://192.168.56.20/health; tcp asks a port with TLS"
+            message = "is not an http:// URL"
+            hint = "for example http://192.168.56.20/health; use tcp to check a TLS port"
             yield Problem(f"{place}.http.url", message, hint, "PROBE_URL")
 
 

@@ -40,7 +40,7 @@ def test_a_node_that_finds_another_one_at_work_writes_nothing(defined, device, o
     monkeypatch.setattr(blockdev, "_LOCK_TIMEOUT", 0.3)
     ret = defined()
     assert ret["result"] is False
-    assert "web1 is being made by another run, here or on another node" in ret["comment"]
+    assert "web1 is being created by another run, on this node or another one" in ret["comment"]
     assert not any(disks.read(device))
     other.kill()  # a node that dies gives its lock back
     other.wait()

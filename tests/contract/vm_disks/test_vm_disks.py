@@ -82,8 +82,8 @@ def test_a_used_device_is_refused_without_consent(defined, pillar, device, make,
     for test in (True, False):
         ret = defined(test, allow="data_loss")
         assert ret["result"] is False
-        assert f"{device} carries {disks.FOREIGN[make]}" in ret["comment"]
-        assert "existing: true would keep that" in ret["comment"]
+        assert f"{device} contains {disks.FOREIGN[make]}" in ret["comment"]
+        assert "set existing: true to keep the data" in ret["comment"]
     assert disks.read(device) == before
     assert not (folder / "disks.json").exists()
 
@@ -116,7 +116,7 @@ def test_an_existing_device_is_taken_with_what_is_on_it(defined, pillar, device)
 
 def test_a_device_that_is_too_small_or_missing_is_an_error(defined, pillar, device):
     pillar["vms"][0]["disks"][0]["size"] = "17MiB"
-    assert "has 16MiB, not 17MiB" in defined()["comment"]
+    assert "has 16MiB, expected at least 17MiB" in defined()["comment"]
     pillar["vms"][0]["disks"][0]["device"] = "/dev/disk/by-id/scsi-none"
     assert "there is no such device on this node" in defined()["comment"]
 
@@ -128,7 +128,7 @@ def test_a_wrong_checksum_is_refused_before_a_byte_is_written(defined, pillar, d
     assert hashlib.sha256(IMAGE).hexdigest() in ret["comment"]
     assert disks.read(device) == bytes(16 * MIB)
     pillar["vms"][0]["disks"] = [pillar["vms"][0]["disks"][0] | {"file": "a.raw", "device": ""}]
-    assert "not the sha256:" in defined()["comment"]
+    assert "wrong checksum: expected sha256:" in defined()["comment"]
     assert not list(folder.glob("*.raw"))
     pillar["vms"][0]["disks"][0]["checksum"] = f"sha256:{hashlib.sha256(IMAGE).hexdigest()}"
     assert defined()["result"] is True
@@ -140,7 +140,7 @@ def test_a_finished_disk_is_not_replaced_by_another_one_in_silence(
     monkeypatch.setattr(identity, "identity", lambda _: "3600-one")
     assert defined()["result"] is True
     monkeypatch.setattr(identity, "identity", lambda _: "3600-two")
-    assert f"{device} is another disk than the one that web1 has" in defined()["comment"]
+    assert f"{device} is not the disk that web1 was created with" in defined()["comment"]
 
 
 def test_progress_is_told_in_percents_that_rise(tmp_path, device):
@@ -225,7 +225,7 @@ def test_a_record_that_is_no_json_is_not_taken_for_a_new_disk(pillar, device, fo
     folder.mkdir()
     (folder / "disks.json").write_text("{")
     spec = load(pillar)
-    with pytest.raises(KvmhaError, match=r"disks.json is no JSON"):
+    with pytest.raises(KvmhaError, match=r"disks.json is not valid JSON"):
         vm_disks.observe(Runner(), spec, spec.vms[0], {})
 
 
@@ -244,7 +244,7 @@ def test_a_volume_that_is_not_active_here_is_planned_with_a_note(pillar):
     changes = domain_disks.changes(spec, spec.vms[0], observed, notes, files=False)
     assert [change.text() for change in changes] == ["+ domain:web1:volume[vg-none/web1] = empty"]
     assert notes == [
-        "/dev/vg-none/web1 is not seen here yet: what it carries is looked at before writing"
+        "/dev/vg-none/web1 is not visible here yet; it will be checked for data before writing"
     ]
 
 

@@ -32,7 +32,7 @@ def test_a_record_of_a_begun_disk_is_no_consent_for_another_disk(defined, pillar
         (folder / "disks.json").write_text(json.dumps({"disks": {device: entry}}))
         ret = defined(allow="data_loss")
         assert ret["result"] is False
-        assert f"{device} carries ext4 'mine'" in ret["comment"]
+        assert f"{device} contains ext4 'mine'" in ret["comment"]
     assert disks.read(device) == before
 
 
@@ -111,7 +111,7 @@ def test_a_killed_conversion_ends_with_its_run_and_is_begun_again(
 
     pillar["vms"][0]["disks"][0]["source"] = str(source)
     planned = defined(test=True)
-    assert "an earlier run was cut short: begun again" in planned["comment"]
+    assert "an earlier run was interrupted; starting over" in planned["comment"]
     ret = defined()
     assert ret["result"] is True, ret["comment"]
     assert disks.read(device)[: 64 * MIB] == source.read_bytes()

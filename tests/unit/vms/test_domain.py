@@ -95,7 +95,7 @@ def test_an_entity_is_not_read_from_a_file(tmp_path):
     secret = tmp_path / "secret"
     secret.write_text("hidden")
     text = f'<!DOCTYPE d [<!ENTITY s SYSTEM "file://{secret}">]><domain><name>&s;</name></domain>'
-    with pytest.raises(KvmhaError, match=r"domain XML has a DOCTYPE \(hint: take it out"):
+    with pytest.raises(KvmhaError, match=r"domain XML has a DOCTYPE \(hint: remove the DOCTYPE"):
         domain.parse(text)
 
 
@@ -142,7 +142,7 @@ def _spoil(root, value):
 
 
 def test_an_unknown_vm_is_named_with_those_that_are_known(spec):
-    with pytest.raises(InvalidInput, match=r"no VM is called 'web9' \(hint: known: web1\)"):
+    with pytest.raises(InvalidInput, match=r"there is no VM 'web9' \(hint: known: web1\)"):
         build.find(spec, "web9")
 
 

@@ -127,8 +127,11 @@ def test_what_has_no_word_stays_when_something_else_changes(case, spec_of):
     ("xml", "problem"),
     [
         ("<name>a b</name><memory>1024</memory>", r"name: 'a b' cannot be part of an id"),
-        ("<name>a</name>", r"memory: is missing or no size"),
-        ("<name>a</name><memory unit='stones'>3</memory>", r"memory: is missing or no size"),
+        ("<name>a</name>", r"memory: is missing or not a valid size"),
+        (
+            "<name>a</name><memory unit='stones'>3</memory>",
+            r"memory: is missing or not a valid size",
+        ),
     ],
 )
 def test_what_cannot_be_one_of_vms_is_refused_with_the_reason(xml, problem):

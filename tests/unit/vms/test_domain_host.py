@@ -51,7 +51,7 @@ def test_modular_libvirt_stops_after_the_cluster(spec):
 def test_a_restart_that_a_killed_run_owes_is_planned(spec):
     text = libvirt_host.desired_qemu_conf(spec, Observed())
     plan = libvirt_host.plan(spec, "libvirtd", Observed(qemu_conf=text, active=True, stale=True))
-    assert plan.text().startswith("! service:libvirtd: restart, to read the present qemu.conf")
+    assert plan.text().startswith("! service:libvirtd: restart to load the current qemu.conf")
 
 
 def test_autostart_of_our_vms_ends_and_that_of_others_is_only_told(spec):
@@ -59,7 +59,7 @@ def test_autostart_of_our_vms_ends_and_that_of_others_is_only_told(spec):
     observed = Observed(qemu_conf=text, autostart=("printer", "web1"))
     assert libvirt_host.plan(spec, "libvirtd", observed).text().splitlines() == [
         "~ domain:web1:autostart: yes -> no",
-        "# printer is started by libvirt itself: not ours, left alone",
+        "# printer has libvirt autostart enabled but is not in the pillar: left unchanged",
     ]
 
 
@@ -153,7 +153,7 @@ def test_locks_come_before_the_vms_or_at_the_price_of_their_restart(example, cha
     assert planned(spec, Observed(virtlockd=True)).disruption is Disruption.RELOAD
     plan = planned(spec, Observed(virtlockd=True, running=("web1",)))
     assert plan.disruption is Disruption.RESOURCE_RESTART
-    assert "web1 runs here, and keeps the leases it has" in plan.text()
+    assert "VMs on this node (web1) keep their current locking" in plan.text()
 
 
 @pytest.mark.parametrize(

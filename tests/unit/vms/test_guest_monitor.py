@@ -40,7 +40,7 @@ def test_plan_tells_what_is_asked_and_then_nothing(spec):
     cluster = spec({"serial": {"max_age": "45s"}, "tcp": {"host": "192.168.56.20", "port": 22}})
     vm = cluster.vms[0]
     (change,) = guest_monitor.changes(cluster, vm, None)
-    line = "+ domain:web1:monitor = serial line within 45s; tcp 192.168.56.20:22"
+    line = "+ domain:web1:monitor = serial output within 45s; tcp 192.168.56.20:22"
     assert change.text() == line
     text = guest_monitor.script(cluster, vm)
     assert guest_monitor.changes(cluster, vm, text) == []
@@ -67,7 +67,7 @@ def test_cluster_runs_it_while_it_is_wanted(spec):
 
 
 def test_disk_cannot_take_the_programs_place(spec, example, changed):
-    with pytest.raises(Exception, match="monitor is a file of ours"):
+    with pytest.raises(Exception, match="the file name monitor is reserved"):
         load(changed(example("lab"), {"vms[0].disks[0].file": "monitor"}))
 
 

@@ -109,7 +109,7 @@ def test_a_restart_costs_only_where_somebody_is_plugged_in(example, changed):
 
 def test_what_the_pillar_does_not_want_is_an_error_with_what_it_wants(example):
     spec = load(example("networks_pools"))
-    with pytest.raises(InvalidInput, match=r"no network 'default'.*it wants: lan, san, between"):
+    with pytest.raises(InvalidInput, match=r"no network 'default'.*known: lan, san, between"):
         build.network(spec, "default")
     with pytest.raises(InvalidInput, match=r"no pool 'former'.*images, local, archive"):
         build.pool(spec, "former")

@@ -134,5 +134,5 @@ def test_a_comment_of_a_key_is_not_taken_along():
 
 @pytest.mark.parametrize("pillar", ["text", ["list"], None])
 def test_a_pillar_of_another_shape_is_an_error_in_words(pillar):
-    with pytest.raises(KvmhaError, match="kvmha_ssh of ha-host2: this is no mapping"):
+    with pytest.raises(KvmhaError, match="kvmha_ssh of ha-host2: expected a mapping"):
         migration_access.identities({"ha-host2": pillar})

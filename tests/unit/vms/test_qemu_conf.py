@@ -95,7 +95,7 @@ def test_the_last_of_equal_keys_is_the_one_that_counts():
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("user\n", "line 1: no setting: 'user'"),
+        ("user\n", "line 1: expected a setting, found 'user'"),
         ('\nuser = "open\n', "line 2: libvirt cannot read the value of user"),
         ('acl = [ "a",\n"b"\n', "line 1: libvirt cannot read the value of acl"),
     ],

@@ -110,8 +110,8 @@ def refuse_elsewhere(spec: ClusterSpec, paths: Iterable[str]) -> None:
     """Raise KvmhaError for the first of ``paths`` where no part of a domain may be."""
     for path in paths:
         if not may_be_at(spec, path):
-            hint = "name it in vms of the pillar, or move it below a filesystem of the cluster"
-            raise KvmhaError(f"{path}: a VM that is adopted has no file there", hint=hint)
+            hint = "add the file to vms in the pillar, or move it to a cluster filesystem"
+            raise KvmhaError(f"{path}: an adopted VM cannot have files in this location", hint=hint)
 
 
 def harmless(text: str) -> str:
@@ -176,7 +176,7 @@ def check(spec: ClusterSpec, root: Any, reach: Mapping[str, Mapping[str, Any]]) 
         lacking = [node for node, answer in reach.items() if name not in answer[f"{kind}s"]]
         if lacking:
             problems.append(
-                f"{kind} {name} is missing on {', '.join(lacking)} (hint: make it there)"
+                f"{kind} {name} is missing on {', '.join(lacking)} (hint: create it there)"
             )
     return problems
 
@@ -186,8 +186,8 @@ def added_disks(spec: ClusterSpec, vm: Vm, root: Any) -> list[str]:
     existing = {_target(disk) for disk in root.iterfind("devices/disk")}
     desired = {_target(disk) for disk in build.build(spec, vm).iterfind("devices/disk")}
     return [
-        f"{vm.name} has no {name}, which the pillar would give it (hint: number its disks in"
-        " the order of their bus, or make vms[].disks agree)"
+        f"{vm.name} has no disk {name}, but the pillar would add one (hint: name the disks of "
+        "each bus consecutively, or adjust vms[].disks)"
         for name in sorted(desired - existing)
     ]
 
@@ -201,8 +201,8 @@ def in_the_way(
         if node != host and (other.persistent or (other.runs and node not in other.hosts)):
             state = "runs" if other.runs else "is defined"
             problems.append(
-                f"{name} {state} on {node} too (hint: virsh undefine --keep-nvram {name} there,"
-                " once it is off)"
+                f"{name} {state} on {node} too (hint: on that node, shut it down and run virsh "
+                f"undefine --keep-nvram {name})"
             )
     here = observations[host]
     if here.saved:
@@ -213,11 +213,11 @@ def in_the_way(
     if here.snapshots:
         listed = ", ".join(here.snapshots)
         problems.append(
-            f"{name} has snapshots that libvirt keeps on {host}: {listed} (hint: virsh"
-            f" snapshot-delete --metadata {name} NAME)"
+            f"{name} has libvirt snapshots on {host}: {listed} (hint: virsh snapshot-delete "
+            f"--metadata {name} NAME)"
         )
     if live and here.persistent and not here.runs:
-        problems.append(f"{name} does not run on {host} (hint: leave out live)")
+        problems.append(f"{name} is not running on {host} (hint: omit live=True)")
     return problems
 
 
@@ -226,13 +226,17 @@ def plan(
 ) -> Plan:
     """Return the steps that are left to take ``vm`` from ``host`` under the cluster."""
     xml = Change(Action.CREATE, f"adopt:{vm.name}:xml", None, build.xml_path(spec, vm))
-    gone = Change(Action.DELETE, f"adopt:{vm.name}:definition", f"libvirt's own on {host}", None)
-    resource_text = f"vm-{vm.name}" + (" (unmanaged until it is seen to run)" if live else "")
+    gone = Change(
+        Action.DELETE, f"adopt:{vm.name}:definition", f"defined in libvirt on {host}", None
+    )
+    resource_text = f"vm-{vm.name}" + (
+        " (unmanaged until Pacemaker finds it running)" if live else ""
+    )
     resource = Change(Action.CREATE, f"adopt:{vm.name}:resource", None, resource_text)
     steps = []
     if here.persistent and here.runs and not live:
         limit = values.duration(vm.stop_timeout)
-        method = f"on {host}, by its power button, within {limit}"
+        method = f"graceful shutdown on {host}, timeout {limit}"
         address, cost = f"adopt:{vm.name}:shutdown", Disruption.RESOURCE_RESTART
         steps.append(Change(Action.RUN, address, None, method, cost))
     steps += [xml] if here.persistent or not here.placed else []
@@ -244,7 +248,7 @@ def plan(
         steps.append(Change(Action.UPDATE, address, False, True))
     base = fingerprint((host, here, live))
     if not steps:
-        return Plan((), base, (f"{vm.name} is adopted: vm-{vm.name} is the cluster's",))
+        return Plan((), base, (f"{vm.name} is adopted: the cluster manages it as vm-{vm.name}",))
     return Plan(tuple(steps), base, tuple(notes))
 
 
@@ -252,7 +256,7 @@ def notes(spec: ClusterSpec, vm: Vm, root: Any) -> list[str]:
     """Return what the domain XML takes from the pillar, from its next start on."""
     desired = domain_merge.merge(root, build.build(spec, vm))
     changes = domain.diff(vm.name, root, desired)
-    return [f"from its next start: {change.text()}" for change in changes]
+    return [f"at the next VM start: {change.text()}" for change in changes]
 
 
 def _unreachable(
@@ -263,29 +267,29 @@ def _unreachable(
     mounts = tuple(f"{filesystem.mount}/" for filesystem in spec.storage.filesystems)
     if not part.path.startswith("/"):
         yield (
-            f"{part.role} is {part.path}, no path (hint: only files and block devices can be"
-            " adopted; virsh domblklist shows them)"
+            f"{part.role} has an unsupported source {part.path} (hint: only files and block "
+            "devices can be adopted; see: virsh domblklist)"
         )
     elif not may_be_at(spec, part.path):
         yield (
-            f"{part.role}: {part.path} is not where all nodes see it (hint: move it to"
-            f" {' or '.join(mounts)} or to a disk of the SAN, then virsh edit)"
+            f"{part.role}: {part.path} is not on shared storage (hint: move it to "
+            f"{' or '.join(mounts)} or to a SAN disk, then update the path with virsh edit)"
         )
     elif lacking:
         yield (
-            f"{part.role}: {part.path} is missing on {', '.join(lacking)} (hint: move it to"
-            f" {' or '.join(mounts)} or to a disk of the SAN, then virsh edit)"
+            f"{part.role}: {part.path} is missing on {', '.join(lacking)} (hint: move it to "
+            f"{' or '.join(mounts)} or to a SAN disk, then update the path with virsh edit)"
         )
     elif part.format != "raw" and any(view.get("refers") for view in views.values()):
         yield (
-            f"{part.role}: {part.path} refers to another file (hint: make it stand alone, with the"
-            f" VM off: qemu-img rebase -f {part.format} -b '' {part.path})"
+            f"{part.role}: {part.path} refers to another file (hint: shut the VM down and flatten "
+            f"the image: qemu-img rebase -f {part.format} -b '' {part.path})"
         )
     elif part.shared and any(not view.get("block") for view in views.values()):
         if not part.path.startswith(mounts):
             yield (
-                f"{part.role}: {part.path} is a local file of each node (hint: move it to"
-                f" {' or '.join(mounts)}, then virsh edit)"
+                f"{part.role}: {part.path} is a local file on each node (hint: move it to "
+                f"{' or '.join(mounts)}, then update the path with virsh edit)"
             )
     elif part.shared:
         sizes = {view.get("size") for view in views.values()}
@@ -293,8 +297,8 @@ def _unreachable(
         stable = next(iter(views.values())).get("stable", "")
         if len(sizes) > 1 or len(serials) > 1 or not stable:
             yield (
-                f"{part.role}: {part.path} is not seen to be one disk of the SAN on all nodes"
-                " (hint: it needs the same name in /dev/disk/by-id, size and serial everywhere)"
+                f"{part.role}: {part.path} does not appear to be the same SAN disk on all nodes "
+                "(hint: its /dev/disk/by-id name, size and serial number must match on all nodes)"
             )
 
 

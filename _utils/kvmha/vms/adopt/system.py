@@ -91,14 +91,15 @@ def shut_down(
             runner.run([*_VIRSH, "shutdown", name], ok=(0, 1))
             on_progress(f"{name} was asked to shut down")
         pressed[0] += 1
-        return f"{name} still runs"
+        return f"{name} is still running"
 
     try:
         eventually(missing, timeout=timeout, interval=2)
     except TimedOut as error:
         raise TimedOut(
             f"{error}",
-            hint=f"shut it down from inside or by virsh destroy {name}, then run this again",
+            hint=f"shut down from inside the guest or run virsh destroy {name}, then repeat the "
+            "command",
         ) from None
 
 

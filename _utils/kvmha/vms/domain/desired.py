@@ -57,12 +57,12 @@ def find(spec: ClusterSpec, name: str) -> Vm:
     for vm in spec.vms:
         if vm.name == name:
             if spec.filesystem_of(vm) is None:
-                hint = "name one of storage.filesystems"
+                hint = "use a name from storage.filesystems"
                 problem = Problem(f"vms[{name}].filesystem", "there is no such filesystem", hint)
                 raise InvalidInput("spec", [problem])
             return vm
     known = ", ".join(vm.name for vm in spec.vms) or "none"
-    raise InvalidInput("vm", [Problem("vm", f"no VM is called {name!r}", f"known: {known}")])
+    raise InvalidInput("vm", [Problem("vm", f"there is no VM {name!r}", f"known: {known}")])
 
 
 def xml_path(spec: ClusterSpec, vm: Vm) -> str:
@@ -145,7 +145,7 @@ def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
     if not observed.mounted:
         filesystem = spec.filesystem_of(vm)
         mount = filesystem.mount if filesystem else "?"
-        notes.append(f"{mount} is not mounted here yet: what is on it is not known")
+        notes.append(f"{mount} is not mounted here yet, so its contents are unknown")
     if not observed.folder:
         changes.append(Change(Action.CREATE, f"domain:{vm.name}:folder", None, spec.folder_of(vm)))
     changes += [
@@ -185,15 +185,21 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
             cost = Disruption.DATA_LOSS if lost else Disruption.NONE
             description = _describe_disk(disk)
             if lost:
-                notes.append(f"{path} is gone, though the VM had it: restore it if you can")
+                notes.append(
+                    f"{path} is a disk of the VM but no longer exists: restore it if you can"
+                )
             address = f"domain:{vm.name}:file[{disk.file}]"
             changes.append(Change(Action.CREATE, address, None, description, cost))
             continue
         if image.format != disk.format:
-            notes.append(f"{path} is {image.format}, not {disk.format}: kept as it is")
+            notes.append(f"{path} is {image.format}, not {disk.format}: left unchanged")
         if image.size != disk.size:
             have, want = values.size(image.size), values.size(disk.size)
-            fate = "it grows where the VM runs" if image.size < disk.size else "no disk shrinks"
+            fate = (
+                "the node that runs the VM will grow it"
+                if image.size < disk.size
+                else "disks cannot shrink"
+            )
             notes.append(f"{path} has {have}, not {want}: {fate}")
     return changes
 
@@ -215,7 +221,7 @@ def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Ch
     was, now = domain_merge.owned(old), domain_merge.owned(new)
     if was == now:
         return []
-    description = f"{len(now)} values, {len(now - was)} of them newly"
+    description = f"{len(now)} values, {len(now - was)} of them new"
     address = f"domain:{vm.name}:metadata.owned"
     return [Change(Action.UPDATE, address, f"{len(was)} values", description)]
 

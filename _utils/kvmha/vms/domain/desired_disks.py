@@ -171,10 +171,10 @@ def changes(
     if installs(vm, observed, files=files):
         medium = vm.install.iso or vm.install.kernel
         limit = values.duration(vm.install.timeout)
-        description = f"run {medium} until it ends, within {limit}"
+        description = f"install from {medium}, timeout {limit}"
         planned.append(Change(Action.RUN, f"domain:{vm.name}:install", None, description))
     elif vm.install.is_wanted and observed.install != FINISHED:
-        notes.append(f"{vm.name}: its disks were there before: nothing is installed on them")
+        notes.append(f"{vm.name}: installation skipped because its disks already exist")
     if observed.seed != observed.wanted_seed:
         planned.append(_seed_change(vm, observed))
     return planned
@@ -205,17 +205,22 @@ def _block_change(
     address = f"domain:{vm.name}:{kind}[{disk.place}]"
     if block.size and block.size < disk.size:
         have, want = values.size(block.size), values.size(disk.size)
-        raise KvmhaError(f"{path} has {have}, not {want}", hint=f"is it the right {kind}?")
+        raise KvmhaError(
+            f"{path} has {have}, expected at least {want}",
+            hint=f"check that the pillar names the right {kind} and size",
+        )
     if disk.existing:
         if disk.volume and not block.size:
-            notes.append(f"{path} is not active here: taken as it is")
+            notes.append(f"{path} is not active here and is used unchecked")
         return []
     if not block.size:
-        notes.append(f"{path} is not seen here yet: what it carries is looked at before writing")
+        notes.append(f"{path} is not visible here yet; it will be checked for data before writing")
     signatures = block.signatures
     if block.record in (STARTED, FILLED):
-        notes.append(f"{path}: an earlier run was cut short: begun again")
-    reason = f"{path} carries {consent.described(signatures)} (existing: true would keep that)"
+        notes.append(f"{path}: an earlier run was interrupted; starting over")
+    reason = (
+        f"{path} contains {consent.described(signatures)} (set existing: true to keep the data)"
+    )
     refused.append(consent.foreign(path, signatures, spec.consent.overwrite, block.stamp, reason))
     description = f"from {disk.source}" if disk.source else "empty"
     old = consent.described(signatures) or None

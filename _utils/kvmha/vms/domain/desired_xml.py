@@ -33,7 +33,7 @@ def export(root: domain.Element) -> dict[str, Any]:
     memory = root.find("memory")
     size = None if memory is None else domain_defaults.size_of(memory)
     if size is None:
-        problems.append(Problem("memory", "is missing or no size", "write it in KiB"))
+        problems.append(Problem("memory", "is missing or not a valid size", "specify it in KiB"))
     item["memory"] = values.size(size or 1024)
     item["vcpus"] = int(root.findtext("vcpu") or 1)
     kind = root.get("type", "kvm")
@@ -51,7 +51,7 @@ def export(root: domain.Element) -> dict[str, Any]:
     item["domain"] = {"whole": True, **settings}
     _, more = read_part(Vm, item)
     if problems := [*problems, *more]:
-        raise InvalidInput("the domain, for its export,", problems)
+        raise InvalidInput("the domain to export", problems)
     return item
 
 

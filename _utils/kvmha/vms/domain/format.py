@@ -37,7 +37,9 @@ def parse(text: str, *, where: str = "domain XML") -> Element:
     hint = "repair the file, or move it away"
     root = xml_text.parse(text, where, hint=hint, remove_blank_text=True)
     if root.getroottree().docinfo.doctype:
-        raise KvmhaError(f"{where} has a DOCTYPE", hint="take it out: libvirt writes none")
+        raise KvmhaError(
+            f"{where} has a DOCTYPE", hint="remove the DOCTYPE; libvirt never writes one"
+        )
     if root.tag != "domain":
         raise KvmhaError(f"{where} describes a <{root.tag}>, not a <domain>")
     return root

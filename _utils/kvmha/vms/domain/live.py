@@ -44,7 +44,7 @@ class Live:
 
     def added_to(self, todo: Plan, name: str) -> Plan:
         """Return ``todo`` with what VM ``name`` takes at once; the rest waits for its start."""
-        notes = (f"when it next starts: {change.text()}" for change in self.rest)
+        notes = (f"at the next VM start: {change.text()}" for change in self.rest)
         pending = (name,) if self.rest else ()
         changes = (*todo.changes, *self.changes)
         return replace(todo, changes=changes, pending=pending).noted(*notes)

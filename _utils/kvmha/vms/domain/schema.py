@@ -25,94 +25,107 @@ Scalar = str | int | bool
 
 @vocabulary(frozen=True)
 class MaxMemory:
-    """``vms[].domain.max_memory``: how far memory can be plugged in."""
+    """``vms[].domain.max_memory``: limits for memory hotplug."""
 
-    size: int = field("size", "All memory.", xml="#", example="16GiB")
-    slots: str | None = xml_value("Slots for it.", "@slots", 4)
+    size: int = field(
+        "size", "Maximum memory, including hotplugged memory.", xml="#", example="16GiB"
+    )
+    slots: str | None = xml_value("Number of memory slots.", "@slots", 4)
 
 
 @vocabulary(frozen=True)
 class Domain:
-    """``vms[].domain``: all that libvirt can say of a domain; its name, memory and number of
-    processors are those of the VM.
+    """``vms[].domain``: libvirt domain settings. The name, memory size and number of virtual CPUs
+    come from the VM's own keys.
     """
 
     whole: bool = field(
         "boolean",
-        "What is said here is all: the shorthand adds no defaults of its own, such as ACPI, a "
-        "serial line, a balloon. What an export writes.",
+        "Treat these settings as complete: add no defaults such as ACPI, a serial port or a "
+        "memory balloon. An export sets this key.",
         default=False,
         example=True,
     )
-    type: str | None = xml_value("Hypervisor, if not that of the VM.", "@type", "xen")
+    type: str | None = xml_value("Hypervisor. Default: the VM's `type`.", "@type", "xen")
     uuid: str | None = xml_value(
-        "Identity in a new XML; absent: derived, with `whole` libvirt's. One that stands is kept.",
+        "UUID for a new domain; an existing UUID is kept. Default: derived by kvmha, or chosen "
+        "by libvirt if `whole` is set.",
         "uuid#",
         "c7a5fdbd-cdaf-9455-926a-d65c16db1809",
     )
     genid: str | None = xml_value(
-        "Identity of this incarnation.", "genid#", "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e"
+        "VM generation ID.", "genid#", "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e"
     )
-    title: str | None = xml_value("Short text for people.", "title#", "Books")
+    title: str | None = xml_value("Short description.", "title#", "Books")
     description: str | None = xml_value(
-        "Text for people.", "description#", "accounting of branch 7"
+        "Long description.", "description#", "accounting of branch 7"
     )
     metadata: tuple[str, ...] = field(
         "word",
-        "XML of other programs, each with its namespace.",
+        "XML metadata of other applications, each element with its own namespace.",
         xml="metadata/*",
         many=True,
         default=(),
         example=["<note xmlns='urn:example'>moved</note>"],
     )
-    max_memory: MaxMemory | None = part("How far memory can grow.", "maxMemory", MaxMemory)
+    max_memory: MaxMemory | None = part("Limits for memory hotplug.", "maxMemory", MaxMemory)
     current_memory: int | None = size(
-        "Memory that the balloon leaves to the guest; absent: all.", "currentMemory", "2GiB"
+        "Memory that the balloon leaves to the guest. Default: all of `memory`.",
+        "currentMemory",
+        "2GiB",
     )
     dump_core: str | None = switch(
-        "Whether memory is part of a core dump of the host's process.", "memory@dumpCore", off=True
+        "Include guest memory in core dumps of the QEMU process.", "memory@dumpCore", off=True
     )
     memory_backing: MemoryBacking | None = part(
-        "What memory stands on.", "memoryBacking", MemoryBacking
+        "How host memory backs guest memory.", "memoryBacking", MemoryBacking
     )
-    memtune: MemTune | None = part("Limits of the host's process.", "memtune", MemTune)
+    memtune: MemTune | None = part("Memory limits of the QEMU process.", "memtune", MemTune)
     vcpu: Mapping[str, Scalar] = attributes(
-        "Options of the processors: how many are there at the start, where on the host they run.",
+        "vCPU options, such as the number enabled at startup and their placement on the host.",
         "vcpu",
         {"placement": "static", "cpuset": "0-3", "current": 2},
     )
     vcpus: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Processors one by one.", "vcpus/vcpu", {"id": 0, "enabled": "yes", "hotpluggable": "no"}
+        "State of individual vCPUs.",
+        "vcpus/vcpu",
+        {"id": 0, "enabled": "yes", "hotpluggable": "no"},
     )
-    iothreads: str | None = xml_value("Threads for disks.", "iothreads#", 2)
+    iothreads: str | None = xml_value("Number of I/O threads.", "iothreads#", 2)
     iothread_ids: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Their ids.", "iothreadids/iothread", {"id": 1}
+        "IDs of the I/O threads.", "iothreadids/iothread", {"id": 1}
     )
-    cputune: CpuTune | None = part("Where processors run, and how much.", "cputune", CpuTune)
-    numatune: NumaTune | None = part("Where memory is from.", "numatune", NumaTune)
+    cputune: CpuTune | None = part("CPU pinning and scheduling.", "cputune", CpuTune)
+    numatune: NumaTune | None = part(
+        "Host NUMA nodes to allocate memory from.", "numatune", NumaTune
+    )
     partition: str | None = xml_value(
-        "Cgroup of the host that it is in.", "resource/partition#", "/machine/production"
+        "Resource partition (cgroup) on the host.", "resource/partition#", "/machine/production"
     )
-    sysinfo: Sysinfo | None = part("What the firmware tells of the machine.", "sysinfo", Sysinfo)
-    os: Os | None = part("Machine, firmware, what it boots.", "os", Os)
-    features: Features | None = part("What the machine has.", "features", Features)
-    cpu: Cpu | None = part("Model of the processor.", "cpu", Cpu)
-    clock: Clock | None = part("Time.", "clock", Clock)
-    on_poweroff: str | None = xml_value("What follows a power-off.", "on_poweroff#", "destroy")
-    on_reboot: str | None = xml_value("What follows a reboot.", "on_reboot#", "restart")
-    on_crash: str | None = xml_value("What follows a crash.", "on_crash#", "destroy")
+    sysinfo: Sysinfo | None = part(
+        "System information that the firmware reports.", "sysinfo", Sysinfo
+    )
+    os: Os | None = part("Machine type, firmware and boot settings.", "os", Os)
+    features: Features | None = part("Hypervisor features.", "features", Features)
+    cpu: Cpu | None = part("CPU model and topology.", "cpu", Cpu)
+    clock: Clock | None = part("Clock and timers.", "clock", Clock)
+    on_poweroff: str | None = xml_value(
+        "Action when the guest powers off.", "on_poweroff#", "destroy"
+    )
+    on_reboot: str | None = xml_value("Action when the guest reboots.", "on_reboot#", "restart")
+    on_crash: str | None = xml_value("Action when the guest crashes.", "on_crash#", "destroy")
     on_lockfailure: str | None = xml_value(
-        "What follows the loss of its disks' lease.", "on_lockfailure#", "poweroff"
+        "Action when the disk locks are lost.", "on_lockfailure#", "poweroff"
     )
     suspend_to_mem: Mapping[str, Scalar] = attributes(
-        "Sleep.", "pm/suspend-to-mem", {"enabled": "no"}
+        "Allow suspend to RAM (S3).", "pm/suspend-to-mem", {"enabled": "no"}
     )
     suspend_to_disk: Mapping[str, Scalar] = attributes(
-        "Hibernation.", "pm/suspend-to-disk", {"enabled": "no"}
+        "Allow suspend to disk (S4).", "pm/suspend-to-disk", {"enabled": "no"}
     )
     perf: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Events that are counted.", "perf/event", {"name": "cmt", "enabled": "yes"}
+        "Performance monitoring events.", "perf/event", {"name": "cmt", "enabled": "yes"}
     )
     devices: Devices | None = part("Devices.", "devices", Devices)
-    seclabels: tuple[SecLabel, ...] = parts("Confinement on the host.", "seclabel", SecLabel)
+    seclabels: tuple[SecLabel, ...] = parts("Security labels.", "seclabel", SecLabel)
     raw: tuple[str, ...] = raw()

@@ -22,56 +22,70 @@ Scalar = str | int | bool
 
 @vocabulary(frozen=True)
 class MemoryBacking:
-    """``vms[].domain.memory_backing``: what memory of the host it stands on."""
+    """``vms[].domain.memory_backing``: how host memory backs guest memory."""
 
-    hugepages: bool = flag("Huge pages of the host's default size.", "hugepages")
+    hugepages: bool = flag("Use huge pages of the host's default size.", "hugepages")
     pages: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Huge pages of this size.",
+        "Huge page sizes to use.",
         "hugepages/page",
         {"size": 1, "unit": "GiB", "nodeset": 0},
     )
-    nosharepages: bool = flag("Do not merge equal pages (KSM).", "nosharepages")
-    locked: bool = flag("Never swap it out.", "locked")
-    discard: bool = flag("Forget its content at the end.", "discard")
-    source: str | None = xml_value("file, anonymous or memfd.", "source@type", "memfd")
-    access: str | None = xml_value("shared or private.", "access@mode", "shared")
+    nosharepages: bool = flag("Do not merge identical pages (KSM).", "nosharepages")
+    locked: bool = flag("Never swap out guest memory.", "locked")
+    discard: bool = flag("Discard the memory contents at shutdown.", "discard")
+    source: str | None = xml_value(
+        "Memory source: file, anonymous or memfd.", "source@type", "memfd"
+    )
+    access: str | None = xml_value("Access mode: shared or private.", "access@mode", "shared")
     allocation: Mapping[str, Scalar] = attributes(
-        "When it is taken.", "allocation", {"mode": "immediate"}
+        "When the memory is allocated.", "allocation", {"mode": "immediate"}
     )
 
 
 @vocabulary(frozen=True)
 class MemTune:
-    """``vms[].domain.memtune``: limits of the host's process."""
+    """``vms[].domain.memtune``: memory limits of the QEMU process."""
 
-    hard_limit: int | None = size("Most memory.", "hard_limit", "5GiB")
-    soft_limit: int | None = size("Memory when the host is short of it.", "soft_limit")
-    swap_hard_limit: int | None = size("Most memory and swap.", "swap_hard_limit", "6GiB")
+    hard_limit: int | None = size("Maximum memory.", "hard_limit", "5GiB")
+    soft_limit: int | None = size("Limit when the host is short of memory.", "soft_limit")
+    swap_hard_limit: int | None = size("Maximum memory plus swap.", "swap_hard_limit", "6GiB")
     raw: tuple[str, ...] = raw()
 
 
 @vocabulary(frozen=True)
 class CpuTune:
-    """``vms[].domain.cputune``: where processors run, and how much."""
+    """``vms[].domain.cputune``: CPU pinning and scheduling."""
 
-    shares: str | None = xml_value("Weight.", "shares#", 2048)
-    period: str | None = xml_value("Period in microseconds.", "period#", 100000)
-    quota: str | None = xml_value("Microseconds a period, for each processor.", "quota#", 50000)
-    global_period: str | None = xml_value("Period for all.", "global_period#", 100000)
-    global_quota: str | None = xml_value("Microseconds a period, for all.", "global_quota#", 200000)
-    emulator_period: str | None = xml_value("Period of the emulator.", "emulator_period#", 100000)
-    emulator_quota: str | None = xml_value("Microseconds of the emulator.", "emulator_quota#", -1)
+    shares: str | None = xml_value("CPU weight relative to other VMs.", "shares#", 2048)
+    period: str | None = xml_value("Period for `quota`, in microseconds.", "period#", 100000)
+    quota: str | None = xml_value(
+        "CPU time per period for each vCPU, in microseconds.", "quota#", 50000
+    )
+    global_period: str | None = xml_value(
+        "Period for `global_quota`, in microseconds.", "global_period#", 100000
+    )
+    global_quota: str | None = xml_value(
+        "CPU time per period for the whole VM, in microseconds.", "global_quota#", 200000
+    )
+    emulator_period: str | None = xml_value(
+        "Period for `emulator_quota`, in microseconds.", "emulator_period#", 100000
+    )
+    emulator_quota: str | None = xml_value(
+        "CPU time per period for the emulator, in microseconds.", "emulator_quota#", -1
+    )
     vcpupins: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Processors of the host that one of the guest runs on.",
+        "Host CPUs that each vCPU is pinned to.",
         "vcpupin",
         {"vcpu": 0, "cpuset": "2-3"},
     )
-    emulatorpin: str | None = xml_value("Processors for the emulator.", "emulatorpin@cpuset", "0-1")
+    emulatorpin: str | None = xml_value(
+        "Host CPUs that the emulator is pinned to.", "emulatorpin@cpuset", "0-1"
+    )
     iothreadpins: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Processors for threads of disks.", "iothreadpin", {"iothread": 1, "cpuset": 1}
+        "Host CPUs that each I/O thread is pinned to.", "iothreadpin", {"iothread": 1, "cpuset": 1}
     )
     vcpuscheds: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Scheduler of processors, one by one as libvirt writes them.",
+        "Scheduler settings, one entry per vCPU, as libvirt writes them.",
         "vcpusched",
         {"vcpus": 0, "scheduler": "fifo", "priority": 1},
     )
@@ -80,48 +94,62 @@ class CpuTune:
 
 @vocabulary(frozen=True)
 class NumaTune:
-    """``vms[].domain.numatune``: which nodes of the host memory is from."""
+    """``vms[].domain.numatune``: the host NUMA nodes to allocate memory from."""
 
     memory: Mapping[str, Scalar] = attributes(
-        "For all of it.", "memory", {"mode": "strict", "nodeset": "0-1"}
+        "Allocation policy for all guest memory.", "memory", {"mode": "strict", "nodeset": "0-1"}
     )
     memnodes: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "For one node of the guest.", "memnode", {"cellid": 0, "mode": "strict", "nodeset": 0}
+        "Allocation policy for each guest NUMA node.",
+        "memnode",
+        {"cellid": 0, "mode": "strict", "nodeset": 0},
     )
 
 
 @vocabulary(frozen=True)
 class NumaCell:
-    """``vms[].domain.cpu.numa[]``: a node of the guest."""
+    """``vms[].domain.cpu.numa[]``: a NUMA node of the guest."""
 
     more: Mapping[str, Scalar] = more({"id": 0, "cpus": "0-1", "memory": 2, "unit": "GiB"})
     distances: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "How far other nodes are.", "distances/sibling", {"id": 1, "value": 20}
+        "Distances to the other NUMA nodes.", "distances/sibling", {"id": 1, "value": 20}
     )
 
 
 @vocabulary(frozen=True)
 class Cpu:
-    """``vms[].domain.cpu``: the processor that the guest sees."""
+    """``vms[].domain.cpu``: the CPU model and topology that the guest sees."""
 
     mode: str | None = xml_value(
-        "host-passthrough, host-model, maximum or custom.", "@mode", "host-model"
+        "CPU mode: host-passthrough, host-model, maximum or custom.", "@mode", "host-model"
     )
-    match: str | None = xml_value("minimum, exact or strict.", "@match", "exact")
-    check: str | None = xml_value("none, partial or full.", "@check", "partial")
-    migratable: str | None = switch("Leave out what hinders migration.", "@migratable")
-    model: str | None = xml_value("Model.", "model#", "Cascadelake-Server")
-    fallback: str | None = xml_value("forbid or allow another model.", "model@fallback", "forbid")
-    vendor_id: str | None = xml_value("Vendor that it shows.", "model@vendor_id", "GenuineIntel")
-    vendor: str | None = xml_value("Vendor of the host it needs.", "vendor#", "Intel")
+    match: str | None = xml_value(
+        "How the model must match: minimum, exact or strict.", "@match", "exact"
+    )
+    check: str | None = xml_value(
+        "CPU compatibility check: none, partial or full.", "@check", "partial"
+    )
+    migratable: str | None = switch("Omit CPU features that block migration.", "@migratable")
+    model: str | None = xml_value("CPU model.", "model#", "Cascadelake-Server")
+    fallback: str | None = xml_value(
+        "Fallback to a similar model: allow or forbid.", "model@fallback", "forbid"
+    )
+    vendor_id: str | None = xml_value(
+        "Vendor ID that the guest sees.", "model@vendor_id", "GenuineIntel"
+    )
+    vendor: str | None = xml_value("Required vendor of the host CPU.", "vendor#", "Intel")
     topology: Mapping[str, Scalar] = attributes(
-        "Sockets, cores, threads.", "topology", {"sockets": 1, "dies": 1, "cores": 2, "threads": 2}
+        "Number of sockets, cores and threads.",
+        "topology",
+        {"sockets": 1, "dies": 1, "cores": 2, "threads": 2},
     )
-    cache: Mapping[str, Scalar] = attributes("Cache.", "cache", {"mode": "passthrough"})
+    cache: Mapping[str, Scalar] = attributes(
+        "CPU cache settings.", "cache", {"mode": "passthrough"}
+    )
     maxphysaddr: Mapping[str, Scalar] = attributes(
-        "Bits of an address.", "maxphysaddr", {"mode": "passthrough"}
+        "Physical address size.", "maxphysaddr", {"mode": "passthrough"}
     )
     features: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Features.", "feature", {"policy": "require", "name": "vmx"}
+        "CPU features to enable or disable.", "feature", {"policy": "require", "name": "vmx"}
     )
-    numa: tuple[NumaCell, ...] = parts("Nodes of the guest.", "numa/cell", NumaCell)
+    numa: tuple[NumaCell, ...] = parts("NUMA nodes of the guest.", "numa/cell", NumaCell)

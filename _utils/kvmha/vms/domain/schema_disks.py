@@ -25,11 +25,11 @@ Scalar = str | int | bool
 
 @vocabulary(frozen=True)
 class DiskAuth:
-    """``...auth``: who the host says it is, to the storage; the secret is libvirt's own."""
+    """``...auth``: credentials for the storage server, using a libvirt secret."""
 
-    username: str | None = xml_value("User.", "@username", "libvirt")
+    username: str | None = xml_value("User name.", "@username", "libvirt")
     secret: Mapping[str, Scalar] = attributes(
-        "Which secret of libvirt's.",
+        "Reference to a libvirt secret.",
         "secret",
         {"type": "ceph", "uuid": "457eb676-33da-42ec-9a8c-9293d545c337"},
     )
@@ -37,21 +37,21 @@ class DiskAuth:
 
 @vocabulary(frozen=True)
 class DiskSource:
-    """``vms[].domain.devices.disks[].source``: where its content is."""
+    """``vms[].domain.devices.disks[].source``: the storage that backs the disk."""
 
-    file: str | None = xml_value("File.", "@file", "/srv/vmstore/web1/disk0.raw")
-    dev: str | None = xml_value("Device of the host.", "@dev", "/dev/disk/by-id/scsi-web1")
-    dir: str | None = xml_value("Folder of the host.", "@dir", "/srv/share")
-    pool: str | None = xml_value("libvirt's storage pool.", "@pool", "vms")
-    volume: str | None = xml_value("Volume in it.", "@volume", "web1.qcow2")
+    file: str | None = xml_value("Image file.", "@file", "/srv/vmstore/web1/disk0.raw")
+    dev: str | None = xml_value("Block device on the host.", "@dev", "/dev/disk/by-id/scsi-web1")
+    dir: str | None = xml_value("Directory on the host.", "@dir", "/srv/share")
+    pool: str | None = xml_value("libvirt storage pool.", "@pool", "vms")
+    volume: str | None = xml_value("Volume in the pool.", "@volume", "web1.qcow2")
     protocol: str | None = xml_value("Protocol of a network disk.", "@protocol", "rbd")
-    name: str | None = xml_value("Its name there.", "@name", "vms/web1")
+    name: str | None = xml_value("Name of the network disk on its server.", "@name", "vms/web1")
     hosts: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
-        "Servers.", "host", {"name": "mon1", "port": 6789}
+        "Storage servers.", "host", {"name": "mon1", "port": 6789}
     )
-    auth: DiskAuth | None = part("Who the host says it is.", "auth", DiskAuth)
+    auth: DiskAuth | None = part("Credentials for the storage server.", "auth", DiskAuth)
     initiator: str | None = xml_value(
-        "Name of the initiator.", "initiator/iqn@name", "iqn.2026-01.example:host"
+        "iSCSI initiator name.", "initiator/iqn@name", "iqn.2026-01.example:host"
     )
     more: Mapping[str, Scalar] = more({"startupPolicy": "optional"})
     raw: tuple[str, ...] = raw()
@@ -59,38 +59,36 @@ class DiskSource:
 
 @vocabulary(frozen=True)
 class DomainDisk:
-    """``vms[].domain.devices.disks[]``: a disk, as libvirt says it. ``target: {dev: }`` is what
-    tells it from others.
-    """
+    """``vms[].domain.devices.disks[]``: a disk, identified by ``target.dev``."""
 
     type: str | None = xml_value(
-        "file, block, network, volume, dir, nvme, vhostuser.", "@type", "block"
+        "Source type: file, block, network, volume, dir, nvme or vhostuser.", "@type", "block"
     )
-    device: str | None = xml_value("disk, cdrom, floppy or lun.", "@device", "cdrom")
+    device: str | None = xml_value("Device type: disk, cdrom, floppy or lun.", "@device", "cdrom")
     driver: Mapping[str, Scalar] = driver(
         {"name": "qemu", "type": "raw", "cache": "none", "io": "native", "discard": "unmap"}
     )
-    source: DiskSource | None = part("Where its content is.", "source", DiskSource)
+    source: DiskSource | None = part("Storage that backs the disk.", "source", DiskSource)
     target: Mapping[str, Scalar] = attributes(
-        "Where the guest sees it.", "target", {"dev": "vda", "bus": "virtio"}
+        "Device name and bus in the guest.", "target", {"dev": "vda", "bus": "virtio"}
     )
-    auth: DiskAuth | None = part("Who the host says it is.", "auth", DiskAuth)
+    auth: DiskAuth | None = part("Credentials for the storage server.", "auth", DiskAuth)
     serial: str | None = xml_value("Serial number.", "serial#", "WEB1-0")
-    wwn: str | None = xml_value("World wide name.", "wwn#", "5000c50015ea71ad")
-    vendor: str | None = xml_value("Vendor that it shows.", "vendor#", "SUSE")
-    product: str | None = xml_value("Product that it shows.", "product#", "disk")
-    readonly: bool = flag("It cannot be written.", "readonly")
-    shareable: bool = flag("Several domains write it.", "shareable")
+    wwn: str | None = xml_value("World Wide Name (WWN).", "wwn#", "5000c50015ea71ad")
+    vendor: str | None = xml_value("Vendor name that the guest sees.", "vendor#", "SUSE")
+    product: str | None = xml_value("Product name that the guest sees.", "product#", "disk")
+    readonly: bool = flag("Make the disk read-only.", "readonly")
+    shareable: bool = flag("Allow several VMs to write to the disk.", "shareable")
     boot: Mapping[str, Scalar] = boot()
     iotune: Mapping[str, Scalar] = field(
         "scalars",
-        "Limits.",
+        "I/O limits.",
         xml="iotune/*#",
         default=dict,
         example={"total_iops_sec": 500, "total_bytes_sec": 104857600},
     )
     blockio: Mapping[str, Scalar] = attributes(
-        "Sizes of its blocks.", "blockio", {"logical_block_size": 512, "physical_block_size": 4096}
+        "Block sizes.", "blockio", {"logical_block_size": 512, "physical_block_size": 4096}
     )
     alias: str | None = alias()
     address: Mapping[str, Scalar] = address()
@@ -100,28 +98,34 @@ class DomainDisk:
 
 @vocabulary(frozen=True)
 class Lease:
-    """``vms[].domain.devices.leases[]``: a lease that it must get before it runs."""
+    """``vms[].domain.devices.leases[]``: a lease that the VM must acquire before it starts."""
 
     lockspace: str | None = xml_value("Lockspace.", "lockspace#", "vms")
     key: str | None = xml_value("Key.", "key#", "web1")
     target: Mapping[str, Scalar] = attributes(
-        "Where it is.", "target", {"path": "/srv/vmstore/leases", "offset": 1048576}
+        "Location of the lease.", "target", {"path": "/srv/vmstore/leases", "offset": 1048576}
     )
 
 
 @vocabulary(frozen=True)
 class SharedFolder:
-    """``vms[].domain.devices.filesystems[]``: a folder of the host that the guest mounts."""
+    """``vms[].domain.devices.filesystems[]``: a host directory that the guest can mount."""
 
-    type: str | None = xml_value("mount, template, file, block, ram, bind.", "@type", "mount")
-    accessmode: str | None = xml_value("Who owns new files.", "@accessmode", "passthrough")
+    type: str | None = xml_value(
+        "Source type: mount, template, file, block, ram or bind.", "@type", "mount"
+    )
+    accessmode: str | None = xml_value(
+        "Access mode, which determines the owner of new files.", "@accessmode", "passthrough"
+    )
     driver: Mapping[str, Scalar] = driver({"type": "virtiofs", "queue": 1024})
     binary: str | None = xml_value(
-        "Program that serves it.", "binary@path", "/usr/libexec/virtiofsd"
+        "Daemon that serves the filesystem.", "binary@path", "/usr/libexec/virtiofsd"
     )
-    source: Mapping[str, Scalar] = attributes("Folder.", "source", {"dir": "/srv/share"})
-    target: str | None = xml_value("Name under which it is mounted.", "target@dir", "share")
-    readonly: bool = flag("It cannot be written.", "readonly")
+    source: Mapping[str, Scalar] = attributes(
+        "Directory on the host.", "source", {"dir": "/srv/share"}
+    )
+    target: str | None = xml_value("Mount tag in the guest.", "target@dir", "share")
+    readonly: bool = flag("Make the filesystem read-only.", "readonly")
     alias: str | None = alias()
     address: Mapping[str, Scalar] = address()
     more: Mapping[str, Scalar] = more({"fmode": "0644"})

@@ -24,10 +24,10 @@ Scalar = str | int | bool
 
 @vocabulary(frozen=True)
 class VirtualPort:
-    """``...interfaces[].virtualport``: how a switch knows it."""
+    """``...interfaces[].virtualport``: switch port settings."""
 
     type: str | None = xml_value(
-        "openvswitch, 802.1Qbg, 802.1Qbh, midonet.", "@type", "openvswitch"
+        "Port type: openvswitch, 802.1Qbg, 802.1Qbh or midonet.", "@type", "openvswitch"
     )
     parameters: Mapping[str, Scalar] = attributes(
         "Parameters.", "parameters", {"interfaceid": "09b11c53-8b5c-4eeb-8f00-d84eaa0aaa4f"}
@@ -36,17 +36,17 @@ class VirtualPort:
 
 @vocabulary(frozen=True)
 class Vlan:
-    """``...interfaces[].vlan``: VLANs that it is in."""
+    """``...interfaces[].vlan``: the VLANs of the interface."""
 
-    trunk: str | None = consent("Several of them, tagged.", "@trunk")
-    tags: tuple[Mapping[str, Scalar], ...] = attributes_of_each("Tags.", "tag", {"id": 42})
+    trunk: str | None = consent("Use the interface as a VLAN trunk.", "@trunk")
+    tags: tuple[Mapping[str, Scalar], ...] = attributes_of_each("VLAN tags.", "tag", {"id": 42})
 
 
 @vocabulary(frozen=True)
 class FilterRef:
-    """``...interfaces[].filterref``: libvirt's filter of its traffic."""
+    """``...interfaces[].filterref``: the libvirt network filter of the interface."""
 
-    filter: str | None = xml_value("Name.", "@filter", "clean-traffic")
+    filter: str | None = xml_value("Name of the filter.", "@filter", "clean-traffic")
     parameters: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
         "Parameters.", "parameter", {"name": "IP", "value": "192.168.56.201"}
     )
@@ -54,35 +54,38 @@ class FilterRef:
 
 @vocabulary(frozen=True)
 class DomainInterface:
-    """``vms[].domain.devices.interfaces[]``: a network card, as libvirt says it. Its ``mac``
-    tells it from others; without one it is laid over the first that is like it.
+    """``vms[].domain.devices.interfaces[]``: a network interface, identified by ``mac``. Without
+    ``mac``, the entry is merged into the first matching interface.
     """
 
     type: str | None = xml_value(
-        "bridge, network, direct (macvtap), ethernet, user, hostdev, vdpa, vhostuser.",
+        "Interface type: bridge, network, direct (macvtap), ethernet, user, hostdev, vdpa or "
+        "vhostuser.",
         "@type",
         "direct",
     )
-    mac: str | None = xml_value("Address.", "mac@address", "52:54:00:12:34:56")
+    mac: str | None = xml_value("MAC address.", "mac@address", "52:54:00:12:34:56")
     source: Mapping[str, Scalar] = attributes(
-        "What it is plugged into.", "source", {"dev": "eth1", "mode": "bridge"}
+        "Bridge, network or device to connect to.", "source", {"dev": "eth1", "mode": "bridge"}
     )
-    virtualport: VirtualPort | None = part("How a switch knows it.", "virtualport", VirtualPort)
+    virtualport: VirtualPort | None = part("Switch port settings.", "virtualport", VirtualPort)
     vlan: Vlan | None = part("VLANs.", "vlan", Vlan)
-    target: Mapping[str, Scalar] = attributes("Its name on the host.", "target", {"dev": "web1-0"})
+    target: Mapping[str, Scalar] = attributes(
+        "Interface name on the host.", "target", {"dev": "web1-0"}
+    )
     model: str | None = xml_value("Model.", "model@type", "virtio")
     driver: Mapping[str, Scalar] = driver({"name": "vhost", "queues": 4})
-    filterref: FilterRef | None = part("Filter.", "filterref", FilterRef)
-    mtu: str | None = xml_value("Largest frame.", "mtu@size", 9000)
-    link: str | None = xml_value("up or down.", "link@state", "up")
-    isolated: str | None = consent("Talk with the host's uplink alone.", "port@isolated")
+    filterref: FilterRef | None = part("Network filter.", "filterref", FilterRef)
+    mtu: str | None = xml_value("MTU in bytes.", "mtu@size", 9000)
+    link: str | None = xml_value("Link state: up or down.", "link@state", "up")
+    isolated: str | None = consent("Block traffic to other isolated ports.", "port@isolated")
     inbound: Mapping[str, Scalar] = attributes(
-        "Limit of what comes in, KiB a second.",
+        "Inbound bandwidth limit, in KiB per second.",
         "bandwidth/inbound",
         {"average": 1000, "peak": 5000},
     )
     outbound: Mapping[str, Scalar] = attributes(
-        "Limit of what goes out.", "bandwidth/outbound", {"average": 1000}
+        "Outbound bandwidth limit, in KiB per second.", "bandwidth/outbound", {"average": 1000}
     )
     rom: Mapping[str, Scalar] = attributes("Option ROM.", "rom", {"bar": "off"})
     boot: Mapping[str, Scalar] = boot()

@@ -67,7 +67,7 @@ def more(example: Any = None) -> Any:
     """Return the field ``more``: attributes that have no word of their own."""
     return field(
         "scalars",
-        "XML attributes that have no word here.",
+        "Additional XML attributes that have no key of their own.",
         xml="@*",
         default=dict,
         example=example or {"x": "1"},
@@ -78,7 +78,7 @@ def raw() -> Any:
     """Return the field ``raw``: elements that have no word, as they stand."""
     return field(
         "word",
-        "XML elements inside this one for which there is no word.",
+        "Additional child elements that have no key of their own, as XML.",
         xml="*",
         many=True,
         default=(),
@@ -89,7 +89,7 @@ def raw() -> Any:
 def address() -> Any:
     """Return the field ``address`` of a device."""
     return attributes(
-        "Where the guest sees it; absent: libvirt's choice, which then stays.",
+        "Device address in the guest. Default: libvirt assigns one, which is then kept.",
         "address",
         {"type": "pci", "domain": 0, "bus": 1, "slot": 0, "function": 0},
     )
@@ -97,14 +97,14 @@ def address() -> Any:
 
 def alias() -> Any:
     """Return the field ``alias`` of a device."""
-    return xml_value("Name of your own for it, `ua-...`.", "alias@name", "ua-system")
+    return xml_value("User-defined alias, beginning with `ua-`.", "alias@name", "ua-system")
 
 
 def boot() -> Any:
     """Return the field ``boot`` of a device."""
-    return attributes("Its place in the order of booting.", "boot", {"order": 1})
+    return attributes("Position in the boot order.", "boot", {"order": 1})
 
 
 def driver(example: Any) -> Any:
     """Return the field ``driver`` of a device."""
-    return attributes("Options of what drives it on the host.", "driver", example)
+    return attributes("Options of the host driver.", "driver", example)

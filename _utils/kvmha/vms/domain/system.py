@@ -101,9 +101,11 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
         path = disk_sources.path_of(cluster, vm, disk)
         image = None if disk.is_block else images.inspect(path, format=disk.format)
         if image and image.size >= disk.size + MIB:
-            lines.append(f"{path} keeps its {values.rounded_size(image.size)}: no disk shrinks")
+            lines.append(f"{path} stays at {values.rounded_size(image.size)}: disks cannot shrink")
         if image and not runs and (disk != wanted or image.size < disk.size):
-            lines.append(f"{path} moves or grows in the first deployment at which {vm.name} runs")
+            lines.append(
+                f"{path} will move or grow in the next deployment that finds {vm.name} running"
+            )
     return lines
 
 
@@ -113,7 +115,9 @@ def _refuse_other_home(cluster: ClusterSpec, vm: Vm) -> None:
         return
     for other in cluster.storage.filesystems:
         if Path(domain.xml_path(cluster, replace(vm, filesystem=other.name))).exists():
-            hint = f"give it filesystem: {other.name}; see docs/how-to/vm-disks.md#move-a-disk"
+            hint = (
+                f"set filesystem: {other.name} for the VM; see docs/how-to/vm-disks.md#move-a-disk"
+            )
             raise Refused(
                 f"{vm.name} is in {other.mount}, not in {cluster.folder_of(vm)}", hint=hint
             )
@@ -156,7 +160,9 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
     here = (plan or live) and observed.xml is not None and _runs_here(runner, vm)
     if not here or observed.xml is None:
         is_away = live and observed.xml is not None
-        notes = (f"{vm.name} does not run here: nothing is changed live",) if is_away else ()
+        notes = (
+            (f"{vm.name} is not running on this node: nothing is changed live",) if is_away else ()
+        )
         return plan.noted(*notes), observed, ()
     desired = documents.parse(domain.desired_xml(cluster, vm, observed) or observed.xml)
     changes = domain_live.live(vm.name, documents.parse(Libvirt(runner).xml(vm.name)), desired)
@@ -207,8 +213,9 @@ def _refuse_unmounted(cluster: ClusterSpec, vm: Vm) -> None:
             continue
         actual = f"{kind} is mounted" if kind else "nothing is mounted"
         raise KvmhaError(
-            f"{vm.name} is not written: {actual} at {filesystem.mount}, not {filesystem.type}",
-            hint=f"is the resource fs-{filesystem.name} started here? see: crm_mon -1r",
+            f"cannot write the files of {vm.name}: {actual} at {filesystem.mount}, expected "
+            f"{filesystem.type}",
+            hint=f"check that resource fs-{filesystem.name} is started on this node: crm_mon -1r",
         )
 
 

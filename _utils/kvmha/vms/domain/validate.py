@@ -18,75 +18,81 @@ from kvmha.vms.schema import Vm
 
 @rule("vms[].memory", "vms[].domain.current_memory", "vms[].domain.max_memory.size")
 def memory_fits_into_its_limits(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the balloon within a VM's memory, and that within what can be plugged in."""
+    """Require ``memory`` to be between ``current_memory`` and ``max_memory``."""
     for place, vm, domain in _domains(spec):
         have = values.size(vm.memory)
         if domain.current_memory is not None and domain.current_memory > vm.memory:
-            message = f"{values.size(domain.current_memory)} is more than the memory, {have}"
-            hint = "raise the VM's memory, or lower this"
+            message = f"{values.size(domain.current_memory)} is more than the VM's memory ({have})"
+            hint = "increase memory, or reduce current_memory"
             yield Problem(f"{place}.current_memory", message, hint, "DOMAIN_MEMORY")
         if domain.max_memory is not None and domain.max_memory.size < vm.memory:
-            message = f"{values.size(domain.max_memory.size)} is less than the memory, {have}"
-            hint = "lower the VM's memory, or raise this"
+            message = f"{values.size(domain.max_memory.size)} is less than the VM's memory ({have})"
+            hint = "reduce memory, or increase max_memory.size"
             yield Problem(f"{place}.max_memory.size", message, hint, "DOMAIN_MEMORY")
 
 
 @rule("vms[].vcpus", "vms[].domain.vcpu")
 def processors_fit_into_their_number(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the processors at the start within the number of a VM's."""
+    """Require ``vcpu.current`` to be between 1 and the VM's ``vcpus``."""
     for place, vm, domain in _domains(spec):
         current = domain.vcpu.get("current")
         if current is None:
             continue
         if str(current) not in map(str, range(1, vm.vcpus + 1)):
-            message = f"is no number from 1 to {vm.vcpus}, the VM's vcpus"
-            hint = "vcpus is the most, this what is there at the start"
+            message = f"must be a number from 1 to {vm.vcpus} (the VM's vcpus)"
+            hint = "set vcpus to the maximum, and vcpu.current to the number enabled at startup"
             yield Problem(f"{place}.vcpu.current", message, hint, "DOMAIN_VCPUS")
 
 
 @rule("vms[].machine", "vms[].domain.os.machine")
 def machine_is_said_once(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse two machines for one VM."""
+    """Refuse conflicting machine types in ``machine`` and ``domain.os.machine``."""
     for place, vm, domain in _domains(spec):
         machine = domain.os.machine if domain.os else None
         if vm.machine and machine and machine != vm.machine:
-            message = f"{machine!r} contradicts the VM's machine, {vm.machine!r}"
-            yield Problem(f"{place}.os.machine", message, "take one out", "DOMAIN_MACHINE")
+            message = f"{machine!r} conflicts with the VM's machine type {vm.machine!r}"
+            yield Problem(
+                f"{place}.os.machine", message, "remove one of the two keys", "DOMAIN_MACHINE"
+            )
 
 
 @rule("vms[].domain.devices.disks[].target")
 def disks_of_a_domain_have_a_target(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the target that tells each disk of ``domain`` from the others, each once."""
+    """Require a unique ``target.dev`` for each disk in ``domain``: it identifies the disk."""
     for place, vm, domain in _domains(spec):
         disks = domain.devices.disks if domain.devices else ()
         placed = [(f"{place}.devices.disks[{i}].target.dev", disk) for i, disk in enumerate(disks)]
         for where, disk in placed:
             if not disk.target.get("dev"):
                 hint = "for example {dev: vda, bus: virtio}"
-                yield Problem(where, f"a disk of '{vm.name}' has none", hint, "DOMAIN_DISK_TARGET")
+                yield Problem(
+                    where, f"is required for every disk of '{vm.name}'", hint, "DOMAIN_DISK_TARGET"
+                )
         named = [
             (where, "", disk.target["dev"]) for where, disk in placed if disk.target.get("dev")
         ]
-        yield from repeated(named, hint="name one a disk", code="DOMAIN_DISK_TARGET")
+        yield from repeated(named, hint="give every disk its own target", code="DOMAIN_DISK_TARGET")
 
 
 @rule("vms[].domain.uuid")
 def uuids_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want an identity of its own for each VM: libvirt knows one domain by it."""
+    """Require unique UUIDs: libvirt identifies a domain by its UUID."""
     uuids = ((f"{place}.uuid", vm.name, domain.uuid) for place, vm, domain in _domains(spec))
     named = ((place, name, uuid.lower()) for place, name, uuid in uuids if uuid)
-    yield from repeated(named, hint="leave it out to derive one", code="DOMAIN_UUID_DUPLICATE")
+    yield from repeated(
+        named, hint="omit uuid to get a generated one", code="DOMAIN_UUID_DUPLICATE"
+    )
 
 
 @rule("vms[].domain")
 def raw_words_are_xml(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want elements that are said raw to be XML, one element each."""
+    """Require each ``raw`` or ``metadata`` entry to be one well-formed XML element."""
     for place, _, domain in _domains(spec):
         for where, text in _raw(domain, place):
             try:
                 ElementTree.fromstring(text)
             except ElementTree.ParseError as error:
-                message = f"is no XML element: {error.msg}"
+                message = f"is not a well-formed XML element: {error.msg}"
                 yield Problem(where, message, "for example <x y='1'/>", "DOMAIN_RAW")
 
 

@@ -114,10 +114,13 @@ def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") 
     tcp, notes = libvirt_tcp.changes(spec, service, minion, observed.tcp)
     changes += tcp
     if observed.stale and not any(map(_rereads, changes)):
-        reason = "restart, to read the present qemu.conf; domains keep running"
+        reason = "restart to load the current qemu.conf; VMs keep running"
         changes.append(Change(Action.RUN, f"service:{service}", None, reason, Disruption.RELOAD))
     others = sorted(set(observed.autostart) - ours)
-    notes += [f"{name} is started by libvirt itself: not ours, left alone" for name in others]
+    notes += [
+        f"{name} has libvirt autostart enabled but is not in the pillar: left unchanged"
+        for name in others
+    ]
     notes += _lock_notes(changes, observed)
     base = fingerprint(observed)
     pending = sorted(ours & set(observed.running)) if any(map(_is_locking, changes)) else ()
@@ -171,8 +174,8 @@ def _lock_notes(changes: Sequence[Change], observed: Observed) -> list[str]:
         return []
     names = ", ".join(observed.running)
     return [
-        f"{names} runs here, and keeps the leases it has, or has none, until it next starts: put"
-        " the node in standby first, so that this comes before the VMs come back"
+        f"VMs on this node ({names}) keep their current locking until they next start: put the "
+        "node in standby first, and apply this change before the VMs return"
     ]
 
 

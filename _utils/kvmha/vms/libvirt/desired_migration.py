@@ -71,8 +71,8 @@ def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
             by_node[node] = Identity(openssh.public_key(str(entry.get("key", ""))), keys)
         except (KvmhaError, AttributeError) as error:
             raise KvmhaError(
-                f"kvmha_ssh of {node}: {getattr(error, 'message', 'this is no mapping')}",
-                hint="salt-run kvmha.deploy collects the keys again",
+                f"kvmha_ssh of {node}: {getattr(error, 'message', 'expected a mapping')}",
+                hint="run salt-run kvmha.deploy to collect the keys again",
             ) from None
     return by_node
 
@@ -84,7 +84,7 @@ def desired_trust(spec: ClusterSpec, node: str, known: Mapping[str, Identity]) -
     peers = [peer for peer in spec.nodes if peer.name != node]
     missing = [peer.name for peer in peers if peer.name not in known]
     notes = [
-        f"{name}: its public key is not known yet (hint: a highstate there sends it)"
+        f"{name}: its public key is not known yet (hint: run a highstate on that node)"
         for name in missing
     ]
     known_peers = [peer for peer in peers if peer.name in known]

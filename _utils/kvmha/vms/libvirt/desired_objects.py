@@ -19,7 +19,7 @@ from kvmha.vms.libvirt.schema_networks import OWN_BRIDGE, Network
 from kvmha.vms.libvirt.schema_pools import DIR, ISCSI, LOGICAL, Pool, PoolVolume
 
 _Named = TypeVar("_Named", Network, Pool, PoolVolume)
-UNKNOWN = "libvirt does not answer yet: what it has is not known"
+UNKNOWN = "libvirt is not responding yet, so its networks and pools are unknown"
 
 
 @dataclass(frozen=True)
@@ -119,11 +119,11 @@ def plan(desired: DesiredObject, observed: Observed) -> Plan:
         changes.append(Change(Action.RUN, f"{desired.address}:start", "inactive", "start"))
     elif restart:
         cost = Disruption.RESOURCE_RESTART if observed.users else Disruption.NONE
-        action = "stop and start, to take the definition"
+        action = "restart to apply the new definition"
         changes.append(Change(Action.RUN, f"{desired.address}:restart", "active", action, cost))
         if observed.users:
             who = ", ".join(observed.users)
-            notes.append(f"{desired.name} is in use: {who}; move them away first")
+            notes.append(f"{desired.name} is in use: {who}; move the VMs to another node first")
     return Plan(tuple(changes), _base(observed), tuple(notes))
 
 
@@ -145,7 +145,9 @@ def plan_absent(kind: str, name: str, observed: Observed) -> Plan:
     What is in a pool stays where it is.
     """
     if not observed.answers:
-        ask = Change(Action.RUN, f"{kind}:{name}:look", None, "start libvirt and look for it")
+        ask = Change(
+            Action.RUN, f"{kind}:{name}:look", None, "start libvirt and check whether it exists"
+        )
         return Plan((ask,), _base(observed), (UNKNOWN,))
     text = observed.live or observed.defined
     if text is None:
@@ -166,7 +168,9 @@ def plan_volume(pool: Pool, volume: PoolVolume, observed: Volume) -> Plan:
     address = f"volume:{pool.name}/{volume.name}"
     if observed.xml is None:
         notes = (
-            () if observed.pool == "active" else (f"pool {pool.name} is {observed.pool} here yet",)
+            ()
+            if observed.pool == "active"
+            else (f"pool {pool.name} is still {observed.pool} on this node",)
         )
         description = f"{volume.format} {values.size(volume.size)}, empty"
         return Plan((Change(Action.CREATE, address, None, description),), _base(observed), notes)
@@ -174,9 +178,11 @@ def plan_volume(pool: Pool, volume: PoolVolume, observed: Volume) -> Plan:
     size = int(existing["size"])
     if size < volume.size or (pool.type == DIR and size != volume.size):  # LVM rounds up
         have, want = values.size(size), values.size(volume.size)
-        noted.append(f"{observed.path} has {have}, not {want}: an existing volume is kept as it is")
+        noted.append(f"{observed.path} has {have}, not {want}: existing volumes are not resized")
     if pool.type == DIR and existing["format"] != volume.format:
-        noted.append(f"{observed.path} is {existing['format']}, not {volume.format}: kept as it is")
+        noted.append(
+            f"{observed.path} is {existing['format']}, not {volume.format}: left unchanged"
+        )
     return Plan((), _base(observed), tuple(noted))
 
 
@@ -188,10 +194,13 @@ def plan_volume_absent(spec: ClusterSpec, pool: Pool, volume: PoolVolume, observ
     """
     name = f"{pool.name}/{volume.name}"
     if volume.present:
-        raise Refused(f"refused: the pillar wants volume {name}", hint="say state: absent there")
+        raise Refused(
+            f"refused: volume {name} is present in the pillar",
+            hint="set state: absent for the volume",
+        )
     if observed.pool == "inactive":
         hint = f"virsh pool-start {pool.name}"
-        raise Refused(f"pool {pool.name} is inactive: volume {name} cannot be seen", hint=hint)
+        raise Refused(f"pool {pool.name} is inactive: cannot check volume {name}", hint=hint)
     if observed.xml is None:
         notes = () if observed.pool == "active" else (f"pool {pool.name} is {observed.pool} here",)
         return Plan((), _base(observed), notes)
@@ -236,7 +245,7 @@ def _refuse_used(label: str, users: Iterable[str]) -> None:
     if listed:
         raise Refused(
             f"refused: {label} is in use: {', '.join(listed)}",
-            hint="stop it, move it away or take it out of the pillar first",
+            hint="first stop or move whatever uses it, or remove the reference from the pillar",
         )
 
 
@@ -246,7 +255,7 @@ def _named_by(spec: ClusterSpec, pool: str, path: str) -> list[str]:
     for vm in spec.vms:
         root = domain.build(spec, vm)
         if path in libvirt_xml.mentions(root) or (pool, name) in libvirt_xml.volumes_of(root):
-            users.append(f"VM {vm.name} of the pillar")
+            users.append(f"VM {vm.name} in the pillar")
     return users
 
 
@@ -256,8 +265,8 @@ def _named(kind: str, name: str, listed: Iterable[_Named]) -> _Named:
         if item.name == name:
             return item
     known = ", ".join(item.name for item in listed) or "none"
-    message = f"the pillar wants no {kind} {name!r}"
-    raise InvalidInput(kind, [Problem(kind, message, f"it wants: {known}")])
+    message = f"the pillar defines no {kind} {name!r}"
+    raise InvalidInput(kind, [Problem(kind, message, f"known: {known}")])
 
 
 def _base(observed: Observed | Volume) -> str:

@@ -89,8 +89,9 @@ def changes(
         description = f"listen on {_node_address(spec, minion)}, port {PORT}"
         planned.append(Change(Action.RUN, f"service:{name}", None, description, Disruption.RELOAD))
     return planned, [
-        f"libvirt listens on TCP port {PORT}, NOT ENCRYPTED AND WITHOUT A PASSWORD: whoever"
-        " reaches it as one of the nodes rules this host; migration.transport: ssh does not"
+        f"libvirt listens on TCP port {PORT}, NOT ENCRYPTED AND WITHOUT A PASSWORD: anyone who "
+        "connects from a node's address controls this host; set migration.transport: ssh to "
+        "avoid this"
     ]
 
 

@@ -78,7 +78,9 @@ def _statements(lines: Sequence[str]) -> Iterator[Statement]:
             continue
         match = _KEY.match(text)
         if not match:
-            raise KvmhaError(f"qemu.conf line {first + 1}: no setting: {text.strip()!r}")
+            raise KvmhaError(
+                f"qemu.conf line {first + 1}: expected a setting, found {text.strip()!r}"
+            )
         value = _value(match.group(2))
         while value is None and at < min(len(lines), first + _LONGEST_LIST):
             text += "\n" + lines[at]

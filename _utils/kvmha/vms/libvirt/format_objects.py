@@ -27,9 +27,9 @@ _ISCSI_PORT = "3260"
 
 def parse(text: str) -> Element:
     """Return the root of a network, pool or volume; raise KvmhaError if it is none."""
-    root = xml_text.parse(text, "libvirt's answer", remove_blank_text=True)
+    root = xml_text.parse(text, "libvirt's response", remove_blank_text=True)
     if root.tag not in ("network", "pool", "volume"):
-        raise KvmhaError(f"wanted a network, pool or volume, found <{root.tag}>")
+        raise KvmhaError(f"expected a network, pool or volume, found <{root.tag}>")
     return root
 
 

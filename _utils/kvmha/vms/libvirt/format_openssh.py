@@ -23,13 +23,13 @@ def public_key(text: str) -> str:
     """
     match = _KEY.match(" ".join(text.strip().split(" ")[:2]))
     if not match or "\n" in text.strip():
-        raise KvmhaError("this is no public key of ssh", hint="see: ssh-keygen -l -f FILE")
+        raise KvmhaError("not an SSH public key", hint="see: ssh-keygen -l -f FILE")
     try:
         body = base64.b64decode(match.group(3), validate=True)
     except binascii.Error:
         body = b""
     if match.group(1).encode() not in body[:32]:
-        raise KvmhaError("this public key of ssh is damaged", hint="see: ssh-keygen -l -f FILE")
+        raise KvmhaError("the SSH public key is damaged", hint="see: ssh-keygen -l -f FILE")
     return f"{match.group(1)} {match.group(3)}"
 
 

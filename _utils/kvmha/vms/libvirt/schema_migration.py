@@ -8,11 +8,11 @@ from kvmha.schema.fields import field, optional_field
 
 @vocabulary(frozen=True)
 class Migration:
-    """``libvirt.migration``: live migration of virtual machines with ``migrate``.
+    """``libvirt.migration``: live migration of virtual machines that set ``migrate``.
 
-    ``transport`` is that of the control connection between the libvirts. The guest's memory
-    goes over a connection of its own, from node to node, unencrypted unless ``options`` say
-    otherwise (https://libvirt.org/migration.html).
+    ``transport`` applies to the control connection between the libvirt daemons. Guest memory
+    uses a separate connection, which is unencrypted unless ``options`` changes that
+    (https://libvirt.org/migration.html).
     """
 
     transport: str = field(
@@ -30,8 +30,8 @@ class Migration:
     )
     link: int | None = optional_field(
         "integer",
-        "Network for the migration: the number of a link of the nodes, from 0. Default:"
-        " the network of the host names.",
+        "Migration network, as an index into each node's `links`, starting at 0. Default: the "
+        "network that the host names resolve to.",
         example=1,
         minimum=0,
         maximum=7,
@@ -55,18 +55,18 @@ class Migration:
     )
     downtime: int | None = optional_field(
         "duration",
-        "Longest pause of the virtual machine at the end of a migration.",
+        "Maximum downtime of the virtual machine at the end of a migration.",
         example="300ms",
     )
     options: str = field(
         "text",
-        "Further options of `virsh migrate`.",
+        "Additional options for `virsh migrate`.",
         default="",
         example="--auto-converge",
     )
     limit: int | None = optional_field(
         "integer",
-        "Number of migrations that a node runs at the same time.",
+        "Maximum number of concurrent migrations per node.",
         example=2,
         minimum=1,
     )

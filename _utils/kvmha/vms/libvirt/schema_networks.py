@@ -12,27 +12,26 @@ OWN_BRIDGE = (ISOLATED, NAT, ROUTE)
 
 @vocabulary(frozen=True)
 class Network(Removable):
-    """``libvirt.networks[]``: a name, the same on every node, for what cards are plugged into."""
+    """``libvirt.networks[]``: a libvirt network, defined identically on every node."""
 
     name: str = field("name", "Name of the network.", example="lan")
     type: str = field(
         "text",
-        "`bridge`: a bridge that the host has. `direct`: a network card of the host, by macvtap. "
-        "`isolated`, `nat` and `route`: a bridge that libvirt makes, by itself or before the "
-        "host's other networks.",
+        "`bridge`: an existing host bridge. `direct`: macvtap on a host interface. `isolated`, "
+        "`nat` and `route`: a bridge that libvirt creates, with no forwarding, NAT or routing.",
         choices=(BRIDGE, DIRECT, ISOLATED, NAT, ROUTE),
         example="bridge",
     )
     bridge: str = field(
         "name",
-        "Name of the bridge. If libvirt creates it, the name may be left out.",
+        "Name of the bridge. Optional if libvirt creates the bridge.",
         default="",
         example="br0",
     )
     dev: str = field(
         "name",
-        "Network card of the host, for `direct`. For `nat` and `route`: the only card "
-        "that traffic may leave by.",
+        "Host interface for `direct`. For `nat` and `route`: the only interface that traffic is "
+        "forwarded to.",
         default="",
         example="eth1",
     )
@@ -51,11 +50,9 @@ class Network(Removable):
         example="192.168.100.1/24",
     )
     dhcp_start: str = field(
-        "text", "First IP address for virtual machines.", default="", example="192.168.100.100"
+        "text", "First address of the DHCP range.", default="", example="192.168.100.100"
     )
     dhcp_end: str = field(
-        "text", "Last IP address for virtual machines.", default="", example="192.168.100.200"
+        "text", "Last address of the DHCP range.", default="", example="192.168.100.200"
     )
-    state: str = state(
-        "Whether it exists. One that a running domain is plugged into is not removed."
-    )
+    state: str = state("`absent` removes the network, unless a running VM uses it.")

@@ -16,11 +16,11 @@ DIR, LOGICAL, ISCSI = "dir", "logical", "iscsi"
 
 @vocabulary(frozen=True)
 class PoolVolume(Removable):
-    """``libvirt.pools[].volumes[]``: a file of the folder, or a logical volume of the group."""
+    """``libvirt.pools[].volumes[]``: a file or logical volume in the pool."""
 
     name: str = field("name", "Name of the volume.", example="seed.qcow2")
     size: int = field(
-        "size", "Size of a new volume. Existing volumes keep theirs.", example="10GiB"
+        "size", "Size of a new volume. Existing volumes are not resized.", example="10GiB"
     )
     format: str = field(
         "text",
@@ -30,26 +30,31 @@ class PoolVolume(Removable):
         example="qcow2",
     )
     state: str = state(
-        "Whether it exists. To remove one takes the consent that the refusal prints."
+        "`absent` deletes the volume. This requires consent; the error message shows the entry."
     )
 
 
 @vocabulary(frozen=True)
 class Pool(Removable):
-    """``libvirt.pools[]``: storage of each node for itself; the cluster's own is no pool."""
+    """``libvirt.pools[]``: a storage pool on each node, separate from the cluster's storage."""
 
     name: str = field("name", "Name of the pool.", example="images")
     type: str = field(
         "text",
-        "`dir`: a folder, made where it is missing. `logical`: an LVM volume group that exists. "
-        "`iscsi`: a target without CHAP, whose disks are the volumes.",
+        "`dir`: a directory, created if missing. `logical`: an existing LVM volume group. "
+        "`iscsi`: a target without CHAP, whose LUNs are the volumes.",
         choices=(DIR, LOGICAL, ISCSI),
         example="dir",
     )
-    path: str = field("path", "The folder of `dir`.", default="", example="/var/lib/libvirt/images")
-    group: str = field("name", "The volume group of `logical`.", default="", example="vg-local")
+    path: str = field(
+        "path", "Directory of a `dir` pool.", default="", example="/var/lib/libvirt/images"
+    )
+    group: str = field("name", "Volume group of a `logical` pool.", default="", example="vg-local")
     iqn: str = field(
-        "text", "The target of `iscsi`.", default="", example="iqn.2026-11.com.example:san2"
+        "text",
+        "Target name of an `iscsi` pool.",
+        default="",
+        example="iqn.2026-11.com.example:san2",
     )
     portal: str = field(
         "text",
@@ -58,10 +63,10 @@ class Pool(Removable):
         example="192.168.56.1",
     )
     volumes: tuple[PoolVolume, ...] = field(
-        "object", "Volumes of the pool. Others are left alone.", many=True, of=PoolVolume,
+        "object", "Volumes of the pool. Unlisted volumes are left unchanged.", many=True, of=PoolVolume,
         default=(),
     )  # fmt: skip
-    state: str = state("Whether libvirt has it. What is in it stays; one in use is not removed.")
+    state: str = state("`absent` removes the pool if it is unused. Its data is kept.")
 
     @property
     def target(self) -> str:

@@ -39,8 +39,11 @@ class Blocks(Virsh):
             job = self._run("blockjob", name, target, "--raw")
             numbers = {key: int(value) for key, value in re.findall(r"(cur|end)=(\d+)", job)}
             if not numbers:
-                hint = f"is the filesystem of {path} full? see: /var/log/libvirt/qemu/{name}.log"
-                raise KvmhaError(f"the copy of {target} of {name} has ended early", hint=hint)
+                hint = (
+                    f"check whether the filesystem of {path} is full; see: "
+                    f"/var/log/libvirt/qemu/{name}.log"
+                )
+                raise KvmhaError(f"copying disk {target} of {name} ended early", hint=hint)
             on_percent(100 * numbers["cur"] // max(numbers["end"], 1))
             root = domain.parse(self.xml("domain", name, False))
             is_ready = root.xpath("//disk[target/@dev=$dev]/mirror[@ready='yes']", dev=target)

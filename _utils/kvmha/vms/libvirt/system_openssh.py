@@ -83,7 +83,7 @@ class Ssh:
         for path in (new, public):
             files.remove(path)
         options = ["-t", "ed25519", "-N", "", "-C", migration_access.KEY, "-f", str(new)]
-        self._runner.run(["ssh-keygen", "-q", *options], hint="install OpenSSH's client")
+        self._runner.run(["ssh-keygen", "-q", *options], hint="install the OpenSSH client")
         files.rename(public, self._public)
         files.rename(new, self._key)
 
@@ -103,6 +103,7 @@ def _home(user: str) -> str:
         return pwd.getpwnam(user).pw_dir
     except KeyError:
         raise KvmhaError(
-            f"there is no user {user} here, with whom VMs should migrate",
-            hint="make it on every node, in the group libvirt, or leave libvirt.migration.user out",
+            f"the migration user {user} does not exist on this node",
+            hint="create the user in the group libvirt on every node, or remove "
+            "libvirt.migration.user",
         ) from None

@@ -11,7 +11,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
 from kvmha.vms.libvirt import format_virsh
 
-HINT = f"is the libvirt daemon running? see: {salt_call()} libvirt_domain.status"
+HINT = f"check that the libvirt daemon is running: {salt_call()} libvirt_domain.status"
 # Of each kind: what its commands begin with.
 PREFIX = {"domain": "", "network": "net-", "pool": "pool-"}
 _MARK = "==next=="

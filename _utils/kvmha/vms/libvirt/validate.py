@@ -33,7 +33,7 @@ _POOL_KEYS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
 
 @rule()
 def libvirt_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a name per network, per pool, and per volume of a pool: libvirt knows them by it."""
+    """Require unique names for networks, for pools, and for the volumes of each pool."""
     code, networks, pools = "LIBVIRT_NAME_DUPLICATE", spec.libvirt.networks, spec.libvirt.pools
     yield from repeated_in(_NETWORKS, networks, hint="give every network its own name", code=code)
     yield from repeated_in(_POOLS, pools, hint="give every pool its own name", code=code)
@@ -44,7 +44,7 @@ def libvirt_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule(_NETWORKS)
 def networks_are_complete(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want what a network's type needs, and nothing that it cannot have.
+    """Require the keys that a network's type needs, and refuse those of other types.
 
     Source: https://libvirt.org/formatnetwork.html; libvirt refuses NAT without an address.
     """
@@ -55,9 +55,9 @@ def networks_are_complete(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule(_POOLS)
 def pools_are_complete(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want what a pool's type needs, and nothing that it cannot have.
+    """Require the keys that a pool's type needs, and refuse those of other types.
 
-    The volumes of an iSCSI pool are the target's. Source: https://libvirt.org/storage.html.
+    The target defines the volumes of an iSCSI pool. Source: https://libvirt.org/storage.html.
     """
     for i, pool in enumerate(spec.libvirt.pools):
         if pool.present:
@@ -66,7 +66,7 @@ def pools_are_complete(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule(_NETWORKS)
 def network_addresses_fit(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want an address with its prefix, and leases that are a range inside of that network."""
+    """Require a prefix length in ``address``, and a DHCP range inside that network."""
     hint = "for example address 192.168.100.1/24, dhcp_start ...100 and dhcp_end ...200"
     for i, network in enumerate(spec.libvirt.networks):
         for key, message in _address_faults(network):
@@ -76,34 +76,34 @@ def network_addresses_fit(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("vms[].interfaces[].bridge", "vms[].interfaces[].network")
 def cards_are_plugged_in_once(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want each network card in a bridge or in a network, and not in both."""
+    """Require either ``bridge`` or ``network`` for each network interface."""
     for i, vm in enumerate(spec.vms):
         for j, card in enumerate(vm.interfaces):
             if bool(card.bridge) == bool(card.network):
                 either, other = ("both a", "and a") if card.bridge else ("neither a", "nor a")
-                message = f"it names {either} bridge {other} network"
+                message = f"specifies {either} bridge {other} network"
                 place = f"vms[{i}].interfaces[{j}]"
-                yield Problem(place, message, "say one of the two", "CARD_LINK")
+                yield Problem(place, message, "set either bridge or network", "CARD_LINK")
 
 
 @rule(_NETWORKS, "vms[].interfaces[].network")
 def cards_name_networks(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the network of a card among those that every node has: the VM may run on any."""
+    """Require an interface's network to be in ``libvirt.networks``, so every node has it."""
     names = [network.name for network in spec.libvirt.networks if network.present]
     for i, vm in enumerate(spec.vms):
         for j, card in enumerate(vm.interfaces):
             if card.network and card.network not in names:
                 place = f"vms[{i}].interfaces[{j}].network"
-                message = f"libvirt.networks has no '{card.network}'"
+                message = f"there is no network '{card.network}' in libvirt.networks"
                 yield Problem(place, message, known(card.network, names), "NETWORK_UNKNOWN")
 
 
 @rule(_POOLS, "storage.filesystems[].mount", "storage.volume_groups[].name", "storage.iscsi")
 def pools_leave_the_cluster_alone(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse a pool on what the cluster mounts, activates or logs in to.
+    """Refuse a pool on a filesystem, volume group or iSCSI target that the cluster manages.
 
-    libvirt starts a pool when it starts itself: before a mount, beside the locks of LVM; and
-    when it stops one, it logs out of the target.
+    libvirt starts its pools when it starts, before the cluster's mounts and regardless of LVM
+    locks. When it stops an iSCSI pool, it logs out of the target.
     """
     mounts = [filesystem.mount for filesystem in spec.storage.filesystems]
     groups = [group.name for group in spec.storage.volume_groups]
@@ -112,18 +112,18 @@ def pools_leave_the_cluster_alone(spec: ClusterSpec) -> Iterator[Problem]:
         inside = [mount for mount in mounts if f"{pool.path}/".startswith(f"{mount}/")]
         conflicts = {
             "path": f"the cluster mounts {inside[0]}" if inside else "",
-            "group": "the cluster activates this group" if pool.group in groups else "",
-            "iqn": "every node is logged in to it already" if pool.iqn in targets else "",
+            "group": "the cluster activates this volume group" if pool.group in groups else "",
+            "iqn": "every node is already logged in to this target" if pool.iqn in targets else "",
         }
         for key, message in conflicts.items():
             if message and pool.present:
-                hint = "disks there are for vms[].disks; give the pool a place of its own"
+                hint = "use vms[].disks for cluster storage, and separate storage for the pool"
                 yield Problem(f"{_POOLS}[{i}].{key}", message, hint, "POOL_ON_CLUSTER")
 
 
 @rule(_POOLS)
 def pools_stand_apart(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want one pool per folder, group or target, as libvirt does."""
+    """Refuse two pools on the same directory, volume group or target, as libvirt does."""
     key = {DIR: "path", LOGICAL: "group", ISCSI: "iqn"}
     places = (
         (f"{_POOLS}[{i}].{key[pool.type]}", pool.name, (pool.type, getattr(pool, key[pool.type])))
@@ -131,22 +131,22 @@ def pools_stand_apart(spec: ClusterSpec) -> Iterator[Problem]:
         if pool.present and pool.type in key
     )
     named = ((place, owner, f"{kind} {value}") for place, owner, (kind, value) in places if value)
-    yield from repeated(named, hint="make one pool of them", code="POOL_PLACE_DUPLICATE")
+    yield from repeated(named, hint="merge the two pools", code="POOL_PLACE_DUPLICATE")
 
 
 @rule(_POOLS)
 def pool_sources_can_be_reached(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want an address for an iSCSI pool, and raw volumes in a volume group."""
+    """Require a valid portal for an iSCSI pool, and raw volumes in a logical pool."""
     for i, pool in enumerate(spec.libvirt.pools):
         if pool.type == ISCSI and pool.portal and not _is_portal(pool.portal):
-            message = "is no portal"
+            message = "is not a valid iSCSI portal"
             hint = "for example 192.168.56.1 or 192.168.56.1:3260"
             yield Problem(f"{_POOLS}[{i}].portal", message, hint, "PORTAL_INVALID")
         for j, volume in enumerate(pool.volumes):
             if pool.type == LOGICAL and volume.format != "raw":
                 place = f"{_POOLS}[{i}].volumes[{j}].format"
-                message = f"a logical volume is raw, not {volume.format}"
-                yield Problem(place, message, "leave it out", "VOLUME_FORMAT")
+                message = f"a logical volume must be raw, not {volume.format}"
+                yield Problem(place, message, "remove format", "VOLUME_FORMAT")
 
 
 def _fits(
@@ -160,12 +160,12 @@ def _fits(
     needed, allowed = keys[item.type]
     for key in needed:
         if not getattr(item, key):
-            message = f"'{item.name}' is {item.type}, and has no {key}"
-            yield Problem(place, message, f"say {key}", code)
+            message = f"'{item.name}' has type {item.type}, which requires {key}"
+            yield Problem(place, message, f"set {key}", code)
     for key in _all(keys):
         if getattr(item, key) and key not in allowed:
-            message = f"'{item.name}' is {item.type}, which has no {key}"
-            yield Problem(f"{place}.{key}", message, f"take {key} out", code)
+            message = f"'{item.name}' has type {item.type}, which does not support {key}"
+            yield Problem(f"{place}.{key}", message, f"remove {key}", code)
 
 
 def _all(keys: dict[str, tuple[tuple[str, ...], tuple[str, ...]]]) -> Iterable[str]:
@@ -179,12 +179,12 @@ def _address_faults(network: Network) -> Iterator[tuple[str, str]]:
         try:
             inside = ip_interface(network.address)
         except ValueError:
-            yield "address", "is no address with its prefix"
+            yield "address", "is not an IP address with a prefix length"
         if inside is not None and "/" not in network.address:
-            yield "address", "has no prefix"
+            yield "address", "has no prefix length"
     if bool(network.dhcp_start) != bool(network.dhcp_end):
         has = "dhcp_start" if network.dhcp_start else "dhcp_end"
-        yield has, "a range has two ends"
+        yield has, "dhcp_start and dhcp_end must be set together"
         return
     ends: list[Any] = []
     for key in ("dhcp_start", "dhcp_end"):
@@ -192,10 +192,10 @@ def _address_faults(network: Network) -> Iterator[tuple[str, str]]:
         try:
             ends += [ip_address(text)] if text else []
         except ValueError:
-            yield key, "is no address"
+            yield key, "is not an IP address"
             continue
         if text and not network.address:
-            yield key, "there is no address to give leases beside"
+            yield key, "a DHCP range requires address to be set"
         elif text and inside is not None and ends[-1] not in inside.network:
             yield key, f"{text} is not in {inside.network}"
     if len(ends) == 2 and ends[0].version == ends[1].version and ends[0] > ends[1]:

@@ -28,75 +28,88 @@ _FIRST_PORT, _LAST_PORT = 49152, 49215
 
 @rule()
 def agent_params_have_no_word(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse parameters of VirtualDomain that another word of the pillar decides."""
+    """Refuse VirtualDomain parameters that another pillar key controls."""
     for index, vm in enumerate(spec.vms):
         for name in vm.params:
             if name in _WORDS:
-                message = f"{_WORDS[name]} decides it"
+                message = f"is controlled by {_WORDS[name]}"
                 yield Problem(
-                    f"vms[{index}].params.{name}", message, f"say {_WORDS[name]}", "PARAM_HAS_WORD"
+                    f"vms[{index}].params.{name}",
+                    message,
+                    f"set {_WORDS[name]} instead",
+                    "PARAM_HAS_WORD",
                 )
 
 
 @rule()
 def agent_params_agree(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse pairs that the agent itself refuses (heartbeat/VirtualDomain, validate_all)."""
+    """Refuse parameter combinations that the agent rejects (VirtualDomain, validate_all)."""
     for index, vm in enumerate(spec.vms):
         place = f"vms[{index}].params"
         if _is_true(vm.params.get("force_stop")) and vm.params.get("snapshot"):
-            hint = "leave out one of force_stop and snapshot"
-            message = "a VM that is killed at once cannot save its memory"
+            hint = "remove either force_stop or snapshot"
+            message = "conflicts with force_stop, which kills the VM without saving its memory"
             yield Problem(f"{place}.snapshot", message, hint, "PARAMS_CONTRADICT")
         if _is_true(vm.params.get("stateless")) and not vm.params.get("backingfile"):
-            message = "a stateless VM is made anew from a backing file at each start"
-            yield Problem(f"{place}.stateless", message, "say backingfile", "PARAMS_CONTRADICT")
+            message = (
+                "a stateless VM needs a backing file, from which it is recreated at each start"
+            )
+            yield Problem(f"{place}.stateless", message, "set backingfile", "PARAMS_CONTRADICT")
 
 
 @rule("nodes[].links", "libvirt.migration.link")
 def migration_link_exists(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the link that carries the guests' memory on every node."""
+    """Require the migration link to exist on every node."""
     link = spec.libvirt.migration.link
     short = [] if link is None else [node for node in spec.nodes if len(node.links) <= link]
     if short:
         message = f"there is no link {link} on {', '.join(node.name for node in short)}"
-        hint = f"the first link is 0; say links {', '.join(map(str, range(len(short[0].links))))}"
+        hint = (
+            "links are numbered from 0; use one of: "
+            f"{', '.join(map(str, range(len(short[0].links))))}"
+        )
         yield Problem("libvirt.migration.link", message, hint, "MIGRATION_LINK_UNKNOWN")
 
 
 @rule("libvirt.migration.port_min", "libvirt.migration.port_max")
 def migration_ports_are_a_range(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the last port behind the first, libvirt's own where one is unsaid (qemu.conf)."""
+    """Refuse an empty migration port range; unset limits take libvirt's defaults (qemu.conf)."""
     migration = spec.libvirt.migration
     first, last = migration.port_min or _FIRST_PORT, migration.port_max or _LAST_PORT
     if first > last:
         place = "libvirt.migration.port_max" if migration.port_max else "libvirt.migration.port_min"
-        message = f"{first} to {last} holds no port"
-        yield Problem(place, message, "say port_min and port_max", "MIGRATION_PORTS")
+        message = f"the port range {first} to {last} is empty"
+        yield Problem(
+            place,
+            message,
+            "set port_min to the lowest port and port_max to the highest",
+            "MIGRATION_PORTS",
+        )
 
 
 @rule()
 def qemu_conf_has_no_word(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse settings of qemu.conf that another word of the pillar decides."""
+    """Refuse qemu.conf settings that another pillar key controls."""
     for name in spec.libvirt.qemu_conf:
         if name in _SETTINGS:
-            message = f"{_SETTINGS[name]} decides it"
+            message = f"is controlled by {_SETTINGS[name]}"
             place = f"libvirt.qemu_conf.{name}"
-            yield Problem(place, message, f"say {_SETTINGS[name]}", "SETTING_HAS_WORD")
+            yield Problem(place, message, f"set {_SETTINGS[name]} instead", "SETTING_HAS_WORD")
 
 
 @rule("storage.filesystems[].name", "libvirt.lockspace", "libvirt.locking")
 def leases_have_a_filesystem(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the leases of virtlockd on a cluster filesystem, where every node sees them."""
+    """Require a cluster filesystem for virtlockd's leases, so that every node sees them."""
     names = [filesystem.name for filesystem in spec.storage.filesystems]
     if spec.libvirt.locking == "none":
         return
     if not names:
         message = "virtlockd has no cluster filesystem for its leases"
-        hint = "name one under storage.filesystems"
+        hint = "add a filesystem to storage.filesystems"
         yield Problem("libvirt.locking", message, hint, "LOCKSPACE_HOMELESS")
     elif spec.libvirt.lockspace and spec.libvirt.lockspace not in names:
         message = f"there is no filesystem '{spec.libvirt.lockspace}'"
-        hint = values.nearest(spec.libvirt.lockspace, names) or f"known are {', '.join(names)}"
+        hint = values.nearest(spec.libvirt.lockspace, names) or f"known: {', '.join(names)}"
         yield Problem("libvirt.lockspace", message, hint, "FILESYSTEM_UNKNOWN")
 
 
