@@ -1,4 +1,4 @@
-# One virtual machine of which more is said than the simple keys can: its `domain`.
+# A VM with additional libvirt settings under `domain`.
 kvmha:
   cluster: {name: alpha}
   nodes:
@@ -12,22 +12,22 @@ kvmha:
       - {name: vmstore, device: /dev/disk/by-id/scsi-vmstore, mount: /srv/vmstore}
   vms:
     - name: db1
-      memory: 8GiB                      # what the balloon can give back
-      vcpus: 8                          # the most that can be plugged in
+      memory: 8GiB                      # upper limit for current_memory
+      vcpus: 8                          # upper limit for vCPU hotplug
       machine: q35
       disks: [{file: disk0.raw, size: 20GiB}]
       interfaces: [{bridge: br0, mac: "52:54:00:56:00:01"}]
       domain:
         title: Books
-        current_memory: 4GiB            # what it has now: can be changed while it runs
-        vcpu: {current: 4}              # the same
+        current_memory: 4GiB            # can be changed while the VM runs
+        vcpu: {current: 4}              # can be changed while the VM runs
         memory_backing: {hugepages: true}
         cputune:
           vcpupins: [{vcpu: 0, cpuset: "2-3"}, {vcpu: 1, cpuset: "2-3"}]
         cpu: {mode: host-passthrough, topology: {sockets: 2, cores: 4, threads: 1}}
         devices:
           disks:
-            # The disk above is vda; this only adds to it.
+            # Adds settings to the disk above, which is vda.
             - {target: {dev: vda}, serial: BOOKS-0, iotune: {total_iops_sec: 2000}}
             - type: block
               device: disk

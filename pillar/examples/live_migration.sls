@@ -1,4 +1,4 @@
-# Two hosts between which virtual machines move while they run; no VM can ever run on both.
+# Two nodes with live migration. Disk locks prevent a VM from running on both.
 kvmha:
   cluster: {name: delta}
   nodes:
@@ -19,16 +19,16 @@ kvmha:
         mount: /srv/dbstore
   libvirt:
     migration:
-      transport: ssh          # tcp: faster to set up, open to whoever sends from a node's address
-      user: ''                # root; another has to be in the group libvirt on every node
-      link: 1                 # the guests' memory goes over the cable of its own
-      port_min: 49152         # to be open between the nodes' firewalls, beside ssh
+      transport: ssh          # tcp needs no keys, but trusts anyone who has a node's address
+      user: ''                # root; any other user must be in the group libvirt on every node
+      link: 1                 # send guest memory over the dedicated link
+      port_min: 49152         # firewalls between the nodes must allow this range and SSH
       port_max: 49183
-      bandwidth: 900          # MiB/s for one VM: leaves room for corosync on that cable
-      downtime: 300ms         # the guest may stand still that long at the end of a move
-      options: --auto-converge   # slow a guest down that writes faster than the cable carries
-      limit: 2                # moves at a time for each node
-    locking: virtlockd        # a second start of a VM, by whomever, is refused
+      bandwidth: 900          # MiB/s per VM; leaves bandwidth for corosync on that link
+      downtime: 300ms         # longest pause of the guest at the end of a migration
+      options: --auto-converge   # throttle a guest that changes memory faster than it is sent
+      limit: 2                # concurrent migrations per node
+    locking: virtlockd        # prevents anyone from starting a VM twice
     lockspace: vmstore
   vms:
     - name: db1
@@ -38,7 +38,7 @@ kvmha:
       disks: [{file: system.qcow2, format: qcow2, size: 40GiB, source: "salt://images/sles.qcow2"}]
       interfaces: [{bridge: br0}]
       migrate: true
-      migrate_to_timeout: 15min     # 32 GiB at 900 MiB/s, and what is written meanwhile
+      migrate_to_timeout: 15min     # 32 GiB at 900 MiB/s, plus memory that changes meanwhile
       migrate_from_timeout: 3min
       # Any parameter of ocf:heartbeat:VirtualDomain; here a longer pause for a busy database.
       params: {migration_downtime: 1000, shutdown_mode: agent}
@@ -46,5 +46,5 @@ kvmha:
       filesystem: vmstore
       memory: 4GiB
       disks: [{file: disk0.raw, size: 40GiB}]
-      # Not moved: stopped, without asking the guest, and started elsewhere.
+      # No live migration: this VM is forced off and started on another node.
       params: {force_stop: true}

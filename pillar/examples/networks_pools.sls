@@ -1,4 +1,4 @@
-# Three nodes that have the same networks and pools of libvirt; the VM's cards are plugged into them.
+# Three nodes with identical libvirt networks and pools, and a VM that uses the networks.
 kvmha:
   cluster: {name: alpha}
   nodes:
@@ -48,4 +48,4 @@ kvmha:
         - {network: lan}
         - {network: san, mac: "52:54:00:00:00:01"}
   consent:
-    overwrite: ["/var/lib/libvirt/images/old.raw 5ea1c0de4f7a a volume of 2GiB"]    # as the refusal prints it
+    overwrite: ["/var/lib/libvirt/images/old.raw 5ea1c0de4f7a a volume of 2GiB"]    # copied from the error

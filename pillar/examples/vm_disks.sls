@@ -1,5 +1,5 @@
-# Every place that a VM's disk can be at, and everything that it can be filled from.
-# Texts with passwords belong into another pillar key, kvmha_secrets: {web1-user: "#cloud-config..."}.
+# All kinds of VM disks, and all ways to provision them.
+# Put content with passwords in the pillar key kvmha_secrets: {web1-user: "#cloud-config..."}.
 kvmha:
   cluster: {name: delta}
   nodes:
@@ -14,7 +14,7 @@ kvmha:
         device: /dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff664
         mount: /srv/vmstore
   vms:
-    - name: web1                     # a cloud image as a file, and what cloud-init does with it
+    - name: web1                     # a cloud image in a file, configured with cloud-init
       memory: 2GiB
       disks:
         - file: system.qcow2
@@ -28,14 +28,14 @@ kvmha:
         meta_data: "instance-id: web1-1\nlocal-hostname: web1\n"
         network_config: salt://seeds/web1-network.yaml
       interfaces: [{bridge: br0}]
-    - name: db1                      # an image on a disk of the SAN that it has for itself
+    - name: db1                      # an image on a dedicated SAN disk
       memory: 16GiB
       disks:
         - device: /dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff665
           size: 100GiB
           source: salt://images/sles.raw
       interfaces: [{bridge: br0}]
-    - name: sap1                     # AutoYaST: kernel, initrd and an unattended file
+    - name: sap1                     # AutoYaST: kernel, initrd and an answer file
       memory: 16GiB
       disks: [{file: system.raw, size: 60GiB}]
       interfaces: [{bridge: br0}]
@@ -44,7 +44,7 @@ kvmha:
         initrd: salt://leap/boot/x86_64/loader/initrd
         cmdline: install=http://192.168.56.1/leap console=ttyS0
         answers: salt://leap/autoinst.xml
-    - name: app1                     # Anaconda: its medium, and a kickstart file
+    - name: app1                     # Anaconda: an ISO image and a kickstart file
       memory: 8GiB
       disks: [{file: system.raw, size: 60GiB}]
       interfaces: [{bridge: br0}]
@@ -54,7 +54,7 @@ kvmha:
         answers: secret:app1-kickstart
         answers_file: ks.cfg
         timeout: 90min
-    - name: old1                     # adopted: its disk is taken with what is on it
+    - name: old1                     # an adopted VM, whose disk keeps its data
       memory: 4GiB
       disks:
         - device: /dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff666
