@@ -1,8 +1,6 @@
-"""Volume groups that the cluster shares, locked by lvmlockd (or clvmd) under Pacemaker.
+"""Manage shared LVM volume groups, locked by lvmlockd or clvmd under Pacemaker.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used. What changes a group or a volume is to be run on one node for the
-whole cluster, while Pacemaker runs the locking daemon there.
+Change a group or a volume from one node only, while Pacemaker runs the locking daemon there.
 """
 
 from typing import Any
@@ -21,7 +19,10 @@ def __virtual__():
 
 @user_errors
 def config_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what this node's lvm.conf needs to say for the locking. Changes nothing.
+    """Plan the locking settings in this node's lvm.conf. Changes nothing.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -34,9 +35,14 @@ def config_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def config_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``config_plan`` says; comments and all else in the file stay. Safe at any time.
+    """Write the locking settings to this node's lvm.conf.
 
-    These are the settings that the resource agents set too when they start.
+    Safe at any time: the resource agents set the same values when they start. Comments and other
+    settings are kept.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -49,10 +55,14 @@ def config_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
 @user_errors
 def vg_plan(vg: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what is needed for volume group ``vg`` to be on its disks. Changes nothing.
+    """Plan the creation or extension of a volume group. Changes nothing.
 
-    Content on a disk that is to become part of it is an error that says what it is, unless the
-    pillar's ``consent:overwrite`` names the disk; then the change is *data_loss*.
+    Other data on the disk causes an error that describes it, unless ``consent:overwrite`` in the
+    pillar lists the disk; the impact is then *data_loss*.
+
+    :param str vg: Name of the volume group.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -67,9 +77,12 @@ def vg_plan(vg: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def vg_apply(
     vg: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Make volume group ``vg``, or add disks to it; none is ever taken out.
+    """Create a volume group, or add disks to it. Disks are never removed.
 
-    ``expect`` is the digest of the plan that was agreed to; another plan is an error.
+    :param str vg: Name of the volume group.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -82,9 +95,13 @@ def vg_apply(
 
 @user_errors
 def lv_plan(lv: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what is needed for volume ``lv`` (``vg/lv``) to be as the pillar says.
+    """Plan the creation, extension or removal of a logical volume. Changes nothing.
 
-    For one with ``state: absent`` that is its removal. Changes nothing.
+    A volume is removed only if it has ``state: absent``.
+
+    :param str lv: Logical volume, as ``vg/lv``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -102,10 +119,15 @@ def lv_plan(lv: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def lv_apply(
     lv: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``lv_plan`` says: make the volume, let it grow, or remove it with consent.
+    """Create or extend a logical volume, or remove it with consent.
 
-    A new volume is left active on this node, for who fills or formats it. One that any node
-    has active is not removed. ``expect`` is the digest of the plan that was agreed to.
+    A new volume stays active on this node so that it can be filled or formatted. A volume that
+    remains active on any node is not removed.
+
+    :param str lv: Logical volume, as ``vg/lv``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -121,7 +143,10 @@ def lv_apply(
 
 @user_errors
 def held_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return which volumes that this node has active are not in their size here. Changes nothing.
+    """Plan size updates for the volumes that are active on this node. Changes nothing.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -134,7 +159,11 @@ def held_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def held_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Let exclusive volumes of this node grow, and show it the new size of shared ones.
+    """Extend the exclusive volumes active on this node, and refresh the size of shared ones.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -147,7 +176,9 @@ def held_apply(spec: dict[str, Any] | None = None, expect: str | None = None) ->
 
 @user_errors
 def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the pillar's volume groups, volumes and this node's locks on them. Changes nothing.
+    """Return the pillar's volume groups and volumes, with this node's locks. Changes nothing.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
 
     CLI Example:
 

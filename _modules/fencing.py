@@ -1,8 +1,6 @@
-"""Fencing of the whole cluster: what there is, whether it would work, and a test in earnest.
+"""Check and test the fencing of the cluster.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used. What fences is configured by ``pacemaker`` (part ``fencing``) and
-``sbd``.
+Fencing is configured by the modules ``pacemaker`` (part ``fencing``) and ``sbd``.
 """
 
 from typing import Any
@@ -23,11 +21,12 @@ def __virtual__():
 
 @user_errors
 def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return whether nodes could be fenced now, by which devices, and who has been fenced.
+    """Query every fencing device and report whether each node can be fenced. Changes nothing.
 
-    ``devices`` tells of each whether it is ``registered`` and what its monitor said
-    (``error``), ``nodes`` which devices can fence each node, ``history`` whom the cluster has
-    fenced, newest first. Fences nothing; asks every device for its status. Changes nothing.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: ``ok`` and ``problems``; ``devices``, each with ``registered`` and the ``error`` of its
+        monitor operation; ``nodes``, the devices that can fence each node; ``history``, past
+        fencing actions, newest first.
 
     CLI Example:
 
@@ -45,14 +44,20 @@ def test(
     spec: dict[str, Any] | None = None,
     test: bool | None = None,
 ) -> dict[str, Any]:
-    """Fence ``node`` on purpose and measure it; without ``confirm`` tell what would happen.
+    """Fence a node and measure how long it takes.
 
-    Cuts the node's power: what runs there dies and is recovered elsewhere. ``confirm`` must be
-    the cluster's name. Returns ``fenced`` and ``back``: seconds until fencing was certain and
-    until the node was online again; ``record``, the cluster's own; ``would``, what it was
-    expected to do. Without ``confirm``, and in test mode: ``would``, ``placement`` (where
-    resources run before and after), and ``problems`` for which it would be refused: no quorum, a
-    node that is away, a device that does not answer.
+    This cuts the node's power. Its resources are killed and recovered on other nodes.
+
+    Without ``confirm``, or in test mode, returns a preview: ``would`` (the expected actions),
+    ``placement`` (where resources run before and after), and ``problems`` that prevent the test: no
+    quorum, an offline node, or a device that does not respond.
+
+    :param str node: Name of the target node.
+    :param str confirm: Name of the cluster. Without it, nothing is fenced.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param bool test: Only show the preview. Default: the minion's test mode.
+    :return: ``fenced``, seconds until fencing was confirmed; ``back``, seconds until the node was
+        online again; ``record``, the entry in the fencing history; ``would``, the expected actions.
 
     CLI Example:
 
@@ -67,7 +72,9 @@ def test(
     if not confirm or is_test(__opts__, test):
         hint = f"nothing was fenced; confirm={name} cuts the power of {node}"
         return {"hint": hint, **fencing.preview(Runner(), cluster, node, here)}
-    refuse_unconfirmed(confirm, name, f"cuts the power of {node}: whatever runs there dies")
+    refuse_unconfirmed(
+        confirm, name, f"cuts the power of {node} and kills everything that runs on it"
+    )
     return fencing.test(Runner(), cluster, node, here)
 
 

@@ -1,7 +1,6 @@
-"""XFS and ext4 on shared disks, mounted by one node at a time; test files on all filesystems.
+"""Create XFS and ext4 on shared disks, and write test files to cluster filesystems.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
+XFS and ext4 are mounted by one node at a time.
 """
 
 from functools import partial
@@ -23,11 +22,15 @@ def __virtual__():
 
 @user_errors
 def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what is needed for ``filesystem``, by name, to be on its disk. Changes nothing.
+    """Plan the creation of an XFS or ext4 filesystem. Changes nothing.
 
-    By type and label it is known again. Anything else on the disk
-    is an error that says what it is, unless the pillar's ``consent:overwrite`` names the disk;
-    then the change is *data_loss*. A disk in use is an error in any case.
+    An existing filesystem is recognized by its type and label. Other data on the disk causes an
+    error that describes it, unless ``consent:overwrite`` in the pillar lists the disk; the impact
+    is then *data_loss*. A disk that is in use is always refused.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -42,10 +45,15 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(
     filesystem: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says; return what was done. On one node, for the whole cluster.
+    """Create an XFS or ext4 filesystem.
 
-    Mounts nothing. A run that was cut short is begun again by the next. ``expect`` is the digest
-    of the plan that was agreed to; another plan is an error.
+    Run this on one node only. Mounts nothing. If formatting is interrupted, the next run starts it
+    again.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -60,11 +68,14 @@ def apply(
 
 @user_errors
 def write_test_files(spec: dict[str, Any] | None = None, mark: str = "") -> dict[str, Any]:
-    """Write a small file on each cluster filesystem that is mounted here, for others to read.
+    """Write a small test file to each cluster filesystem that is mounted on this node.
 
-    Its content follows from ``mark`` and this node's name. Returns the checksums as ``marked``. The
-    validation of a cluster then looks whether all nodes read the same (``kvmha_observe.node``
-    with ``thorough``).
+    Cluster validation then checks that all nodes read the same content (``kvmha_observe.node`` with
+    ``thorough``).
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str mark: Determines the content, together with the node's name. Default: empty.
+    :return: ``marked``, the checksum of the file on each filesystem.
 
     CLI Example:
 

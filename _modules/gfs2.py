@@ -1,8 +1,4 @@
-"""GFS2 as a cluster filesystem under Pacemaker.
-
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
-"""
+"""Manage GFS2 cluster filesystems under Pacemaker."""
 
 from functools import partial
 from typing import Any
@@ -22,11 +18,15 @@ def __virtual__():
 
 @user_errors
 def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what is needed for ``filesystem``, by name, to be on its disk. Changes nothing.
+    """Plan the creation of a GFS2 filesystem, or of additional journals. Changes nothing.
 
-    Journals that are missing are added where it is mounted here. Anything else on the disk
-    is an error that says what it is, unless the pillar's ``consent:overwrite`` names the disk;
-    then the change is *data_loss*. A disk in use is an error in any case.
+    Journals are added only if the filesystem is mounted on this node. Other data on the disk causes
+    an error that describes it, unless ``consent:overwrite`` in the pillar lists the disk; the
+    impact is then *data_loss*. A disk that is in use is never formatted.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -41,10 +41,15 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(
     filesystem: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says; return what was done. On one node, for the whole cluster.
+    """Create a GFS2 filesystem, or add journals to it.
 
-    Mounts nothing. A run that was cut short is begun again by the next. ``expect`` is the digest
-    of the plan that was agreed to; another plan is an error.
+    Run this on one node only. Mounts nothing. If formatting is interrupted, the next run starts it
+    again.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -59,9 +64,9 @@ def apply(
 
 @user_errors
 def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what the disk of every GFS2 carries: lock table, journals, mounted here.
+    """Return the lock table, journals and mount state of each GFS2 filesystem. Changes nothing.
 
-    Changes nothing.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
 
     CLI Example:
 

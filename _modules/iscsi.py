@@ -1,8 +1,7 @@
-"""iSCSI: this node's initiator name, its records of targets, and its sessions.
+"""Manage this node's iSCSI initiator name, node records and sessions.
 
-Functions with ``spec`` take the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used. CHAP passwords come from the pillar key ``kvmha_secrets``. They
-are in no return, log or process list: plans show eight digits of their SHA-256.
+CHAP passwords are read from the pillar key ``kvmha_secrets``. They never appear in plans, return
+data, logs or the process list.
 """
 
 from typing import Any
@@ -27,11 +26,14 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes this node logged in to the pillar's targets. Changes nothing.
+    """Plan this node's login to the targets in the pillar. Changes nothing.
 
-    That is: the initiator name, iscsid now and at boot, a record of each portal with its CHAP
-    settings and timeouts, and a session. Other targets are left alone. A changed initiator
-    name is *resource_restart* while sessions are open.
+    The plan covers the initiator name, the iscsid service, and a session and node record (CHAP
+    settings and timeouts) for each portal. Other targets are ignored. Changing the initiator name
+    while sessions are open has the impact *resource_restart*.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -44,10 +46,14 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``plan`` says; return what was done. Logs out of nothing.
+    """Configure the initiator and log in to the targets in the pillar.
 
-    Every login is tried; the error of one that failed says why and what to look at. ``expect``
-    is the digest of the plan that was agreed to; another plan is an error.
+    Never logs out. All logins are attempted, and each failure is reported with its cause and a
+    hint.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -68,9 +74,13 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 @user_errors
 def logout_plan(target: str, portals: list[str] | None = None) -> dict[str, Any]:
-    """Return what makes this node forget ``target``, an IQN, or only some of its ``portals``.
+    """Plan the logout from a target, or from some of its portals. Changes nothing.
 
-    An error names who uses a disk that would vanish. Changes nothing.
+    Fails if a disk that would disappear is in use, and reports what is using it.
+
+    :param str target: IQN of the target.
+    :param list portals: Portals to log out of. Default: all.
+    :return: The plan.
 
     CLI Example:
 
@@ -85,10 +95,15 @@ def logout_plan(target: str, portals: list[str] | None = None) -> dict[str, Any]
 def logout_apply(
     target: str, portals: list[str] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Log out of ``target`` and delete its records; never while its disks are in use.
+    """Log out of a target and delete its node records.
 
-    Mounted, held by LVM or device-mapper, or open in a process: each is a use. A multipath map
-    that nobody uses is taken apart first. ``expect`` is the digest of the plan that was shown.
+    Refused while one of its disks is mounted, held by LVM or device-mapper, or open in a process.
+    An unused multipath map is removed first.
+
+    :param str target: IQN of the target.
+    :param list portals: Portals to log out of. Default: all.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -102,9 +117,9 @@ def logout_apply(
 
 @user_errors
 def status() -> dict[str, Any]:
-    """Return ``initiator``, this node's name, and ``sessions``: portals and disks by target.
+    """Show this node's iSCSI sessions. Changes nothing.
 
-    Changes nothing.
+    :return: ``initiator``, this node's initiator name; ``sessions``, portals and disks by target.
 
     CLI Example:
 

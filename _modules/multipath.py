@@ -1,8 +1,4 @@
-"""multipath: several paths to one disk, seen as one.
-
-Functions with ``spec`` take the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
-"""
+"""Manage multipath, which combines several paths to a disk into one device."""
 
 from typing import Any
 
@@ -20,9 +16,12 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes multipath run here as the pillar says. Changes nothing.
+    """Plan the multipath configuration of this node. Changes nothing.
 
-    What stands in multipath.conf beside that is kept. A change is a *reload*: maps in use stay.
+    Other settings in multipath.conf are kept. The impact is *reload*: maps in use stay available.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -35,10 +34,13 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``plan`` says: multipath.conf, multipathd now and at boot; return what was done.
+    """Write multipath.conf, and start and enable multipathd.
 
-    A file that multipath does not accept is taken back, and an error. ``expect`` is the digest
-    of the plan that was agreed to; another plan is an error.
+    If multipath rejects the file, the previous version is restored and the call fails.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -53,7 +55,10 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 @user_errors
 def alias_absent_plan(alias: str) -> dict[str, Any]:
-    """Return what takes the name ``alias`` from its disk. Changes nothing.
+    """Plan the removal of a multipath alias. Changes nothing.
+
+    :param str alias: Multipath alias.
+    :return: The plan.
 
     CLI Example:
 
@@ -66,7 +71,11 @@ def alias_absent_plan(alias: str) -> dict[str, Any]:
 
 @user_errors
 def alias_absent_apply(alias: str, expect: str | None = None) -> dict[str, Any]:
-    """Take the name ``alias`` from its disk; the disk stays, under its WWID.
+    """Remove a multipath alias. The disk stays available under its WWID.
+
+    :param str alias: Multipath alias.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -80,9 +89,9 @@ def alias_absent_apply(alias: str, expect: str | None = None) -> dict[str, Any]:
 
 @user_errors
 def status() -> dict[str, Any]:
-    """Return every map with its ``wwid`` and the number of its paths that are ``active``.
+    """List the multipath maps of this node. Changes nothing.
 
-    Changes nothing.
+    :return: ``maps``, each with its ``wwid`` and the number of ``active`` paths.
 
     CLI Example:
 

@@ -1,8 +1,6 @@
-"""OCFS2's classic cluster stack: cluster.conf, its settings, its membership in the kernel.
+"""Manage o2cb, the classic OCFS2 cluster stack: cluster.conf, settings and membership.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``, or one that says no
-more than ``cluster``, ``nodes`` and ``storage`` for a cluster without Pacemaker; without it the
-minion's own pillar is used.
+For a cluster without Pacemaker, ``spec`` contains only ``cluster``, ``nodes`` and ``storage``.
 """
 
 from typing import Any
@@ -23,9 +21,12 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what the files of this node lack: cluster.conf, settings, start at boot.
+    """Plan cluster.conf, the o2cb settings and the start at boot. Changes nothing.
 
-    Other clusters in cluster.conf, and other settings, are kept. Changes nothing.
+    Other clusters in cluster.conf, and other settings, are kept.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -38,9 +39,13 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``plan`` says; return what was done. Safe at any time: starts nothing.
+    """Write cluster.conf and the o2cb settings, and enable the service.
 
-    ``expect`` is the digest of the plan that was agreed to; another plan is an error.
+    Safe at any time: nothing is started.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -53,10 +58,13 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 @user_errors
 def online_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes this node a member of the cluster in the kernel. Changes nothing.
+    """Plan the steps that bring the o2cb cluster online on this node. Changes nothing.
 
-    An error while the kernel runs another stack, or another cluster, with a volume mounted:
-    there is one at a time. Timeouts that differ while a volume is mounted are a note.
+    Fails while a volume of another stack or cluster is mounted, because the kernel runs only one at
+    a time. Timeouts cannot change while a volume is mounted; differences are reported as notes.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -69,9 +77,11 @@ def online_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def online_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``online_plan`` says: start the service, register members, set timeouts.
+    """Start o2cb, register the nodes and set the timeouts. Mounts nothing.
 
-    Mounts nothing.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -84,9 +94,12 @@ def online_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
 @user_errors
 def absent_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what takes this node out of the cluster. An error while a volume is mounted.
+    """Plan the removal of this node from the o2cb cluster. Changes nothing.
 
-    Changes nothing.
+    Fails while a volume is mounted.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -99,7 +112,11 @@ def absent_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def absent_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``absent_plan`` says: stop and disable the service, forget the cluster.
+    """Stop and disable o2cb, and remove the cluster from cluster.conf.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -112,9 +129,9 @@ def absent_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
 @user_errors
 def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what the kernel knows: stack, members, timeouts in force, what is mounted.
+    """Return the kernel's cluster stack, members, timeouts and OCFS2 mounts. Changes nothing.
 
-    Changes nothing.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
 
     CLI Example:
 

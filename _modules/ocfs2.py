@@ -1,8 +1,6 @@
-"""OCFS2 as a cluster filesystem, under Pacemaker or on a cluster stack of its own.
+"""Manage OCFS2 cluster filesystems, under Pacemaker or on the o2cb stack.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used. Where there is no Pacemaker it says no more than ``cluster``,
-``nodes`` and ``storage``.
+For a cluster without Pacemaker, ``spec`` contains only ``cluster``, ``nodes`` and ``storage``.
 """
 
 from functools import partial
@@ -27,11 +25,15 @@ def __virtual__():
 
 @user_errors
 def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what is needed for ``filesystem``, by name, to be on its disk. Changes nothing.
+    """Plan the creation of an OCFS2 filesystem. Changes nothing.
 
-    Nothing when the disk carries a volume with that label for this cluster. Anything else on
-    it is an error that says what it is, unless the pillar's ``consent:overwrite`` names the
-    disk; then the change is *data_loss*. A disk in use is an error in any case.
+    An existing filesystem is recognized by its label and cluster name. Other data on the disk
+    causes an error that describes it, unless ``consent:overwrite`` in the pillar lists the disk;
+    the impact is then *data_loss*. A disk that is in use is never formatted.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -46,11 +48,15 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(
     filesystem: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says, with mkfs.ocfs2; return what was done.
+    """Create an OCFS2 filesystem with mkfs.ocfs2.
 
-    To be run on one node for the whole cluster; mounts nothing. A run that was cut short is
-    begun again by the next. ``expect`` is the digest of the plan that was agreed to; another
-    plan is an error.
+    Run this on one node only. Mounts nothing. If formatting is interrupted, the next run starts it
+    again.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -65,10 +71,13 @@ def apply(
 
 @user_errors
 def stack_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes this node able to mount OCFS2 under Pacemaker. Changes nothing.
+    """Plan the setup that this node needs to mount OCFS2 under Pacemaker. Changes nothing.
 
-    That is: the modules, now and at boot, the cluster stack ``pcmk``, and the service of the
-    classic stack out of the way. Safe at any time.
+    The plan loads the kernel modules now and at boot, selects the cluster stack ``pcmk``, and
+    disables o2cb. It is safe to apply at any time.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -81,9 +90,11 @@ def stack_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def stack_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``stack_plan`` says; return what was done. Mounts nothing.
+    """Prepare this node to mount OCFS2 under Pacemaker. Mounts nothing.
 
-    ``expect`` is the digest of the plan that was agreed to; another plan is an error.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -100,10 +111,14 @@ def stack_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -
 def mount_plan(
     filesystem: str, spec: dict[str, Any] | None = None, mounted: bool = True
 ) -> dict[str, Any]:
-    """Return what makes ``filesystem`` mounted here, now and at boot. Changes nothing.
+    """Plan the mount of an OCFS2 filesystem on this node, now and at boot. Changes nothing.
 
-    For a cluster without Pacemaker, which would mount by itself. With ``mounted`` False, what
-    makes it not mounted.
+    Only for clusters without Pacemaker, which otherwise manages the mounts.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param bool mounted: ``False`` unmounts instead. Default: ``True``.
+    :return: The plan.
 
     CLI Example:
 
@@ -121,7 +136,13 @@ def mount_apply(
     expect: str | None = None,
     mounted: bool = True,
 ) -> dict[str, Any]:
-    """Do what ``mount_plan`` says: the line in /etc/fstab, and the mount.
+    """Mount or unmount an OCFS2 filesystem, and update /etc/fstab.
+
+    :param str filesystem: Name in ``storage.filesystems``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :param bool mounted: ``False`` unmounts instead. Default: ``True``.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -134,9 +155,9 @@ def mount_apply(
 
 @user_errors
 def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the cluster stack of this node, and what every filesystem's disk carries.
+    """Return this node's cluster stack and the state of each OCFS2 filesystem. Changes nothing.
 
-    Changes nothing.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
 
     CLI Example:
 

@@ -1,8 +1,4 @@
-"""SBD: fencing by poison pill over shared disks and by watchdog, on this node and on the disks.
-
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
-"""
+"""Manage SBD, which fences nodes with a watchdog and poison pills on shared disks."""
 
 from typing import Any
 
@@ -23,13 +19,17 @@ def __virtual__():
 @user_errors
 @unless_as_found("sbd")
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes this node ready for sbd. Changes nothing.
+    """Plan the SBD configuration of this node. Changes nothing.
 
-    That is: sbd's settings, a systemd drop-in with the time sbd needs to start, the driver
-    of the watchdog (now and at boot), and the service enabled; where the pillar has no SBD, all
-    but the settings is taken back. Notes tell how the timeouts come about. Settings of a
-    running sbd are *cluster_stop*, since sbd reads them when the cluster of this node starts.
-    An error when there is no watchdog and no driver named for one.
+    The plan covers the sbd settings, a systemd drop-in with the start timeout, the watchdog driver
+    (now and at boot), and enabling the service. If the pillar has no SBD, everything except the
+    settings is removed. Notes show how the timeouts are calculated.
+
+    Changing the settings of a running sbd has the impact *cluster_stop*, because sbd reads them
+    only when the cluster services start. Fails if there is no watchdog and no driver is specified.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -42,9 +42,11 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``plan`` says; return what was done. Starts and stops nothing.
+    """Configure SBD on this node. Starts and stops nothing.
 
-    ``expect`` is the digest of the plan that was agreed to; another plan is an error.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -58,11 +60,14 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 @user_errors
 @unless_as_found("sbd")
 def device_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return which of SBD's disks need a header. Changes nothing.
+    """Plan the initialization of the SBD disks. Changes nothing.
 
-    A header with the right timeouts stays as it is. A disk with anything else on it is an
-    error that says what it carries, unless the pillar's ``consent:overwrite`` names it; then
-    the change is *data_loss*.
+    A header with the correct timeouts is kept. Other data on the disk causes an error that
+    describes it, unless ``consent:overwrite`` in the pillar lists the disk; the impact is then
+    *data_loss*.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
 
     CLI Example:
 
@@ -75,10 +80,13 @@ def device_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def device_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Make the headers that ``device_plan`` says are needed; return what was done.
+    """Write a header to each SBD disk that needs one.
 
-    To be run on one node for the whole cluster. ``expect`` is the digest of the plan that was
-    agreed to; another plan is an error.
+    Run this on one node only.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
 
     CLI Example:
 
@@ -91,10 +99,11 @@ def device_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
 @user_errors
 def header_missing(spec: dict[str, Any] | None = None) -> list[str]:
-    """Return why sbd cannot start on this new node yet: the first node prepares the disks.
+    """Check on a new node whether the first node has initialized the SBD disks. Changes nothing.
 
-    Empty when more than half of SBD's disks carry the cluster's header, without such disks, and
-    where Pacemaker has run before. Changes nothing.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: Reasons why sbd cannot start yet. Empty if more than half of the disks have the
+        cluster's header, if there are no SBD disks, or if Pacemaker has run on this node before.
 
     CLI Example:
 
@@ -107,12 +116,13 @@ def header_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
 @user_errors
 def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the nodes' slots on every disk, the service and the watchdog of this node.
+    """Return the slots on each SBD disk, and this node's service and watchdog. Changes nothing.
 
-    A node that is well has the message ``clear`` in its slot on every disk. ``mode`` is
-    ``disk``, ``diskless`` or ``off``. A disk that cannot be read has an ``error``; ``level``
-    tells what that means: ``ok``, ``degraded`` (nodes can be fenced over the others) or
-    ``lost`` (they cannot). Changes nothing.
+    A healthy node has the message ``clear`` in its slot on every disk. ``mode`` is ``disk``,
+    ``diskless`` or ``off``. An unreadable disk has an ``error``. ``level`` is ``ok``, ``degraded``
+    (the remaining disks can still fence) or ``lost`` (they cannot).
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
 
     CLI Example:
 
@@ -126,12 +136,17 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 @user_errors
 @disruptive("writes a test message into the slots of {node} on every SBD disk", hits="node")
 def test(node: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
-    """Send ``node`` the message ``test`` over each SBD disk; return its slots thereafter.
+    """Send a test message to a node through each SBD disk.
 
-    Harmless: sbd on that node logs the message and goes on. It proves that this node writes
-    and that one reads: the way that a poison pill takes. Takes msgwait. A disk over which the
-    message was not read is an error that names it. ``confirm`` is the name of ``node`` once more;
-    with ``test=True`` nothing is sent.
+    This is harmless: sbd on the target only logs the message. The message takes the same path as a
+    poison pill, and the call takes as long as msgwait. If the target does not read the message, the
+    error names the disk.
+
+    Repeat the node's name as ``confirm``. With ``test=True``, nothing is sent.
+
+    :param str node: Name of the target node.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The content of the node's slot on each disk afterwards.
 
     CLI Example:
 

@@ -1,4 +1,4 @@
-"""Shared volume groups and their volumes as they should be."""
+"""Manage shared LVM volume groups and their logical volumes."""
 
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
@@ -11,26 +11,32 @@ def __virtual__():
 
 
 def configured(name, spec=None, allow="none"):
-    """Ensure this node's lvm.conf lets LVM's commands lock shared groups. Safe at any time.
+    """Ensure this node's lvm.conf enables locking for shared groups. Safe at any time.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``none``.
 
     .. code-block:: yaml
 
-        LVM locks what the nodes share:
+        LVM locking is configured:
           clvm.configured: []
     """
     return converged(__salt__, __opts__, name, "clvm.config_plan", spec, allow=allow)
 
 
 def vg_created(name, vg=None, spec=None, allow="data_loss"):
-    """Ensure a volume group of the pillar is on all its disks.
+    """Ensure a volume group exists and includes all its disks.
 
-    For one node, once for the cluster, while the locking daemon runs. ``vg`` is its name, by
-    default the state's name. ``allow`` may be *data_loss*, since nothing is overwritten but
-    what the pillar's ``consent:overwrite`` names.
+    Run this on one node only, while the locking daemon is running. Data is overwritten only on
+    disks listed in ``consent:overwrite`` in the pillar.
+
+    :param str vg: Name of the volume group. Default: ``name``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``data_loss``.
 
     .. code-block:: yaml
 
-        Volume group vg-vms is on its disks:
+        Volume group vg-vms exists:
           clvm.vg_created:
             - vg: vg-vms
     """
@@ -39,13 +45,17 @@ def vg_created(name, vg=None, spec=None, allow="data_loss"):
 
 
 def lv_present(name, lv=None, spec=None, allow="none"):
-    """Ensure a volume of the pillar is there and has its size. It is never made smaller.
+    """Ensure a logical volume exists with the desired size. Volumes are never shrunk.
 
-    For one node, once for the cluster. ``lv`` is ``vg/lv``, by default the state's name.
+    Run this on one node only.
+
+    :param str lv: Logical volume, as ``vg/lv``. Default: ``name``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``none``.
 
     .. code-block:: yaml
 
-        Volume vg-vms/db1 is there:
+        Volume vg-vms/db1 exists:
           clvm.lv_present:
             - lv: vg-vms/db1
     """
@@ -53,13 +63,18 @@ def lv_present(name, lv=None, spec=None, allow="none"):
 
 
 def lv_absent(name, lv=None, spec=None, allow="data_loss"):
-    """Ensure a volume that the pillar calls *absent* is gone, if its consent names the path.
+    """Ensure a logical volume with ``state: absent`` is removed.
 
-    For one node, once for the cluster. Fails while any node has the volume active.
+    Run this on one node only. Requires consent for the volume's path in the pillar. Fails while the
+    volume is active on any node.
+
+    :param str lv: Logical volume, as ``vg/lv``. Default: ``name``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``data_loss``.
 
     .. code-block:: yaml
 
-        Volume vg-vms/old1 is gone:
+        Volume vg-vms/old1 is removed:
           clvm.lv_absent:
             - lv: vg-vms/old1
     """
@@ -67,14 +82,17 @@ def lv_absent(name, lv=None, spec=None, allow="data_loss"):
 
 
 def sizes_current(name, spec=None, allow="none"):
-    """Ensure that this node gives volumes it has active the size that the pillar says.
+    """Ensure the volumes that are active on this node have the desired size.
 
-    For every node: only the one that has an exclusive volume can let it grow, and a shared one
-    that has grown elsewhere has to be looked at anew.
+    Run this on every node. An exclusive volume can be extended only where it is active, and a
+    shared volume must be refreshed after another node has extended it.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``none``.
 
     .. code-block:: yaml
 
-        Volumes in use have their size:
+        Active volumes have the desired size:
           clvm.sizes_current: []
     """
     return converged(__salt__, __opts__, name, "clvm.held_plan", spec, allow=allow)

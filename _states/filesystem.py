@@ -1,4 +1,4 @@
-"""XFS or ext4 on shared disks, as it should be."""
+"""Create XFS and ext4 filesystems on shared disks."""
 
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
@@ -11,11 +11,14 @@ def __virtual__():
 
 
 def formatted(name, filesystem=None, spec=None, allow="data_loss"):
-    """Ensure a disk carries the XFS or ext4 of a filesystem of the pillar.
+    """Ensure an XFS or ext4 filesystem exists on its disk.
 
-    For one node, once for the cluster. ``filesystem`` is its name there, by default the
-    state's name. Does nothing to one that is right. ``allow`` may be *data_loss*, since
-    nothing is overwritten but what the pillar's ``consent:overwrite`` names.
+    Run this on one node only. A matching filesystem is not formatted again. Data is overwritten
+    only on disks listed in ``consent:overwrite`` in the pillar.
+
+    :param str filesystem: Name in ``storage.filesystems``. Default: ``name``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``data_loss``.
 
     .. code-block:: yaml
 

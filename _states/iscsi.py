@@ -1,4 +1,4 @@
-"""iSCSI sessions of a node as they should be."""
+"""Manage the iSCSI sessions of a node."""
 
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
@@ -13,21 +13,28 @@ def __virtual__():
 def logged_in(name, spec=None, allow="reload"):
     """Ensure this node is logged in to the pillar's iSCSI targets, now and after each boot.
 
-    Other targets are left alone, and nothing is logged out. ``allow: resource_restart``
-    permits another initiator name while sessions are open.
+    Ignores other targets and never logs out. Changing the initiator name while sessions are open
+    requires ``allow: resource_restart``.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 
-        The SAN's targets are logged in:
+        iSCSI sessions are open:
           iscsi.logged_in: []
     """
     return converged(__salt__, __opts__, name, "iscsi.plan", spec, allow=allow)
 
 
 def logged_out(name, target=None, portals=None, allow="reload"):
-    """Ensure this node has neither session nor record of ``target``, by default the name.
+    """Ensure this node has no session and no node record for a target.
 
-    With ``portals``, of those alone. Fails, naming the user, while a disk of it is in use.
+    Fails while a disk of the target is in use, and reports what is using it.
+
+    :param str target: IQN of the target. Default: ``name``.
+    :param list portals: Portals to log out of. Default: all.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 

@@ -1,4 +1,4 @@
-"""Several paths to one disk, on a node."""
+"""Manage multipath on a node."""
 
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
@@ -11,21 +11,27 @@ def __virtual__():
 
 
 def managed(name, spec=None, allow="reload"):
-    """Ensure multipath runs here, now and after each boot, with what the pillar says of it.
+    """Ensure multipath is configured, running and enabled.
 
-    Safe at any time; the rest of multipath.conf is kept. Come before the login to iSCSI
-    targets: a path is then claimed before anything else can take the disk for its own.
+    Safe at any time; other settings in multipath.conf are kept. Apply this state before the iSCSI
+    login, so that multipath claims each path before anything else can use it.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 
-        Disks with several paths are one disk:
+        Multipath is configured:
           multipath.managed: []
     """
     return converged(__salt__, __opts__, name, "multipath.plan", spec, allow=allow)
 
 
 def alias_absent(name, alias=None, allow="reload"):
-    """Ensure no disk is called ``alias``, by default the name, in multipath.conf.
+    """Ensure an alias is absent from multipath.conf.
+
+    :param str alias: Multipath alias. Default: ``name``.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 

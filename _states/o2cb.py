@@ -1,4 +1,4 @@
-"""OCFS2's classic cluster stack on a node, as it should be; with Pacemaker and without."""
+"""Manage o2cb, the classic OCFS2 cluster stack, with or without Pacemaker."""
 
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
@@ -11,35 +11,46 @@ def __virtual__():
 
 
 def managed(name, spec=None, allow="reload"):
-    """Ensure ``cluster.conf`` and the service's settings say the cluster. Starts nothing.
+    """Ensure ``cluster.conf`` and the o2cb settings match the pillar. Starts nothing.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 
-        OCFS2's own cluster is described:
+        o2cb is configured:
           o2cb.managed: []
     """
     return converged(__salt__, __opts__, name, "o2cb.plan", spec, allow=allow)
 
 
 def online(name, spec=None, allow="reload"):
-    """Ensure this node is a member of the cluster; after ``o2cb.managed``. Mounts nothing.
+    """Ensure the o2cb cluster is online on this node.
+
+    Apply ``o2cb.managed`` first. Mounts nothing.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 
-        OCFS2's own cluster is online:
+        o2cb is online:
           o2cb.online:
             - require:
-              - o2cb: OCFS2's own cluster is described
+              - o2cb: o2cb is configured
     """
     return converged(__salt__, __opts__, name, "o2cb.online_plan", spec, allow=allow)
 
 
 def absent(name, spec=None, allow="resource_restart"):
-    """Ensure this node is no member of the cluster; fails while a volume is mounted.
+    """Ensure this node is not a member of the o2cb cluster. Fails while a volume is mounted.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``resource_restart``.
 
     .. code-block:: yaml
 
-        This node has left OCFS2's cluster:
+        This node has left the o2cb cluster:
           o2cb.absent: []
     """
     return converged(__salt__, __opts__, name, "o2cb.absent_plan", spec, allow=allow)

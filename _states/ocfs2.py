@@ -1,4 +1,4 @@
-"""OCFS2 as it should be, on a node and on the shared disks."""
+"""Create and mount OCFS2 filesystems."""
 
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
@@ -11,11 +11,14 @@ def __virtual__():
 
 
 def formatted(name, filesystem=None, spec=None, allow="data_loss"):
-    """Ensure a disk carries the OCFS2 volume of a filesystem of the pillar.
+    """Ensure an OCFS2 filesystem exists on its disk.
 
-    For one node, once for the cluster. ``filesystem`` is its name there, by default the
-    state's name. Does nothing to a volume that is right. ``allow`` may be *data_loss*, since
-    nothing is overwritten but what the pillar's ``consent:overwrite`` names.
+    Run this on one node only. A matching filesystem is not formatted again. Data is overwritten
+    only on disks listed in ``consent:overwrite`` in the pillar.
+
+    :param str filesystem: Name in ``storage.filesystems``. Default: ``name``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``data_loss``.
 
     .. code-block:: yaml
 
@@ -30,19 +33,26 @@ def formatted(name, filesystem=None, spec=None, allow="data_loss"):
 def stack_ready(name, spec=None, allow="reload"):
     """Ensure this node can mount OCFS2 under Pacemaker. Safe at any time.
 
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
+
     .. code-block:: yaml
 
-        OCFS2 talks to Pacemaker:
+        OCFS2 uses the Pacemaker stack:
           ocfs2.stack_ready: []
     """
     return converged(__salt__, __opts__, name, "ocfs2.stack_plan", spec, allow=allow)
 
 
 def mounted(name, filesystem=None, spec=None, allow="reload"):
-    """Ensure this node mounts an OCFS2 volume, now and at boot, where there is no Pacemaker.
+    """Ensure an OCFS2 filesystem is mounted, now and at boot, in a cluster without Pacemaker.
 
-    ``spec`` says no more than ``cluster``, ``nodes`` and ``storage``. The cluster has to be
-    online by then, and the volume formatted.
+    ``spec`` contains only ``cluster``, ``nodes`` and ``storage``. The o2cb cluster must be online
+    and the disk formatted.
+
+    :param str filesystem: Name in ``storage.filesystems``. Default: ``name``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -51,13 +61,17 @@ def mounted(name, filesystem=None, spec=None, allow="reload"):
             - filesystem: vmstore
             - spec: {{ pillar["ocfs2"] | json }}
             - require:
-              - o2cb: OCFS2's own cluster is online
+              - o2cb: o2cb is online
     """
     return _mount(name, filesystem or name, spec, allow, mounted=True)
 
 
 def unmounted(name, filesystem=None, spec=None, allow="resource_restart"):
-    """Ensure this node mounts an OCFS2 volume no more, and not at boot; its files stay.
+    """Ensure an OCFS2 filesystem is not mounted, now or at boot. Its data is kept.
+
+    :param str filesystem: Name in ``storage.filesystems``. Default: ``name``.
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``resource_restart``.
 
     .. code-block:: yaml
 

@@ -1,4 +1,4 @@
-"""SBD as it should be, on a node and on the shared disks."""
+"""Configure SBD on a node and initialize its shared disks."""
 
 from kvmha.core.converge import checked
 from kvmha.salt_adapter.modules import loadable
@@ -12,11 +12,14 @@ def __virtual__():
 
 
 def managed(name, spec=None, allow="reload"):
-    """Ensure this node is ready for sbd: settings, watchdog, start time, service enabled.
+    """Ensure SBD is configured on this node: settings, watchdog, start timeout and service.
 
-    Without ``fencing.sbd`` in the pillar: that sbd does not start with the cluster. Starts and
-    stops nothing. Other settings for an sbd that runs are *cluster_stop*: they take effect
-    when the cluster of this node starts again.
+    Without ``fencing.sbd`` in the pillar, ensures that sbd does not start with the cluster. Starts
+    and stops nothing. Changing the settings of a running sbd has the impact *cluster_stop*: they
+    take effect when the cluster services on this node restart.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
 
     .. code-block:: yaml
 
@@ -27,28 +30,33 @@ def managed(name, spec=None, allow="reload"):
 
 
 def initialized(name, spec=None, allow="data_loss"):
-    """Ensure every disk of SBD, if there is one, carries a header with the cluster's timeouts.
+    """Ensure every SBD disk has a header with the cluster's timeouts.
 
-    For one node, once for the cluster. Never makes a header again that is right, so nodes
-    that use it are undisturbed. ``allow`` may be *data_loss*, since nothing is overwritten
-    but what the pillar's ``consent:overwrite`` names.
+    Run this on one node only. A correct header is never rewritten, so running nodes are not
+    affected. Data is overwritten only on disks listed in ``consent:overwrite`` in the pillar.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``data_loss``.
 
     .. code-block:: yaml
 
-        SBD's disks carry its header:
+        SBD disks are initialized:
           sbd.initialized: []
     """
     return converged(__salt__, __opts__, name, "sbd.device_plan", spec, allow=allow)
 
 
 def header_present(name, spec=None, timeout=0):
-    """Wait until SBD's disks carry the header that the first node of a new cluster writes.
+    """Wait until the first node of a new cluster has written the SBD headers.
 
-    For the other nodes, whose sbd cannot start before. ``timeout`` is in seconds.
+    Run this on the other nodes, where sbd cannot start without the headers.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param int timeout: Seconds to wait. Default: 0.
 
     .. code-block:: yaml
 
-        SBD's disks are prepared:
+        SBD headers are present:
           sbd.header_present:
             - timeout: 1800
     """

@@ -21,7 +21,7 @@ _CHOICES = {
     "ext4": "a filesystem with `type: ext4`",
     "fence-agents": "`fencing.devices` with an agent `fence_...`",
     "gfs2": "a filesystem with `type: gfs2`",
-    "ipmi": "an agent that speaks IPMI",
+    "ipmi": "an IPMI fence agent",
     "iscsi": "`storage.iscsi`",
     "lvm": "`storage.volume_groups`",
     "media": "a seed or an answer file for a VM",
@@ -30,7 +30,7 @@ _CHOICES = {
     "qdevice": "`corosync.quorum.device`",
     "iscsi-pool": "`libvirt.pools` of type `iscsi`",
     "logical-pool": "`libvirt.pools` of type `logical`",
-    "virtlockd": "leases for VMs' disks",
+    "virtlockd": "disk leases for VMs",
     "time": "`time.servers`",
     "xfs": "a filesystem with `type: xfs`",
 }
@@ -39,11 +39,11 @@ _INTRODUCTION = """\
 
 # Platforms: packages, services and agents
 
-kvmha chooses them by the host's operating system. `salt '*' kvmha.platform` names it, and
+These depend on the operating system. `salt '*' kvmha.platform` shows the detected platform, and
 `salt '*' kvmha.packages_plan` lists the packages that are missing. SLES needs the High Availability
-extension: its repository has the pattern and the modules for the kernel.
+extension, whose repository provides the pattern and the kernel modules.
 
-| platform | corosync | agent for SBD | libvirt | filesystems for all nodes | sbd's settings |
+| platform | corosync | SBD agent | libvirt | cluster filesystems | SBD configuration |
 | --- | --- | --- | --- | --- | --- |"""
 
 
@@ -52,15 +52,15 @@ def page() -> str:
     known = {release.name: release.platform for release in platforms.RELEASES}
     lines = [_INTRODUCTION, *(_row(name, platform) for name, platform in known.items())]
     lines += tried_platforms.table(known, tried_platforms.marked(_TESTS))
-    lines += ["", "## Packages of every cluster", ""]
+    lines += ["", "## Required packages", ""]
     lines += [f"* {names}: {packages}" for names, packages in _alike(known, _always)]
-    lines += ["", "## Packages that a choice of the pillar needs", ""]
-    lines += ["| choice | packages |", "| --- | --- |"]
+    lines += ["", "## Packages for optional features", ""]
+    lines += ["| feature | packages |", "| --- | --- |"]
     for choice, label in _CHOICES.items():
         alike = _alike(known, functools.partial(_chosen, choice))
         cells = [f"{names}: {packages}" if names != _ALL else packages for names, packages in alike]
         lines.append(f"| {label} | {'<br>'.join(cells)} |")
-    return "\n".join([*lines, "", "## Where the names are from", "", *_sources(known)]) + "\n"
+    return "\n".join([*lines, "", "## Sources", "", *_sources(known)]) + "\n"
 
 
 def _row(name: str, platform: Platform) -> str:

@@ -14,12 +14,12 @@ from typing import NamedTuple
 
 PARTS = ("grains", "packages", "corosync", "Pacemaker", "libvirt", "deployment")
 INTRODUCTION = """
-## What was tried on which
+## Test coverage by platform
 
-*Deployment* is the whole way from bare hosts to a cluster whose VM came back after a host lost its
-power. A part that is only read follows the sources named at the end of this page.
+*Deployment* means building a cluster from bare hosts and recovering a VM after a host loses
+power. Untested parts are based on the sources listed at the end of this page.
 
-| platform | tried with the software itself | tried with a stand-in | only read |
+| platform | tested with the real software | tested with a stand-in | not tested |
 | --- | --- | --- | --- |"""
 
 

@@ -93,7 +93,7 @@ def test_a_disk_that_is_missing_says_what_to_look_at(tmp_path):
 
 
 def test_a_folder_is_no_disk(tmp_path):
-    with pytest.raises(KvmhaError, match="no block device"):
+    with pytest.raises(KvmhaError, match="not a block device"):
         blockdev.probe(Runner(), str(tmp_path))
 
 
@@ -238,7 +238,7 @@ def test_a_clone_on_another_disk_has_a_stamp_of_its_own(disk, monkeypatch):
 def test_a_disk_that_somebody_else_wrote_to_is_not_wiped(disk):
     with blockdev.held(disk) as taken:
         disks.text_in_the_tail(disk)
-        with pytest.raises(StalePlan, match="written by somebody else"):
+        with pytest.raises(StalePlan, match="was modified while this run"):
             blockdev.wipe(Runner(), taken, NOTE)
     assert [item.type for item in blockdev.probe(Runner(), disk)] == ["unknown data"]
 

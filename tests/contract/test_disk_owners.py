@@ -47,15 +47,15 @@ def conflicts(example, changed, tmp_path):
 @pytest.mark.parametrize(
     ("key", "use"),
     [
-        ("fencing.sbd.devices[0]", "SBD's disk"),
-        ("storage.filesystems[1].device", "the disk of a filesystem of the cluster"),
+        ("fencing.sbd.devices[0]", "an SBD disk"),
+        ("storage.filesystems[1].device", "the disk of a filesystem in storage.filesystems"),
     ],
 )
 def test_a_disk_of_the_cluster_by_another_name_is_refused(device, conflicts, tmp_path, key, use):
     other = tmp_path / "by-path"
     other.symlink_to(Path(device).resolve())
     assert conflicts({"source": {"dev": str(other)}}, **{key: device}) == [
-        f"ap1 would have {other}, which is {use}, by the name {device}"
+        f"ap1 would use {other}, which is {use}, under the name {device}"
     ]
     assert conflicts({"source": {"dev": f"{tmp_path}/none"}}, **{key: device}) == []
 
@@ -66,7 +66,7 @@ def test_what_stands_on_the_disk_of_another_is_refused_both_ways(device, conflic
     for mine, theirs in ((file, device), (device, file)):
         disk = {"device": theirs, "size": "1MiB"}
         (conflict,) = conflicts({"source": {"dev": mine}}, **{"vms[0].disks[1]": disk})
-        assert conflict == f"ap1 would have {mine}, which is a disk of db1, by the name {theirs}"
+        assert conflict == f"ap1 would use {mine}, which is a disk of db1, under the name {theirs}"
 
 
 def test_one_image_by_two_names_is_shared_only_on_purpose(conflicts, tmp_path):
@@ -92,7 +92,9 @@ def test_a_disk_given_up_that_this_host_uses_is_told(device, example, changed):
     assert told(entry) == []
     with Path(device).open("rb") as stream, subprocess.Popen(["sleep", "60"], stdin=stream) as user:
         (line,) = told(entry)
-        assert line.startswith(f"{device} is open in sleep (pid {user.pid}), and consent.overwrite")
+        assert line.startswith(
+            f"{device} is listed in consent.overwrite, but is open in sleep (pid {user.pid})"
+        )
         assert told(device) == told(f"{device} 000000000000 ext4 'mine'") == []
         user.kill()
     with blockdev.held(
@@ -133,10 +135,12 @@ def test_one_disk_for_sbd_and_a_filesystem_is_refused_whatever_the_consent(
         "consent": {"overwrite": entries},
     }
     spec = load(changed(example("three_node"), changes))
-    with pytest.raises(Refused, match=f"{other} is SBD's disk, by the name {device}") as refused:
+    with pytest.raises(
+        Refused, match=f"{other} is an SBD disk, under the name {device}"
+    ) as refused:
         filesystem.plan(Runner(), spec, "data")
     assert "consent" not in str(refused.value)
-    with pytest.raises(Refused, match="is the disk of a filesystem of the cluster"):
+    with pytest.raises(Refused, match=r"is the disk of a filesystem in storage\.filesystems"):
         sbd.plan_devices(Runner(), spec)
     facts = {spec.nodes[0].name: host_facts.disks(spec)}
     assert f"{device} and {other} are one disk" in " ".join(texts(check_disks(spec, facts)))

@@ -115,7 +115,7 @@ def test_a_disk_that_cannot_fail_here_is_told(here, tmp_path):
         disks.prepare_sbd(here, {"devices": (device, "/dev/missing")})
     message = str(caught.value)
     assert "is neither SCSI disk nor" in message.replace("a SCSI", "SCSI")
-    assert "/dev/missing: there is no such device" in message
+    assert "/dev/missing: no such device" in message
 
 
 def test_nothing_is_made_without_a_timer(here, tmp_path):

@@ -58,7 +58,7 @@ def test_it_is_told_which_vms_would_move(running, spec):
 @pytest.mark.parametrize(
     ("node", "here", "message"),
     [
-        ("ha-host9", "ha-host1", "there is no node 'ha-host9'"),
+        ("ha-host9", "ha-host1", "unknown node 'ha-host9'"),
         ("ha-host1", "ha-host1", "ha-host1 cannot fence itself"),
     ],
 )
@@ -79,7 +79,7 @@ def test_a_cluster_that_is_not_whole_refuses(running, spec):
     )
     preview = fencing.preview(Runner(), spec, "ha-host2", "ha-host1")
     assert preview["problems"] == ["the cluster has no quorum", "ha-host3 is offline"]
-    with pytest.raises(KvmhaError, match=r"not fenced, since\n  the cluster has no quorum"):
+    with pytest.raises(KvmhaError, match=r"not fenced:\n  the cluster has no quorum"):
         fencing.test(Runner(), spec, "ha-host2", "ha-host1")
 
 

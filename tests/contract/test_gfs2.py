@@ -100,7 +100,9 @@ def test_journals_are_added_where_it_is_mounted_and_never_taken_away(disk, spec_
     apply(spec_for(disk))
     more = spec_for(disk, max_nodes=5)
     assert not plan(more)
-    assert "gets 2 more journals where it is mounted" in plan(more).notes[0]
+    assert (
+        "needs 2 more journals; they are added on a node that has it mounted" in plan(more).notes[0]
+    )
     item = more.storage.filesystems[0]
     observed = dataclasses.replace(gfs2._observe(Runner(), item), mounted=True)
     todo = build.plan(more, item, observed)
@@ -118,7 +120,7 @@ def test_a_disk_that_the_journals_would_fill_is_refused(disk, spec_for):
 
 def test_a_volume_of_another_type_names_its_state(disk, example, changed):
     spec = load(changed(example("lab"), {"storage.filesystems[0].device": disk}))
-    with pytest.raises(KvmhaError, match=r"ocfs2\.formatted is the state for it"):
+    with pytest.raises(KvmhaError, match=r"use the state ocfs2\.formatted"):
         plan(spec)
 
 
@@ -126,7 +128,7 @@ def test_a_damaged_volume_is_told_with_what_to_do(disk, spec_for):
     apply(spec_for(disk))
     master = int.from_bytes(disks.read(disk)[65536 + 56 : 65536 + 64], "big")
     disks.write(disk, master * 4096, b"\0" * 4096)
-    with pytest.raises(KvmhaError, match=r"holds no inode.*fsck\.gfs2"):
+    with pytest.raises(KvmhaError, match=r"does not contain an inode.*fsck\.gfs2"):
         plan(spec_for(disk))
 
 

@@ -85,7 +85,7 @@ def test_a_physical_volume_in_no_group_is_refused_where_data_is_behind_its_label
     disks.run("vgcreate", "vg-old", *map(os.path.realpath, pair))
     disks.write(pair[1], 2 << 20, b"a row of payroll")
     disks.run("vgremove", "vg-old")
-    with pytest.raises(Refused, match="in no group, but with data"):
+    with pytest.raises(Refused, match="with data but no volume group"):
         lvm.plan_group(Runner(), spec(), "vg-vms")
 
 
@@ -118,7 +118,9 @@ def test_a_new_volume_that_was_used_before_it_was_emptied_is_refused(tmp_path, m
     disks.write(volume, 8192, b"of a volume that is gone")
     lvm.refuse_written(Runner(), volume, "vg-vms/db1")
     make(volume)
-    with pytest.raises(Refused, match=r"vg-vms/db1 was to be emptied, but carries .*--deltag"):
+    with pytest.raises(
+        Refused, match=r"vg-vms/db1 is still marked for wiping, but contains .*--deltag"
+    ):
         lvm.refuse_written(Runner(), volume, "vg-vms/db1")
 
 
@@ -139,12 +141,13 @@ def test_a_preview_before_lvm2_is_installed_tells_what_it_can(spec, pair, monkey
     known = lvm.plan_group(Runner(), spec(), "vg-vms")
     assert not known
     assert known.notes == (
-        f"{', '.join(pair)} carries a volume group: which one is told once lvm2 is installed",
+        f"{', '.join(pair)} contains a volume group, which cannot be identified"
+        " until lvm2 is installed",
     )
 
 
 def test_nothing_is_made_while_the_locking_daemon_is_away(spec, pair):
-    with pytest.raises(KvmhaError, match="lvmlockd does not run on this node"):
+    with pytest.raises(KvmhaError, match="lvmlockd is not running on this node"):
         lvm.apply_group(Runner(), spec(), "vg-vms")
     assert lvm.read(Runner()) == lvm_report.Report()
 

@@ -87,7 +87,7 @@ def test_package_manager_at_work_is_waited_for_and_named(tmp_path):
     argv = [sys.executable, "-c", f"{holder}; print('held', flush=True); input()", str(lock)]
     with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
         assert other.stdout.readline() == b"held\n"
-        with pytest.raises(TimedOut, match=rf"python.* \(process {other.pid}\) is managing"):
+        with pytest.raises(TimedOut, match=rf"python.* \(process {other.pid}\) holds the package"):
             packages.mend_dpkg(Runner(), str(tmp_path), timeout=0)
         other.communicate(b"\n")
 

@@ -34,7 +34,7 @@ def test_a_volume_is_stamped_with_consent_and_its_files_stay(spec_for):
     made = ocfs2.inspect(Runner(), disk)
     assert (made.stack, made.cluster) == ("o2cb", "alpha")
     for stack in ("pcmk", "o2cb"):
-        with pytest.raises(Refused, match=f"and not {stack}") as refused:
+        with pytest.raises(Refused, match=f", not {stack}") as refused:
             ocfs2.plan_format(Runner(), spec_for(stack), "vmstore")
         spec = spec_for(stack, consent=disks.consent(refused.value))
         todo = ocfs2.plan_format(Runner(), spec, "vmstore")

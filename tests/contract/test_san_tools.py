@@ -132,7 +132,7 @@ print(iscsi.plan(spec, "ha-host1", secrets).text())
     )
     key = "node.session.auth.username"
     assert f"~ iscsi:{IQN}@192.168.56.1:3260:{key}: x -> lab-initiator" in answer
-    assert "a record" not in answer
+    assert "node record" not in answer
 
 
 def test_multipath_understands_the_file(inside):

@@ -149,7 +149,7 @@ def test_the_disk_of_another_cluster_is_refused_until_consent_names_its_nodes(de
     create(device)
     for node in ("prod-a", "ha-host1"):
         disks.run("sbd", "-d", device, "allocate", node)
-    with pytest.raises(Refused, match="none of this cluster's: prod-a") as refused:
+    with pytest.raises(Refused, match="outside this cluster: prod-a") as refused:
         sbd.apply_devices(Runner(), spec_for(device))
     (entry,) = disks.consent(refused.value)
     assert entry.endswith(" sbd of prod-a, ha-host1")

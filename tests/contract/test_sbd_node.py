@@ -122,14 +122,14 @@ def test_the_cluster_waits_longer_before_a_watchdog_does(packaged, example, chan
         messages[time] = [
             note
             for note in sbd.plan_node(node, spec, CONFIG, packaged).notes
-            if note.startswith("first ")
+            if "in the CIB first" in note
         ]
         sbd.apply_node(node, spec, CONFIG, None, packaged)
         settings = sysconfig.parse((packaged / CONFIG.lstrip("/")).read_text())
         wait = seconds(stopped.read_text())
         waits[time] = (settings.get("SBD_WATCHDOG_TIMEOUT"), wait)
     assert waits == {"15s": ("15", 30), "35s": ("35", 70), "20s": ("20", 70)}
-    assert messages["35s"] == ["first stonith-watchdog-timeout in the CIB: 30s -> 70s"]
+    assert messages["35s"] == ["stonith-watchdog-timeout is raised in the CIB first: 30s -> 70s"]
     assert not messages["15s"] and not messages["20s"]
 
 

@@ -62,7 +62,7 @@ def test_frozen_filesystem_is_told_in_time_and_holds_one_process(store):
     try:
         began = time.monotonic()
         first = silence(store)
-        assert first.startswith("no answer since ")
+        assert first.startswith("no response since ")
         assert time.monotonic() - began < 1.5
         assert silence(store) == first
         assert silence(store, light=True) == first

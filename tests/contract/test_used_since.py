@@ -66,7 +66,7 @@ def test_unknown_data_is_the_rest_of_a_run_only_behind_a_blank_first_page(disk, 
     disks.write(disk, 20 * disks.MIB, b"half of an inode table")
     assert filesystem.plan(Runner(), spec_for(), NAME).disruption is Disruption.NONE
     disks.write(disk, 0, b"a database on a raw disk")
-    with pytest.raises(Refused, match="data that came after a run was cut short"):
+    with pytest.raises(Refused, match="data written after an interrupted run"):
         filesystem.plan(Runner(), spec_for(), NAME)
 
 

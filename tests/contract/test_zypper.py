@@ -63,7 +63,7 @@ def test_each_refusal_names_the_command_that_leads_on(pillar, tmp_path):
         host.run(way_out(refused))
 
         refused = host.install(pillar)
-        assert refused["comment"].startswith("locked: sbd (")
+        assert refused["comment"].startswith("locked packages: sbd (")
         assert way_out(refused) == "zypper removelock 'sb*'"
         host.run(way_out(refused))
 
@@ -71,7 +71,7 @@ def test_each_refusal_names_the_command_that_leads_on(pillar, tmp_path):
         host.run("mount -t overlay -o lowerdir=$PWD/usr:/usr overlay /usr")  # read-only
         refused = host.install(pillar, test=True)
         assert refused["comment"].startswith(
-            "this host is immutable, and lacks patterns-ha-ha_sles"
+            "packages are missing on this immutable host: patterns-ha-ha_sles"
         )
         command, _, reboot = way_out(refused).partition(" && ")
         assert reboot == "systemctl reboot"
@@ -104,7 +104,7 @@ def test_other_package_manager_is_waited_for_and_named(pillar, tmp_path, other):
     with make_host(tmp_path, pillar) as host, host.started(other):
         eventually(lambda: "" if (tmp_path / "run/begun").exists() else other, timeout=60)
         refused = host.prepared(["sbd"])
-        assert re.search(rf"\b{other.partition(' ')[0]} \(process \d+\) is managing", refused)
+        assert re.search(rf"\b{other.partition(' ')[0]} \(process \d+\) holds the package", refused)
         host.write("run/go-on", "")
-        host.run(refused.partition("to wait for its end: ")[2])
+        host.run(refused.partition("to wait until it exits: ")[2])
         assert host.prepared(["sbd"]) == ""

@@ -36,7 +36,7 @@ def test_a_full_disk_and_a_read_only_one_are_refused_before_anything_is_done(sto
         with edited(story) as pillar:
             pillar["corosync"]["token"] = token
     assert "ha-host1: /etc/corosync is read-only" in text
-    assert "ha-host2: the disk of /etc is full" in text
+    assert "ha-host2: the filesystem of /etc is full" in text
     assert "Nothing to change" in run(story, "plan")
 
 

@@ -124,7 +124,7 @@ def test_volumes_grow_wherever_they_are_active(volumes):
         assert set(volumes.active(volume).values()) == {16 * EXTENT}
         code, plan = volumes.ask(volumes.first, "clvm.lv_plan", volume, spec=volumes.spec())
         assert (code, plan["changes"]) == (0, [])
-        assert "left as it is" in plan["notes"][0]
+        assert "never shrunk" in plan["notes"][0]
 
 
 def test_a_volume_stays_without_consent_and_while_it_is_open(volumes):

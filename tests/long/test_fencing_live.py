@@ -122,7 +122,7 @@ def test_the_loss_of_one_of_three_disks_is_survived_and_told(breadth):
         broken = [path for path, view in said["devices"].items() if view["error"]]
         assert broken == ["/dev/disk/by-id/scsi-lab-sbd2"]
         code, plan = asked(breadth, "sbd.device_plan")
-        assert code == 0 and plan["changes"] == [] and "lives without" in plan["notes"][0]
+        assert code == 0 and plan["changes"] == [] and "a disk missing" in plan["notes"][0]
         breadth.lab.node(WATCHER).run("sleep 20")
         assert breadth.daemons() == daemons
     finally:

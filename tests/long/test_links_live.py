@@ -65,7 +65,7 @@ def storage_stands_still(story: Story) -> None:
     lost = drill(story, "lose_link", "confirm=alpha")
     step = lost["record"]["steps"][1]
     assert (lost["record"]["verdict"], step["verdict"]) == ("failed", "not predicted")
-    assert "filesystem /srv/vmstore: no answer since" in step["why"][0]
+    assert "filesystem /srv/vmstore: no response since" in step["why"][0]
     assert lost["record"]["healed"], lost["record"]["problems"]
     assert_nothing_left(story)
 

@@ -92,7 +92,7 @@ def test_a_wrong_password_is_told_in_words_and_leaves_no_session(site):
     site.use()
     assert ret["result"] is False
     assert ret["comment"].count("authorization failure") == 2  # both portals were tried
-    assert "compare targets[].user, its secret in kvmha_secrets" in ret["comment"]
+    assert "check targets[].user, its secret in kvmha_secrets" in ret["comment"]
     assert site.call("iscsi.status")["sessions"] == {}
 
 

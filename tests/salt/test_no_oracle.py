@@ -149,7 +149,9 @@ def test_a_file_below_dev_is_no_disk(ask, example, changed):
         for name in (str(path), f"/dev/shm/../shm/{path.name}"):
             answer = ask("filesystem.plan", "vmstore", spec=document(example, changed, name))
             assert (
-                "no block device" in answer or "no absolute path" in answer or "host only" in answer
+                "not a block device" in answer
+                or "no absolute path" in answer
+                or "host only" in answer
             )
     finally:
         path.unlink()

@@ -96,7 +96,7 @@ def test_a_highstate_stops_at_its_first_state_where_the_platform_lacks_a_filesys
     states = states_of(make_opts("ha-host1", pillar, grains="sles-16"))
     ret = states["kvmha.packages_installed"]("packages")
     assert ret["result"] is False
-    assert "SLES 16 has no ocfs2 (hint: set it to gfs2)" in ret["comment"]
+    assert "SLES 16 does not support ocfs2 (hint: set it to gfs2)" in ret["comment"]
 
 
 def test_a_host_with_another_form_than_the_others_is_left_as_it_is(pillar, modules):

@@ -94,7 +94,9 @@ def test_what_the_nodes_platform_lacks_is_told_where_the_master_knows_it(make_op
     text = (ROOT / "pillar/examples/lab.sls").read_text()
     path.write_text(text)
     (line,) = validate(str(path))["problems"]
-    assert "storage.filesystems[0].type: SLES 16 has no ocfs2 (hint: set it to gfs2)" in line
+    assert (
+        "storage.filesystems[0].type: SLES 16 does not support ocfs2 (hint: set it to gfs2)" in line
+    )
     path.write_text(text.replace("name: vmstore\n", "name: vmstore\n        type: gfs2\n"))
     assert validate(str(path))["valid"]
 

@@ -34,7 +34,7 @@ from kvmha.disks import system_stack as stack
 from kvmha.disks.samples import PAGE
 
 NOTE_PREFIX = b"kvmha: "
-_USED_SINCE = "data that came after a run was cut short"
+_USED_SINCE = "data written after an interrupted run"
 # Where a first partition begins: at 1 MiB today, at sector 63 on disks from before 2010.
 _FIRST_PARTITIONS = (MIB, 63 * 512)
 _READS_AT_ONCE = 8
@@ -179,15 +179,18 @@ def wipe(runner: Runner, disk: Held, note: Note = NO_NOTE) -> None:
     with disk_io.claimed(path) as fd:
         if stamp(path) != disk.stamp:
             raise StalePlan(
-                f"{path} was written by somebody else while this run looked at it",
-                hint="find out who uses it, on every host that sees it",
+                f"{path} was modified while this run was checking it",
+                hint="find out what is writing to the disk; check every host that has access to it",
             )
         if _is_noted(path):
             disk_io.write(fd, note_offset(path), bytes(PAGE))
             os.fsync(fd)
         if not is_blank(path):
             if stack.partitions(identity.number(path)):
-                runner.run(["partx", "--delete", path], hint=f"see who uses them: lsblk {path}")
+                runner.run(
+                    ["partx", "--delete", path],
+                    hint=f"check whether its partitions are in use: lsblk {path}",
+                )
             _zero(fd, path)
             # By force, since it is open for us alone.
             runner.run(["wipefs", "--all", "--force", "--quiet", path], timeout=300)
@@ -205,7 +208,9 @@ def _refuse_used(path: str) -> None:
         except TimedOut:
             busy = openers.opener(path)
     if busy:
-        raise KvmhaError(f"{path} is {busy}", hint="stop what uses it, then run this again")
+        raise KvmhaError(
+            f"{path} is {busy}", hint="stop everything that uses the disk, then try again"
+        )
 
 
 def written_since(runner: Runner, path: str) -> str:

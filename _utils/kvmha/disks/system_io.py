@@ -27,12 +27,13 @@ def require(path: str) -> None:
         mode = Path(path).stat().st_mode
     except FileNotFoundError:
         raise KvmhaError(
-            f"{path}: there is no such device on this node",
-            hint="is the SAN attached (multipath -ll, iscsiadm -m session), is the name right?",
+            f"{path}: no such device on this node",
+            hint="check the device name and the SAN connection (multipath -ll, iscsiadm -m "
+            "session)",
         ) from None
     is_file = stat.S_ISREG(mode) and not path.startswith("/dev/")
     if not (stat.S_ISBLK(mode) or is_file):
-        raise KvmhaError(f"{path}: this is no block device", hint="name a disk or a partition")
+        raise KvmhaError(f"{path}: not a block device", hint="specify a disk or a partition")
 
 
 def size(path: str) -> int:

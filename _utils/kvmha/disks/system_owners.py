@@ -38,14 +38,14 @@ def conflicts(spec: ClusterSpec, vm: Vm) -> list[str]:
         # A map above that nobody has mounted may be the guest's own volume group, seen from here.
         used = "" if source.shared else blockdev.in_use(source.path, held=False)
         if used:
-            problems.append(f"{vm.name} would have {source.path}, which is {used} on this host")
+            problems.append(f"{vm.name} would use {source.path}, which is {used} on this host")
             continue
         around = keys | _below(source.path, whole=True)
         for path, use in _others(spec, source, listed):
             theirs = _keys(path)
             if keys & (theirs | _below(path)) or around & theirs:
-                same = "" if path == source.path else f", by the name {path}"
-                problems.append(f"{vm.name} would have {source.path}, which is {use}{same}")
+                same = "" if path == source.path else f", under the name {path}"
+                problems.append(f"{vm.name} would use {source.path}, which is {use}{same}")
                 break
     return problems
 
@@ -54,7 +54,7 @@ def refuse(spec: ClusterSpec, vm: Vm) -> None:
     """Raise Refused when a disk of ``vm`` is not its own on this host."""
     problems = conflicts(spec, vm)
     if problems:
-        hint = f"name another disk; {SHARE} domain.devices.disks of each"
+        hint = f"specify another disk; {SHARE} domain.devices.disks of each VM"
         raise Refused(f"refused: {'; '.join(problems)}", hint=hint)
 
 
@@ -69,8 +69,8 @@ def refuse_doubled(spec: HasStorage, *devices: str) -> None:
         for path, use in listed:
             if path != device and keys & _keys(path):
                 raise Refused(
-                    f"refused: {device} is {use}, by the name {path}",
-                    hint="name another disk for one of them",
+                    f"refused: {device} is {use}, under the name {path}",
+                    hint="specify another disk for one of the two",
                 )
 
 
@@ -86,8 +86,8 @@ def given_up(spec: ClusterSpec) -> Iterator[str]:
             continue
         used = blockdev.in_use(device) or openers.opener(device)
         if used and stamps[0] in (blockdev.stamp(device), blockdev.read_note(device).gave_up):
-            hint = "stop what uses it, or take the line out of the pillar"
-            yield f"{device} is {used}, and consent.overwrite gives it up (hint: {hint})"
+            hint = "stop everything that uses the disk, or remove the consent from the pillar"
+            yield f"{device} is listed in consent.overwrite, but is {used} (hint: {hint})"
 
 
 def _others(spec: ClusterSpec, source: Source, listed: list[Source]) -> Iterator[tuple[str, str]]:

@@ -18,7 +18,12 @@ def plan(spec: ClusterSpec) -> Plan:
     """Return the SCSI disks of VMs that are smaller here than the pillar says."""
     return Plan(
         tuple(
-            Change(Action.RUN, f"disk:{path}", None, f"rescan, to see {values.size(size)}")
+            Change(
+                Action.RUN,
+                f"disk:{path}",
+                None,
+                f"rescan to detect the new size of {values.size(size)}",
+            )
             for path, size in _too_small(spec).items()
         )
     )
@@ -32,11 +37,14 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
         if (files.read(_folder(path) / "dm/uuid") or "").startswith("mpath-"):
             name = (files.read(_folder(path) / "dm/name") or "").strip()
             runner.run(
-                ["multipathd", "resize", "map", name], hint="are all paths up? multipath -ll"
+                ["multipathd", "resize", "map", name],
+                hint="check that all paths are up: multipath -ll",
             )
         if (size := disk_io.size(path)) < wanted:
-            text = f"{path} has {values.size(size)}, not {values.size(wanted)}"
-            raise KvmhaError(text, hint="enlarge the LUN on the SAN first; is it the right one?")
+            text = f"{path} is {values.size(size)}, expected {values.size(wanted)}"
+            raise KvmhaError(
+                text, hint="enlarge the LUN on the SAN first, and check that it is the right LUN"
+            )
 
 
 def _too_small(spec: ClusterSpec) -> dict[str, int]:

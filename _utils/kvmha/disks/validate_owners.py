@@ -14,40 +14,40 @@ from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.rule_helpers import filesystem_devices, sbd_devices, volume_group_devices
 from kvmha.schema.rules import rule
 
-SHARE = "where VMs share a disk on purpose, say shareable: true, or readonly: true, for it in"
-_HINT = f"{SHARE} domain.devices.disks of each"
+SHARE = "to share a disk between VMs, set shareable: true or readonly: true for it in"
+_HINT = f"{SHARE} domain.devices.disks of each VM"
 
 
 def claimed(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
     """Yield path and use of each disk that the cluster has for itself."""
     for _, device in sbd_devices(spec):
-        yield device, "SBD's disk"
+        yield device, "an SBD disk"
     for _, device in filesystem_devices(spec):
-        yield device, "the disk of a filesystem of the cluster"
+        yield device, "the disk of a filesystem in storage.filesystems"
     for _, device in volume_group_devices(spec):
         yield device, "a disk of a volume group"
 
 
 @rule()
 def vms_spare_the_clusters_disks(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse a guest that could write what fences the nodes, or what holds all other guests.
+    """Refuse to give a VM an SBD disk, or the disk of a filesystem or volume group.
 
-    Those of ``vms[].disks[]`` are told by ``devices_have_one_use``. To read is no better: a guest
-    would see the disks of all others.
+    ``devices_have_one_use`` checks ``vms[].disks[]``. Read-only access is refused too: the guest
+    would see the disks of all other guests.
     """
     uses = {key(spec, path): use for path, use in claimed(spec)}
     for source in sources(spec):
         if source.key in uses and not source.simple:
-            message = f"'{source.vm}' would have {source.path}, which is {uses[source.key]}"
-            yield Problem(source.place, message, "name another disk", "DISK_OF_CLUSTER")
+            message = f"'{source.vm}' would use {source.path}, which is {uses[source.key]}"
+            yield Problem(source.place, message, "specify another disk", "DISK_OF_CLUSTER")
 
 
 @rule("vms[].name", "vms[].filesystem", "storage.filesystems[].mount")
 def vms_have_disks_of_their_own(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse a disk that another VM has, unless both say that they share it.
+    """Refuse a disk that two VMs use, unless both declare it shareable or read-only.
 
-    Two guests that mount one filesystem destroy it. libvirt locks files alone, and between nodes
-    only with virtlockd. A VM's folder counts as its own, with all that is in it.
+    Two guests that mount one filesystem destroy it. libvirt only locks files, and between nodes
+    only with virtlockd. Everything in a VM's directory belongs to that VM.
     """
     listed = list(sources(spec))
     first: dict[str, Source] = {}
@@ -56,7 +56,7 @@ def vms_have_disks_of_their_own(spec: ClusterSpec) -> Iterator[Problem]:
         if other.vm == source.vm or source.folder or (other.shared and source.shared):
             continue
         if not (other.simple and source.simple):  # devices_have_one_use, disk_files_differ
-            message = f"'{source.vm}' would have {source.path}, a disk of '{other.vm}'"
+            message = f"'{source.vm}' would use {source.path}, a disk of '{other.vm}'"
             yield Problem(source.place, message, _HINT, "DISK_OF_VM")
     yield from _in_folders(spec, listed, first)
 
@@ -74,8 +74,12 @@ def _in_folders(
             inside = (name for folder, name in folders.items() if source.key in _above(folder))
             owner = next((name for name in inside if name != source.vm), "")
         if owner not in ("", source.vm):
-            message = f"'{source.vm}' would have {source.path}, with files of '{owner}'"
-            yield Problem(source.place, message, "a file or folder of its own", "DISK_OF_VM")
+            message = (
+                f"'{source.vm}' would use {source.path}, which overlaps the directory of '{owner}'"
+            )
+            yield Problem(
+                source.place, message, "give the VM its own file or directory", "DISK_OF_VM"
+            )
 
 
 def _above(path: str) -> list[str]:

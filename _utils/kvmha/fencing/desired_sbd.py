@@ -23,7 +23,10 @@ MODULES_FILE = "/etc/modules-load.d/kvmha-watchdog.conf"
 LOAD = "kernel:module.load"
 _OURS = "# Managed by kvmha.\n"
 _DISKS = "SBD_DEVICE"
-TWO_DISKS = "two disks are weak: nodes live on when one is lost, but cannot be fenced over it"
+TWO_DISKS = (
+    "two SBD disks are not redundant: if one fails, nodes keep running but cannot be fenced "
+    "through the other"
+)
 AT_START = "SBD_DELAY_START"  # right when sbd starts again, and no matter until then
 _YES_NO = {"SBD_PACEMAKER", "SBD_DELAY_START"}
 
@@ -137,7 +140,9 @@ def plan_node(spec: ClusterSpec, observed: ObservedNode, config_path: str) -> Pl
         else change
         for change in differ
     ]
-    late = ("takes effect when the cluster of this node starts again",) if observed.running else ()
+    late = (
+        ("takes effect when the cluster services on this node restart",) if observed.running else ()
+    )
     changes += differences(
         "file:",
         {DROPIN: observed.dropin, MODULES_FILE: observed.modules_file},
@@ -151,7 +156,7 @@ def plan_node(spec: ClusterSpec, observed: ObservedNode, config_path: str) -> Pl
 
 def _about_disks(spec: ClusterSpec) -> tuple[str, ...]:
     if spec.fencing.diskless:
-        return ("diskless: the watchdog of a node that loses quorum resets it, no disk is used",)
+        return ("diskless SBD: a node that loses quorum is reset by its watchdog",)
     if len(spec.fencing.disks) == 2:
         return (TWO_DISKS,)
     return ()
@@ -163,10 +168,12 @@ def missing_watchdog(spec: ClusterSpec, observed: ObservedNode) -> KvmhaError | 
     if sbd is None or observed.has_watchdog or (sbd.watchdog_module and not observed.has_module):
         return None
     module = sbd.watchdog_module
-    why = f"although {module} is loaded" if module else "no driver made it"
-    hint = "name the right one in kvmha:fencing:sbd:watchdog_device"
+    why = (
+        f"{module} is loaded, but does not provide it" if module else "no loaded driver provides it"
+    )
+    hint = "set the correct device in kvmha:fencing:sbd:watchdog_device"
     if not module:
-        hint += ", or a driver in kvmha:fencing:sbd:watchdog_module (softdog fits any host)"
+        hint += ", or a driver in kvmha:fencing:sbd:watchdog_module (softdog works on any host)"
     return KvmhaError(f"there is no watchdog {sbd.watchdog_device}: {why}", hint=hint)
 
 
@@ -220,9 +227,9 @@ def _gone(
         return ()
     lives = running and spec.fencing.level(len(observed) - len(errors)) == DEGRADED
     if not lives:
-        hint = "is the SAN attached (multipath -ll, iscsiadm -m session), is the name right?"
+        hint = "check the device name and the SAN connection (multipath -ll, iscsiadm -m session)"
         raise KvmhaError("; ".join(errors), hint=hint)
-    return tuple(f"SBD lives without a disk: {error}" for error in errors)
+    return tuple(f"SBD is running with a disk missing: {error}" for error in errors)
 
 
 def device_of(change: Change) -> str:
@@ -245,14 +252,14 @@ def _objection(
 ) -> Objection | None:
     reason = ""
     if others:
-        reason = f"{device} is the SBD disk of nodes that are none of this cluster's: " + (
+        reason = f"{device} is an SBD disk with slots of nodes outside this cluster: " + (
             ", ".join(others)
         )
     elif disk.header:
         nodes = ", ".join(disk.slots or {}) or "no node yet"
         reason = (
-            f"{device} carries an SBD header with other timeouts ({disk.header.timeouts}; "
-            f"wanted: {desired}), used by: {nodes}"
+            f"{device} has an SBD header with different timeouts ({disk.header.timeouts}; "
+            f"desired: {desired}), used by: {nodes}"
         )
     return consent.foreign(device, disk.signatures, overwrite, disk.stamp, reason)
 
@@ -265,12 +272,12 @@ def _refuse_in_use(
         f"{device} is {observed[device].in_use}" for device in devices if observed[device].in_use
     ]
     busy += [
-        f"{device}: sbd of this node may be using it"
+        f"{device} may be in use by sbd on this node"
         for device in devices
         if running and observed[device].header
     ]
     if busy:
-        raise KvmhaError("; ".join(busy), hint="stop the cluster on all nodes, then run this again")
+        raise KvmhaError("; ".join(busy), hint="stop the cluster on all nodes, then try again")
 
 
 def _described(disk: ObservedDevice) -> str:

@@ -14,12 +14,12 @@ OK, DEGRADED, LOST = "ok", "degraded", "lost"
 
 @vocabulary(frozen=True)
 class Sbd:
-    """``fencing.sbd``: fencing by a watchdog on every node and by messages on shared disks."""
+    """``fencing.sbd``: fencing with a watchdog on every node and messages on shared disks."""
 
     devices: tuple[str, ...] = field(
         "device",
-        "One to three small shared disks, by names that never change; "
-        "none: the watchdog works alone.",
+        "Persistent device paths of one to three small shared disks. With none: SBD uses only "
+        "the watchdog.",
         many=True,
         default=(),
         example=["/dev/disk/by-id/scsi-sbd"],
@@ -32,7 +32,7 @@ class Sbd:
         example="15s",
     )
     watchdog_device: str = field(
-        "path", "Device of the watchdog.", default="/dev/watchdog", example="/dev/watchdog"
+        "path", "Watchdog device.", default="/dev/watchdog", example="/dev/watchdog"
     )
     watchdog_module: str = field(
         "text",
@@ -42,8 +42,8 @@ class Sbd:
     )
     delay_max: int | None = field(
         "duration",
-        "Longest random delay before a node is fenced. Default: 30s with two nodes, "
-        "otherwise none.",
+        "Maximum random delay before a node is fenced. Default: 30s with two nodes, otherwise "
+        "none.",
         default=None,
         minimum=0,
         example="30s",
@@ -52,10 +52,12 @@ class Sbd:
 
 @vocabulary(frozen=True)
 class FencingDevice:
-    """``fencing.devices[]``: a fence agent with what it is told."""
+    """``fencing.devices[]``: a fencing device, with its agent and parameters."""
 
-    name: str = field("name", "Its name; Pacemaker's is `fencing-<name>`.", example="ipmi1")
-    agent: str = field("text", "The agent.", example="fence_ipmilan")
+    name: str = field(
+        "name", "Name of the device. Its Pacemaker resource is `fencing-<name>`.", example="ipmi1"
+    )
+    agent: str = field("text", "Name of the fence agent.", example="fence_ipmilan")
     params: Mapping[str, Scalar] = field(
         "scalars",
         "Parameters of the agent.",
@@ -64,29 +66,33 @@ class FencingDevice:
     )
     secrets: Mapping[str, Scalar] = field(
         "scalars",
-        "Parameters, and under which key of the pillar's `kvmha_secrets` their values are.",
+        "Secret parameters of the agent. Each value is the name of a key in the pillar "
+        "`kvmha_secrets`.",
         default=dict,
         example={"password": "ipmi1"},
     )
     nodes: tuple[str, ...] = field(
-        "name", "Nodes that it can fence.", many=True, default=(), example=["ha-host1"]
+        "name", "Nodes that the device can fence.", many=True, default=(), example=["ha-host1"]
     )
     ports: Mapping[str, Scalar] = field(
         "scalars",
-        "What the device calls each node: an outlet, a domain. Stands in place of `nodes`.",
+        "Port of each node on the device, such as an outlet or a libvirt domain. Use instead of "
+        "`nodes`.",
         default=dict,
         example={"ha-host1": "outlet-7"},
     )
     delay: int | None = field(
         "duration",
-        "Time to wait before it fences. Unsaid: on two nodes 15s for the first node's own device.",
+        "Fixed delay before the device fences. Default: with two nodes, 15s for a device that "
+        "fences only the first node.",
         default=None,
         minimum=0,
         example="15s",
     )
     delay_max: int | None = field(
         "duration",
-        "Longest random time beside that. Unsaid: on two nodes 30s for a device of both.",
+        "Maximum random delay before the device fences. Default: with two nodes, 30s for a "
+        "device that fences both.",
         default=None,
         minimum=0,
         example="30s",
@@ -100,41 +106,55 @@ class FencingDevice:
 
 @vocabulary(frozen=True)
 class Level:
-    """``fencing.levels[]``: devices that together fence nodes, tried in the order of levels."""
+    """``fencing.levels[]``: a fencing level, whose devices fence a node together."""
 
     nodes: tuple[str, ...] = field(
-        "name", "The nodes; none: all.", many=True, default=(), example=["ha-host1"]
+        "name",
+        "Nodes that the level applies to. With none: all nodes.",
+        many=True,
+        default=(),
+        example=["ha-host1"],
     )
-    level: int = field("integer", "Its place.", minimum=1, maximum=9, example=1)
+    level: int = field(
+        "integer",
+        "Number of the level. Lower levels are tried first.",
+        minimum=1,
+        maximum=9,
+        example=1,
+    )
     devices: tuple[str, ...] = field(
-        "name", "Devices by name; `sbd` is SBD.", many=True, example=["ipmi1"]
+        "name",
+        "Names of the devices at this level. Use `sbd` for SBD.",
+        many=True,
+        example=["ipmi1"],
     )
 
 
 @vocabulary(frozen=True)
 class Fencing:
-    """``fencing``: how a failed node is switched off before its VMs start elsewhere."""
+    """``fencing``: how a failed node is powered off before its VMs start elsewhere."""
 
     sbd: Sbd | None = field(
         "object",
-        "Storage-based fencing; may be left out beside `devices`.",
+        "SBD (storage-based fencing). Optional if `devices` is set.",
         of=Sbd,
         default=None,
     )
     devices: tuple[FencingDevice, ...] = field(
-        "object", "Other fencing devices.", of=FencingDevice, many=True, default=()
+        "object", "Fencing devices other than SBD.", of=FencingDevice, many=True, default=()
     )
     levels: tuple[Level, ...] = field(
         "object",
-        "Which devices are tried first; without levels, any one that can fence a node.",
+        "Fencing topology: the order in which devices are tried. Without levels, any device that "
+        "can fence the node is used.",
         of=Level,
         many=True,
         default=(),
     )
     priority_delay: int | None = field(
         "duration",
-        "Head start of the side whose resources have the higher priority; unsaid: 60s on two"
-        " nodes, else none.",
+        "Delay before fencing the node whose resources have the higher priority, so that it wins "
+        "a fencing race. Default: 60s with two nodes, otherwise none.",
         default=None,
         minimum=0,
         example="60s",

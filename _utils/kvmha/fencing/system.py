@@ -34,7 +34,8 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
     problems = list(answers["problems"])
     if answers["nodes"]:  # there are none where Pacemaker does not run
         problems += [
-            f"fencing device {name} is not registered on this node (hint: is it started?)"
+            f"fencing device {name} is not registered on this node (hint: check that its resource "
+            "is started)"
             for name, device in devices.items()
             if not device["registered"]
         ]
@@ -82,7 +83,7 @@ def _objections(spec: ClusterSpec, observed: Mapping[str, Any], node: str, here:
     """Return why ``node`` must not be fenced from ``here`` now; a whole cluster may lose one."""
     names = [member.name for member in spec.nodes]
     if node not in names:
-        return [f"there is no node {node!r} (known are {', '.join(names)})"]
+        return [f"unknown node {node!r} (known nodes: {', '.join(names)})"]
     if node == here:
         return [f"{node} cannot fence itself: run this on another node"]
     problems = [] if observed["quorate"] else ["the cluster has no quorum"]
@@ -104,7 +105,7 @@ def test(runner: Runner, spec: ClusterSpec, node: str, here: str) -> dict[str, A
     before = preview(runner, spec, node, here)
     if before["problems"]:
         lines = "\n".join(f"  {line}" for line in before["problems"])
-        raise KvmhaError(f"{node} is not fenced, since\n{lines}", hint="mend that first")
+        raise KvmhaError(f"{node} was not fenced:\n{lines}", hint="fix these problems first")
     known = len(_events(pacemaker.status(runner), node))
     began = time.monotonic()
     fencers.fence(runner, node, spec.deadlines.failover // 1000)

@@ -35,7 +35,9 @@ def answers(runner: Runner, nodes: Sequence[str]) -> dict[str, Any]:
     devices = {}
     for name in _listed(registered):
         asked = runner.run(["stonith_admin", "--query", name], ok=None, timeout=150)
-        devices[name] = "" if asked.returncode == 0 else asked.output or "its monitor failed"
+        devices[name] = (
+            "" if asked.returncode == 0 else asked.output or "the monitor operation failed"
+        )
     # Of Pacemaker's own device each fencer knows that of its node alone; they ask each other.
     own = [WATCHDOG] if WATCHDOG in devices else []
     able = {

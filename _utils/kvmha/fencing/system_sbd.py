@@ -122,8 +122,8 @@ def _load_watchdog(runner: Runner, sbd: Sbd, root: Path) -> None:
     kernel.load(runner, [sbd.watchdog_module], root)
     device = files.below(root, sbd.watchdog_device)
     missing = (
-        f"{sbd.watchdog_module} is loaded, but there is no {sbd.watchdog_device}: "
-        "name the right one in kvmha:fencing:sbd:watchdog_device"
+        f"{sbd.watchdog_module} is loaded, but there is no {sbd.watchdog_device}: set the correct "
+        "device in kvmha:fencing:sbd:watchdog_device"
     )
     eventually(lambda: "" if device.exists() else missing, timeout=10, interval=0.2)
 
@@ -223,7 +223,7 @@ def read_disk(device: str) -> tuple[sbd_header.Header, dict[str, str]]:
     """Return what ``read_header`` does; raise KvmhaError where there is no header."""
     header, slots = read_header(device)
     if header is None:
-        raise KvmhaError(f"{device} carries no SBD header")
+        raise KvmhaError(f"{device} has no SBD header")
     return header, slots
 
 
@@ -325,10 +325,10 @@ def test(runner: Runner, spec: ClusterSpec, node: str) -> dict[str, str]:
     """
     if not spec.fencing.disks:
         raise KvmhaError(
-            "there is no SBD disk to send a message over",
-            hint="fencing.test tries the fencing that there is",
+            "cannot send a message: no SBD disk is configured",
+            hint="use fencing.test to test the configured fencing",
         )
-    _refuse_unread(_slots(spec, node), f"{node} cannot be sent a message")
+    _refuse_unread(_slots(spec, node), f"cannot send a message to {node}")
     disks = [argument for device in spec.fencing.disks for argument in ("-d", device)]
     limit = timeouts.derive(spec).msgwait / 1000 + 60
     runner.run(["sbd", *disks, "message", node, "test"], timeout=limit)
@@ -338,15 +338,15 @@ def test(runner: Runner, spec: ClusterSpec, node: str) -> dict[str, str]:
 
 
 def _slots(spec: ClusterSpec, node: str) -> dict[str, str]:
-    return {
-        device: read_header(device)[1].get(node, "without a slot") for device in spec.fencing.disks
-    }
+    return {device: read_header(device)[1].get(node, "missing") for device in spec.fencing.disks}
 
 
 def _refuse_unread(slots: dict[str, str], problem: str) -> None:
     wrong = [
-        f"on {device} it is {message}" for device, message in slots.items() if message != "clear"
+        f"its slot on {device} is {message}"
+        for device, message in slots.items()
+        if message != "clear"
     ]
     if wrong:
-        hint = "does sbd run there, and does it read the disk? see sbd.status on that node"
+        hint = "run sbd.status on that node to check that sbd is running and can read the disk"
         raise KvmhaError(f"{problem}: {'; '.join(wrong)}", hint=hint)

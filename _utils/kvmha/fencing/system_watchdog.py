@@ -60,7 +60,7 @@ def denied(module: str, root: Path = _ROOT) -> str:
     options = (files.read(root / "proc/cmdline") or "").split()
     listed = [name for option in options for name in _blacklisted(option)]
     if _normalize(module) in listed:
-        return "the kernel's command line (modprobe.blacklist)"
+        return "the kernel command line (modprobe.blacklist)"
     for path in _configuration(root):
         for line in (files.read(path) or "").splitlines():
             verb, name, *_ = [*line.split(), "", ""]

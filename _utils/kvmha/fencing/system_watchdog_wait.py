@@ -21,7 +21,11 @@ STOPPED = "var/lib/pacemaker/cib/cib.xml"
 def plan(runner: Runner, spec: ClusterSpec, root: Path) -> tuple[str, ...]:
     """Return a note where the CIB has to wait longer before this node has its new watchdog."""
     needed, current, _ = _compare(runner, spec, root)
-    return (f"first {NAME} in the CIB: {current}s -> {needed}s",) if 0 < current < needed else ()
+    return (
+        (f"{NAME} is raised in the CIB first: {current}s -> {needed}s",)
+        if 0 < current < needed
+        else ()
+    )
 
 
 def apply(runner: Runner, spec: ClusterSpec, root: Path) -> None:

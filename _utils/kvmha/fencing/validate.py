@@ -23,94 +23,104 @@ _STACKED = ("/dev/md", "/dev/drbd")
 
 @rule("fencing.sbd.devices")
 def sbd_devices_are_at_most_three(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want up to three devices: none, one, two, or three of which a majority decides (sbd(8)).
+    """Refuse more than three SBD devices (sbd(8)).
 
-    Two are allowed and weak: a node lives on with one of them, and cannot be fenced over it.
+    Two are allowed, but not redundant: with one left, a node keeps running and cannot be fenced.
     """
     count = len(spec.fencing.disks)
     if count > 3:
-        hint = "one, or three on independent storage"
-        yield Problem("fencing.sbd.devices", f"{count} devices", hint, "SBD_DEVICE_COUNT")
+        hint = "use one disk, or three on independent storage"
+        yield Problem(
+            "fencing.sbd.devices",
+            f"{count} devices are listed, but SBD supports at most 3",
+            hint,
+            "SBD_DEVICE_COUNT",
+        )
 
 
 @rule()
 def sbd_devices_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want each SBD device once: the same disk twice is no majority (sbd(8))."""
+    """Refuse duplicate SBD devices: listing a disk twice adds no redundancy (sbd(8))."""
     devices = ((place, "", device) for place, device in sbd_devices(spec))
-    yield from repeated(devices, hint="name another disk", code="SBD_DEVICE_DUPLICATE")
+    yield from repeated(devices, hint="specify another disk", code="SBD_DEVICE_DUPLICATE")
 
 
 @rule()
 def sbd_devices_are_bare(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse MD and DRBD below SBD, which needs what every node writes to be one disk.
+    """Refuse MD and DRBD devices for SBD: all nodes must write to the same disk.
 
     Source: SUSE's administration guide, "Storage protection and SBD", requirements.
     """
     for place, device in sbd_devices(spec):
         if device.startswith(_STACKED):
-            message = f"{device} is no plain shared disk"
-            yield Problem(place, message, "SBD wants a disk without MD or DRBD", "SBD_STACKED")
+            message = f"{device} is an MD or DRBD device"
+            yield Problem(place, message, "use a plain shared disk for SBD", "SBD_STACKED")
 
 
 @rule("fencing.sbd.devices", "nodes", "corosync.quorum.device.model")
 def diskless_sbd_has_a_majority(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want three nodes, or a qdevice, for SBD without devices.
+    """Require at least three nodes, or a qdevice, for diskless SBD.
 
-    Source: SUSE's administration guide, "Setting up diskless SBD": a node that loses quorum
-    resets itself, and of two nodes with ``two_node`` none ever does.
+    Source: SUSE's administration guide, "Setting up diskless SBD". A node resets itself when it
+    loses quorum, which never happens with ``two_node``.
     """
     if spec.fencing.diskless and len(spec.nodes) < 3 and not spec.corosync.quorum.device.model:
-        message = f"{len(spec.nodes)} nodes without a disk have no majority to lose"
-        hint = "name a shared disk, add a node, or set up a qdevice (corosync.quorum.device)"
+        message = (
+            "diskless SBD needs at least 3 nodes or a qdevice; the number of nodes is "
+            f"{len(spec.nodes)}"
+        )
+        hint = "add a shared disk, a node, or a qdevice (corosync.quorum.device)"
         yield Problem("fencing.sbd.devices", message, hint, "DISKLESS_WITHOUT_MAJORITY")
 
 
 @rule("fencing.sbd", "fencing.sbd.devices", "corosync.quorum.device", _WATCHDOG)
 def watchdog_outlasts_the_qdevice(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a watchdog that bites later than a qdevice answers, for SBD without devices.
+    """Require a watchdog timeout longer than the qdevice's ``sync_timeout`` for diskless SBD.
 
-    Source: SUSE's administration guide, "Setting up diskless SBD", and `crm cluster health
-    sbd`: while members change, quorum waits up to the qdevice's ``sync_timeout``.
+    Source: SUSE's administration guide, "Setting up diskless SBD", and `crm cluster health sbd`.
+    After a membership change, the quorum decision can take up to ``sync_timeout``.
     """
     derived = timeouts.derive(spec)
     if spec.fencing.diskless and derived.sync_timeout >= derived.watchdog:
         wait, most = duration(derived.sync_timeout), duration(max(derived.watchdog - 5000, 1000))
-        message = f"{duration(derived.watchdog)} is not longer than the qdevice's {wait}"
+        message = (
+            f"{duration(derived.watchdog)} is not longer than the qdevice's sync_timeout of {wait}"
+        )
         hint = (
-            f"write {duration(derived.sync_timeout + 5000)}, or {most} in"
-            " corosync.quorum.device.sync_timeout"
+            f"set it to {duration(derived.sync_timeout + 5000)}, or set "
+            f"corosync.quorum.device.sync_timeout to {most}"
         )
         yield Problem(_WATCHDOG, message, hint, "WATCHDOG_BEFORE_QDEVICE")
 
 
 @rule("fencing.sbd.watchdog_timeout")
 def watchdog_timeout_is_sane(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want whole seconds, from sbd's default of 5 up to 600.
+    """Require a watchdog timeout in whole seconds, from 5 (the default of sbd) to 600.
 
-    Source: sbd(8), ``-1 N`` in seconds. Below, slow storage fences healthy nodes; above, no
-    virtual machine comes back in a useful time, and hardware watchdogs end near there.
+    Source: sbd(8), ``-1 N`` in seconds. With less, slow storage gets healthy nodes fenced. With
+    more, VMs take too long to recover, and hardware watchdogs reach their limit.
     """
     if spec.fencing.sbd is None:
         return
     timeout = spec.fencing.sbd.watchdog_timeout
     place = "fencing.sbd.watchdog_timeout"
     if not _WATCHDOG_LEAST <= timeout <= _WATCHDOG_MOST:
-        hint = f"from {duration(_WATCHDOG_LEAST)} to {duration(_WATCHDOG_MOST)}"
+        hint = f"use a value from {duration(_WATCHDOG_LEAST)} to {duration(_WATCHDOG_MOST)}"
         yield Problem(place, f"{duration(timeout)} is out of range", hint, "WATCHDOG_TIMEOUT")
     elif timeout % 1000:
-        message = f"{duration(timeout)} is not in whole seconds"
-        hint = f"write {whole_seconds(timeout)}s"
+        message = f"{duration(timeout)} is not a whole number of seconds"
+        hint = f"set it to {whole_seconds(timeout)}s"
         yield Problem(place, message, hint, "WATCHDOG_TIMEOUT")
 
 
 @rule("cib.properties")
 def fencing_stays_on(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse fencing switched off: DLM's ``controld`` does not start without it."""
+    """Refuse to disable fencing: DLM's ``controld`` does not start without it."""
     for name in ("stonith-enabled", "fencing-enabled"):
         value = spec.cib.property(name)
         if value is not None and not _is_true(value):
-            hint = "take it out: without fencing the same VM can run twice"
-            yield Problem(f"cib.properties.{name}", "fencing has to be on", hint, "FENCING_OFF")
+            hint = "remove this property: without fencing, a VM can run on two nodes at once"
+            yield Problem(f"cib.properties.{name}", "fencing must be enabled", hint, "FENCING_OFF")
 
 
 @rule("cib.properties")
@@ -118,29 +128,29 @@ def quorum_is_heeded(spec: ClusterSpec) -> Iterator[Problem]:
     """Refuse ``no-quorum-policy`` ignore and suicide, which Pacemaker calls obsolete."""
     policy = spec.cib.property("no-quorum-policy")
     if str(policy).lower() in ("ignore", "suicide"):
-        hint = "freeze suits cluster filesystems and is the default here: take it out"
-        message = f"{policy!r} lets a node without quorum do harm"
+        hint = "remove this property: the default, freeze, suits cluster filesystems"
+        message = f"{policy!r} is unsafe when a node loses quorum"
         yield Problem("cib.properties.no-quorum-policy", message, hint, "QUORUM_IGNORED")
 
 
 @objects_rule("cib.properties", "cib.resources[].params", "cib.resources[].agent")
 def cluster_filesystems_freeze(objects: Objects) -> Iterator[Problem]:
-    """Refuse to stop or demote without quorum what stands on a cluster filesystem.
+    """Refuse ``no-quorum-policy`` stop and demote with a cluster filesystem.
 
-    Source: SUSE's administration guide, "Global Cluster Options": DLM waits for quorum, so an
-    unmount hangs, its stop fails, and the node is fenced. ``freeze`` waits with it.
+    Source: SUSE's administration guide, "Global Cluster Options". DLM waits for quorum, so the
+    unmount hangs, the stop fails, and the node is fenced. ``freeze`` waits for quorum too.
     """
     policy = str(objects.cib.property("no-quorum-policy")).lower()
     shared = [placed.place for placed in objects.all if _is_shared(objects, placed.resource)]
     if policy in ("stop", "demote") and shared:
-        message = f"{policy!r} cannot end what waits for DLM ({shared[0]})"
-        hint = "freeze is the default here: take it out"
+        message = f"{policy!r} cannot stop resources that wait for DLM ({shared[0]})"
+        hint = "remove this property to use the default, freeze"
         yield Problem("cib.properties.no-quorum-policy", message, hint, "QUORUM_WITHOUT_FREEZE")
 
 
 @objects_rule("cib.resources[].agent", "cib.resources[].template", "cib.resources[].meta")
 def fencing_is_enabled(objects: Objects) -> Iterator[Problem]:
-    """Want a fencing device that is not stopped: DLM and SBD's own node wait for one.
+    """Require at least one fencing device that is not stopped: recovery waits for fencing.
 
     Source: Pacemaker Explained, "Fencing": a device whose target-role is Stopped is not used.
     """
@@ -150,13 +160,13 @@ def fencing_is_enabled(objects: Objects) -> Iterator[Problem]:
     roles = {str(value_of(placed.resource.meta, "target-role")).lower() for placed in devices}
     if roles == {"stopped"}:
         message = "every fencing device has the target-role Stopped"
-        hint = "take it out: without fencing nothing is recovered"
+        hint = "remove target-role: without fencing, nothing is recovered"
         yield Problem(f"{devices[0].place}.meta.target-role", message, hint, "FENCING_STOPPED")
 
 
 @rule("cib.properties", "nodes", "corosync.token", "corosync.consensus", _WATCHDOG)
 def fencing_has_time(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want no shorter ``stonith-timeout`` than fencing takes.
+    """Require a ``stonith-timeout`` at least as long as fencing takes.
 
     Source: ``kvmha.schema.timeouts``, which follows `crm cluster health sbd`.
     """
@@ -166,38 +176,43 @@ def fencing_has_time(spec: ClusterSpec) -> Iterator[Problem]:
         configured = duration_of(spec.cib.property(name))
         if configured is not None and configured < derived.stonith_timeout:
             message = f"{duration(configured)} is less than the {least} that fencing takes"
-            hint = f"take it out: {timeouts.stonith_timeout_formula(spec)} is set"
+            hint = (
+                f"remove this property to use the default, {timeouts.stonith_timeout_formula(spec)}"
+            )
             yield Problem(f"cib.properties.{name}", message, hint, "FENCING_TIMEOUT_SHORT")
 
 
 @rule("cib.properties", "fencing.sbd", "fencing.sbd.devices")
 def watchdog_alone_does_not_fence(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse ``stonith-watchdog-timeout`` beside SBD devices, which do the fencing, or without SBD.
+    """Refuse a non-zero ``stonith-watchdog-timeout`` except with diskless SBD.
 
-    Source: SUSE's administration guide, "Setting up SBD with devices": unset or 0. With it, a
-    node is taken for fenced after that time, though its poison pill may not be read yet.
-    Without SBD Pacemaker does not stay up (lib/common/watchdog.c).
+    Source: SUSE's administration guide, "Setting up SBD with devices": unset or 0. Otherwise a
+    node counts as fenced after that time, even if it has not read its poison pill. Without SBD,
+    Pacemaker exits (lib/common/watchdog.c).
     """
     for name, value in _watchdog_timeouts(spec):
         if not spec.fencing.diskless and duration_of(value) != 0:
-            message = f"{value} is for SBD without devices"
-            hint = "take it out, or set 0"
+            message = f"{value} is only valid with diskless SBD"
+            hint = "remove this property, or set it to 0"
             yield Problem(f"cib.properties.{name}", message, hint, "WATCHDOG_FENCING")
 
 
 @rule("cib.properties", "fencing.sbd", "fencing.sbd.devices", _WATCHDOG)
 def watchdog_fencing_has_time(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want twice the watchdog's time, or nothing, as ``stonith-watchdog-timeout`` without devices.
+    """Refuse a ``stonith-watchdog-timeout`` below twice the watchdog timeout with diskless SBD.
 
-    Source: Pacemaker Explained, ``stonith-watchdog-timeout``; -1 stands for that time. With 0
-    nobody would ever be sure that a node is off.
+    Source: Pacemaker Explained, ``stonith-watchdog-timeout``; -1 selects twice the watchdog
+    timeout. With 0, a lost node would never count as fenced.
     """
     sbd = spec.fencing.sbd
     for name, value in _watchdog_timeouts(spec):
         time = -1 if str(value).strip() == "-1" else duration_of(value)
         if sbd and spec.fencing.diskless and time != -1 and (time or 0) < 2 * sbd.watchdog_timeout:
-            message = f"{value} is less than the {duration(2 * sbd.watchdog_timeout)} it takes"
-            hint = "take it out: 2 * watchdog_timeout is set"
+            message = (
+                f"{value} is less than the {duration(2 * sbd.watchdog_timeout)} that watchdog "
+                "fencing takes"
+            )
+            hint = "remove this property to use the default, 2 * watchdog_timeout"
             yield Problem(f"cib.properties.{name}", message, hint, "WATCHDOG_FENCING_SHORT")
 
 

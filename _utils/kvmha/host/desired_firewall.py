@@ -106,7 +106,7 @@ def plan(spec: ClusterSpec, text: str | None, rules: Iterable[str]) -> Plan:
     ]
     if not changes and text != policy(spec):
         changes = [
-            Change.between(f"file:{FILE}", None if text is None else "another policy", POLICY)
+            Change.between(f"file:{FILE}", None if text is None else "modified policy", POLICY)
         ]
     return Plan(tuple(changes), repr((text, old)))
 

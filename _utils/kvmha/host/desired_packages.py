@@ -81,7 +81,7 @@ def unavailable(platform: Platform, spec: ClusterSpec) -> list[Problem]:
     return [
         Problem(
             f"storage.filesystems[{index}].type",
-            f"{platform.name} has no {filesystem.type}",
+            f"{platform.name} does not support {filesystem.type}",
             f"set it to {' or '.join(_alike(platform, filesystem))}",
             "TYPE_NOT_ON_PLATFORM",
         )

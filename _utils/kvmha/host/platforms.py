@@ -97,7 +97,7 @@ SLES_15 = Platform(
     },
     cluster_exporter=_EXPORTER,
     sources=(
-        "the repository SLE-Product-HA15-SP7-Pool, as crmsh/report/constants.py of crmsh lists it",
+        "the repository SLE-Product-HA15-SP7-Pool, as listed in crmsh/report/constants.py of crmsh",
         "SUSE's Administration Guide for High Availability 15 SP7, chapters OCFS2 and GFS2",
         "SUSE's spec file of libvirt 10 (modular daemons)",
     ),
@@ -110,7 +110,7 @@ LEAP_15 = replace(
     SLES_15,
     name="openSUSE Leap 15",
     packages=(*_LEAP_CLUSTER, "cluster-glue", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION),
-    sources=("the names of SLES 15, from which Leap 15 has these packages",),
+    sources=("the package names of SLES 15, on which Leap 15 is based",),
 )
 LEAP_15_6 = replace(
     SLES_15_SP6, name=LEAP_15.name, packages=LEAP_15.packages, sources=LEAP_15.sources
@@ -137,8 +137,8 @@ SLES_16 = replace(
     },
     split_agents=True,
     sources=(
-        "SUSE's comparison of SUSE Linux 16 with 15 (OCFS2 is gone, GFS2 takes its place)",
-        "SUSE's updates of the kernel for SLES 16.0 (dlm-kmp-default, gfs2-kmp-default)",
+        "SUSE's comparison of SUSE Linux 16 with 15 (GFS2 replaces OCFS2)",
+        "SUSE's kernel updates for SLES 16.0 (dlm-kmp-default, gfs2-kmp-default)",
         "https://github.com/ClusterLabs/crmsh/pull/1462 (fence_sbd in place of external/sbd)",
     ),
 )
@@ -146,7 +146,7 @@ LEAP_16 = replace(
     SLES_16,
     name="openSUSE Leap 16",
     packages=(*_LEAP_CLUSTER, "fence-agents-sbd", *_SUSE_16_STORAGE, *_SUSE_VIRTUALISATION),
-    sources=("the names of SLES 16, from which Leap 16 has these packages",),
+    sources=("the package names of SLES 16, on which Leap 16 is based",),
 )
 DEBIAN = Platform(
     name="Debian",
@@ -177,7 +177,7 @@ DEBIAN = Platform(
         "dnsmasq": ("dnsmasq-base",),
     },
     iscsi_service="open-iscsi",
-    sources=("Debian's package index; the lab installs them",),
+    sources=("Debian's package index; the test lab installs these packages",),
 )
 # With Pacemaker 3 what runs external/sbd (fence_legacy) imports a package that is only recommended.
 DEBIAN_13 = replace(
@@ -274,7 +274,7 @@ def for_grains(grains: Mapping[str, Any]) -> Platform:
     name = f"{grains.get('osfullname') or grains.get('os', '?')} {grains.get('osrelease', '?')}"
     family = grains.get("os_family") or "?"
     hint = "; ".join(release.name for release in RELEASES)
-    raise KvmhaError(f"{name} ({family}) is no supported platform", hint=hint)
+    raise KvmhaError(f"{name} ({family}) is not a supported platform", hint=hint)
 
 
 def _system(grains: Mapping[str, Any]) -> str:

@@ -29,9 +29,12 @@ def unwritable(*folders: str, least: int = 16 * values.MIB) -> Iterator[str]:
     for folder in existing:
         status = os.statvfs(folder)
         if status.f_flag & os.ST_RDONLY:
-            text = f"{folder} is read-only (hint: see: findmnt -T {folder}; dmesg)"
+            text = f"{folder} is read-only (hint: check findmnt -T {folder} and dmesg)"
         elif status.f_bavail * status.f_frsize < least or (status.f_files and not status.f_favail):
-            text = f"the disk of {folder} is full (hint: see: df -h {folder}; df -i {folder})"
+            text = (
+                f"the filesystem of {folder} is full (hint: check df -h {folder} and df -i "
+                f"{folder})"
+            )
         else:
             continue
         problems.setdefault(status.f_fsid, text)
@@ -113,7 +116,7 @@ def plan_names(spec: ClusterSpec, path: str = HOSTS) -> Plan:
     text = files.read(path) or ""
     addresses = {node.name: node.links[0] for node in spec.nodes}
     notes = tuple(
-        f"{path} says otherwise, outside our block: {line}"
+        f"{path} has a conflicting entry outside the kvmha block: {line}"
         for line in hosts_file.contradictions(text, addresses)
     )
     plan = plan_block(path, hosts_file.block(addresses), name="hosts:cluster")

@@ -29,8 +29,9 @@ def plan(runner: Runner, spec: ClusterSpec, file: str = build.FILE) -> Plan:
         return Plan()
     if result.returncode == _USAGE:
         raise KvmhaError(
-            f"firewalld runs here and has no policies: it is older than 0.9; {_by_hand(spec)}",
-            hint="open these in the zone of the nodes' addresses, then say firewalld: false",
+            "firewalld on this host is older than 0.9 and does not support policies; "
+            f"{_by_hand(spec)}",
+            hint="open these ports in the zone of the nodes' addresses, then set firewalld: false",
         )
     rules = result.stdout.splitlines() if result.returncode == 0 else []
     return build.plan(spec, files.read(file), rules)

@@ -65,8 +65,8 @@ def load(runner: Runner, names: Sequence[str], root: Path = Path("/")) -> None:
     if missing:
         runner.run(
             ["modprobe", "--all", *missing],
-            hint="install the kernel's package that carries the module "
-            "(ocfs2 on SUSE: ocfs2-kmp-default; a cloud kernel may lack it altogether)",
+            hint="install the package that provides the kernel module (ocfs2 on SUSE: "
+            "ocfs2-kmp-default; it may not exist for a cloud kernel)",
         )
 
 
@@ -88,6 +88,7 @@ def set_stack(name: str, root: Path = Path("/")) -> None:
         files.set_value(root / STACK, name)
     except OSError as error:
         raise KvmhaError(
-            f"the kernel does not take {name} as OCFS2's cluster stack: {error.strerror}",
-            hint="unmount the OCFS2 volumes of the other stack; without /sys/fs/ocfs2, load ocfs2",
+            f"the kernel rejected {name} as the OCFS2 cluster stack: {error.strerror}",
+            hint="unmount the OCFS2 volumes of the other stack; if /sys/fs/ocfs2 is missing, load "
+            "the module ocfs2",
         ) from None

@@ -41,7 +41,7 @@ def plan(required: Iterable[str], present: Collection[str]) -> Plan:
         if name not in present
     ]
     if leftover():
-        changes.append(Change(Action.DELETE, f"file:{POLICY}", "left by a killed run"))
+        changes.append(Change(Action.DELETE, f"file:{POLICY}", "left by an interrupted run"))
     return Plan(tuple(changes))
 
 
@@ -93,7 +93,7 @@ def mend_dpkg(runner: Runner, folder: str = DPKG, *, timeout: float = 600.0) -> 
         ["dpkg", "--force-confold", "--configure", "--pending"],
         timeout=1800,
         env={"DEBIAN_FRONTEND": "noninteractive"},
-        hint="mend the package named above by hand, then run this again",
+        hint="fix the package named above manually, then try again",
     )
 
 
@@ -117,8 +117,8 @@ def holder(path: str | Path) -> str:
 def managed_by(name: str, process: int | str) -> str:
     """Say that the program ``name`` is at work, and how to wait for it: killing it does harm."""
     return (
-        f"{name} (process {process}) is managing this host's packages;"
-        f" to wait for its end: tail --pid={process} -f /dev/null"
+        f"{name} (process {process}) holds the package manager lock; to wait until it exits: tail "
+        f"--pid={process} -f /dev/null"
     )
 
 
@@ -137,9 +137,10 @@ def refuse_unavailable(runner: Runner, family: str, required: Sequence[str]) -> 
         offered = set(runner.run(argv, timeout=120).stdout.split())
     if absent := [name for name in required if name not in offered]:
         enable = (
-            "apt-cache policy lists the repositories of this host"
+            "check the repositories of this host with apt-cache policy"
             if family == "Debian"
-            else "dnf repolist --all lists the repositories; dnf config-manager --enable NAME"
+            else "find the repository with dnf repolist --all, then run dnf config-manager "
+            "--enable NAME"
         )
         raise KvmhaError(
             f"no repository of this host has {', '.join(absent)}",
@@ -166,5 +167,5 @@ def refuse_if_missing(required: set[str], present: set[str]) -> None:
     if missing:
         raise KvmhaError(
             f"not installed: {', '.join(missing)}",
-            hint="see whether the node's repositories offer them",
+            hint="check that the node's repositories provide these packages",
         )

@@ -38,7 +38,7 @@ def refuse_immutable(missing: Sequence[str]) -> None:
     """Raise KvmhaError where packages are installed into a new snapshot, for the next boot."""
     if missing and Path(TRANSACTIONAL).exists() and os.statvfs("/usr").f_flag & os.ST_RDONLY:
         raise KvmhaError(
-            f"this host is immutable, and lacks {', '.join(missing)}",
+            f"packages are missing on this immutable host: {', '.join(missing)}",
             hint=f"transactional-update --non-interactive pkg install {shlex.join(missing)}"
             " && systemctl reboot",
         )
@@ -81,7 +81,7 @@ def _explained(runner: Runner, missing: Sequence[str], refreshed: str, tried: st
     """Return what zypper's answers mean, and the next step."""
     if held := _HELD.findall(tried):
         names = " ".join(shlex.quote(name) for name in _locks(held))
-        return KvmhaError(f"locked: {', '.join(held)}", hint=f"zypper removelock {names}")
+        return KvmhaError(f"locked packages: {', '.join(held)}", hint=f"zypper removelock {names}")
     absent = _NOT_OFFERED.findall(tried)
     if not absent:
         return KvmhaError(
@@ -90,7 +90,7 @@ def _explained(runner: Runner, missing: Sequence[str], refreshed: str, tried: st
         )
     message = f"no repository of this host has {', '.join(absent)}"
     if unreadable := _UNREADABLE.findall(refreshed):
-        message += f"; not readable: {', '.join(unreadable)}"
+        message += f"; unreadable repositories: {', '.join(unreadable)}"
         return KvmhaError(message, hint="zypper refresh")
     return KvmhaError(message, hint=_next_repository(runner))
 

@@ -117,13 +117,17 @@ def plan(
         return Plan((removal,) if ended else (), base)
     device = desired.filesystem.device
     if observed.in_use:
-        hint = "stop what uses it, on every node"
+        hint = "stop everything that uses the disk, on all nodes"
         raise Refused(f"refused: {device} is {observed.in_use}", hint=hint)
     lost = loss(desired, observed)
     consent.refuse([consent.foreign(device, lost.signatures, overwrite, lost.stamp)])
     old = consent.described(lost.signatures) or None
     change = Change.between(desired.address, old, desired.text, consent.cost(lost.signatures))
-    notes = ("a format cut short is begun again",) if is_interrupted(desired, observed) else ()
+    notes = (
+        ("formatting was interrupted and starts again",)
+        if is_interrupted(desired, observed)
+        else ()
+    )
     return Plan((change,), base, notes)
 
 
@@ -131,8 +135,8 @@ def refuse_small(filesystem: Filesystem, size: int, least: int, way_out: str = "
     """Raise KvmhaError for a disk of ``size`` bytes where ``filesystem`` needs ``least``."""
     if size < least:
         raise KvmhaError(
-            f"{filesystem.device} has {values.rounded_size(size)}: too small for {filesystem.type}",
-            hint=f"at least {values.size(least)}{way_out}",
+            f"{filesystem.device} is too small for {filesystem.type}: {values.rounded_size(size)}",
+            hint=f"use a disk of at least {values.size(least)}{way_out}",
         )
 
 

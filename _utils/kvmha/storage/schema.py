@@ -15,7 +15,7 @@ SHARED = ("ocfs2", "gfs2")
 
 @vocabulary(frozen=True)
 class Filesystem:
-    """``storage.filesystems[]``: mounted on every node, or (xfs, ext4) on one at a time."""
+    """``storage.filesystems[]``: a filesystem mounted on all nodes, or on one (xfs, ext4)."""
 
     name: str = field("name", "Name of the filesystem.", example="vmstore")
     type: str = field(
@@ -27,14 +27,15 @@ class Filesystem:
     )
     device: str = field(
         "device",
-        "Shared disk, by a name that never changes.",
+        "Persistent device path of the shared disk.",
         example="/dev/disk/by-id/scsi-vmstore",
     )
     mount: str = field("path", "Mount point.", example="/srv/vmstore")
     options: str = field("text", "Mount options.", default="noatime", example="noatime")
     max_nodes: int = field(
         "integer",
-        "Number of nodes that can mount the filesystem. It can be raised later, not lowered.",
+        "Number of nodes that can mount the filesystem. It can be increased later, but not "
+        "reduced.",
         default=8,
         minimum=2,
         maximum=32,
@@ -64,19 +65,23 @@ class Storage:
     filesystems: tuple[Filesystem, ...] = field(
         "object", "Filesystems on shared disks.", many=True, of=Filesystem, default=()
     )
-    iscsi: Iscsi = field("object", "Disks that are reached over iSCSI.", of=Iscsi, default=Iscsi)
+    iscsi: Iscsi = field("object", "iSCSI initiator names and targets.", of=Iscsi, default=Iscsi)
     multipath: Multipath = field(
-        "object", "Several paths to one disk.", of=Multipath, default=Multipath
+        "object",
+        "Multipath settings for disks with several paths.",
+        of=Multipath,
+        default=Multipath,
     )
     volume_groups: tuple[VolumeGroup, ...] = field(
         "object", "LVM volume groups on shared disks.", many=True, of=VolumeGroup, default=()
     )
-    lvm: Lvm = field("object", "How the nodes agree on changes of them.", of=Lvm, default=Lvm)
-    ocfs2: Ocfs2 = field("object", "How OCFS2's nodes know of each other.", of=Ocfs2, default=Ocfs2)
+    lvm: Lvm = field("object", "LVM locking and device filter.", of=Lvm, default=Lvm)
+    ocfs2: Ocfs2 = field("object", "OCFS2 cluster stack and its timeouts.", of=Ocfs2, default=Ocfs2)
     dlm_protocol: str = field(
         "text",
-        "Protocol of the lock manager; `sctp` uses all links. A change stops all VMs. `auto`: what"
-        " the cluster has; for a new one with several links, `sctp`.",
+        "Protocol of the lock manager (DLM); `sctp` uses all links. A change stops all VMs. "
+        "`auto` keeps the protocol of an existing cluster, and selects `sctp` for a new cluster "
+        "with several links.",
         default="auto",
         choices=("auto", "tcp", "sctp"),
         example="sctp",

@@ -14,13 +14,16 @@ from kvmha.storage.schema import Storage
 
 @vocabulary(frozen=True)
 class StoragePart:
-    """The words of a cluster of OCFS2's own, the classic stack: nobody fences but itself."""
+    """An OCFS2 cluster on the o2cb stack, without Pacemaker. Nodes fence themselves."""
 
-    cluster: Cluster = field("object", "The cluster as a whole.", of=Cluster)
-    nodes: tuple[Node, ...] = field("object", "The hosts.", many=True, of=Node)
-    storage: Storage = field("object", "What is shared.", of=Storage, default=Storage)
+    cluster: Cluster = field("object", "Cluster-wide settings.", of=Cluster)
+    nodes: tuple[Node, ...] = field("object", "Nodes of the cluster.", many=True, of=Node)
+    storage: Storage = field("object", "Shared storage.", of=Storage, default=Storage)
     consent: Consent = field(
-        "object", "What would otherwise be refused.", of=Consent, default=Consent
+        "object",
+        "Consent to overwrite or adopt disks that contain data.",
+        of=Consent,
+        default=Consent,
     )
 
 

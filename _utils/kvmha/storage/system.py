@@ -26,14 +26,14 @@ def filesystem(spec: HasStorage, name: str) -> Filesystem:
         if item.name == name:
             return item
     known = ", ".join(item.name for item in spec.storage.filesystems) or "none"
-    raise KvmhaError(f"there is no filesystem {name!r}", hint=f"storage.filesystems has: {known}")
+    raise KvmhaError(f"unknown filesystem {name!r}", hint=f"storage.filesystems has: {known}")
 
 
 def of_kind(spec: HasStorage, name: str, kinds: Sequence[str]) -> Filesystem:
     """Return the filesystem ``name``; raise KvmhaError unless its type is one of ``kinds``."""
     item = filesystem(spec, name)
     if item.type not in kinds:
-        hint = f"{item.maker}.formatted is the state for it"
+        hint = f"use the state {item.maker}.formatted"
         raise KvmhaError(f"{name} is {item.type}, not {' or '.join(kinds)}", hint=hint)
     return item
 
@@ -67,7 +67,7 @@ def status(
         try:
             disk_io.require(item.device)
             volume = inspect(item.device)
-            empty = {"error": f"{item.device} carries no {kind.upper()}"}
+            empty = {"error": f"{item.device} contains no {kind.upper()}"}
             answer |= empty if volume is None else describe(item, volume)
         except KvmhaError as error:
             answer["error"] = str(error)
@@ -107,8 +107,8 @@ def carry_out(
         make(runner, on_disk(mkfs, device, disk))
         if not is_there():
             raise KvmhaError(
-                f"{mkfs[0]} succeeded, but {device} does not carry what it should",
-                hint="see the kernel's log for errors of the disk",
+                f"{mkfs[0]} succeeded, but the new filesystem was not found on {device}",
+                hint="check the kernel log for disk errors",
             )
     if todo:
         blockdev.leave_note(disk.path, desired.owner)

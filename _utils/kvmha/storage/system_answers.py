@@ -84,4 +84,4 @@ def _taken(handle: int) -> bool:
 
 
 def _silent(lock: int) -> KvmhaError:
-    return KvmhaError(f"no answer since {utc(os.fstat(lock).st_mtime)}")
+    return KvmhaError(f"no response since {utc(os.fstat(lock).st_mtime)}")

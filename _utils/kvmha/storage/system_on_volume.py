@@ -28,7 +28,7 @@ def plan(runner: Runner, spec: HasStorage, name: str, maker: Maker) -> Plan:
     volume = _hidden(spec, filesystem)
     if volume is not None and not _is_made(runner, volume):
         change = Change(Action.CREATE, build.address(filesystem), None, build.text(filesystem))
-        return Plan((change,), notes=(f"{filesystem.device} is made before",))
+        return Plan((change,), notes=(f"{filesystem.device} is created first",))
     return apply(runner, spec, name, maker)
 
 
@@ -43,7 +43,7 @@ def apply(runner: Runner, spec: HasStorage, name: str, maker: Maker) -> Plan:
     if volume is None:
         return maker(runner, spec, name)
     if _is_managed(runner, filesystem):
-        return Plan(notes=(f"{filesystem.device} is not active here: taken as it is",))
+        return Plan(notes=(f"{filesystem.device} is not active on this node and was not checked",))
     with lvm.active(runner, [volume.name]):
         return maker(runner, spec, name)
 

@@ -35,8 +35,11 @@ def _needs_no_pacemaker(part: Any) -> Iterator[Problem]:
     for i, filesystem in enumerate(part.storage.filesystems):
         if part.storage.needs_dlm(filesystem) or not filesystem.is_shared:
             message = (
-                f"{filesystem.name} ({filesystem.type}) needs Pacemaker, and this names no fencing"
+                f"{filesystem.name} ({filesystem.type}) needs Pacemaker, but no fencing is "
+                "configured"
             )
-            hint = "storage.ocfs2.stack: o2cb, or the whole document of a cluster"
+            hint = (
+                "use OCFS2 with storage.ocfs2.stack: o2cb, or pass the complete pillar of a cluster"
+            )
             place = f"storage.filesystems[{i}].type"
             yield Problem(place, message, hint, "NEEDS_PACEMAKER")

@@ -21,22 +21,22 @@ _LONGEST = 223
 
 @rule(f"{_TARGETS}[].iqn", "storage.iscsi.initiator_prefix")
 def iscsi_names_are_valid(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want names as RFC 3720, 3.2.6, has them: a target of another name is never found."""
-    hint = "for example iqn.2026-11.com.example:san1, in small letters"
+    """Require valid iSCSI names (RFC 3720, section 3.2.6)."""
+    hint = "use a lowercase name such as iqn.2026-11.com.example:san1"
     for index, target in enumerate(spec.storage.iscsi.targets):
         if not _IQN.match(target.iqn) or len(target.iqn) > _LONGEST:
-            message = "is no iSCSI name"
+            message = "is not a valid iSCSI name"
             yield Problem(f"{_TARGETS}[{index}].iqn", message, hint, "ISCSI_NAME_INVALID")
     prefix = spec.storage.iscsi.initiator_prefix
     if prefix and not _PREFIX.match(prefix):
         place = "storage.iscsi.initiator_prefix"
-        message = "is no begin of an iSCSI name"
+        message = "is not a valid prefix for an iSCSI name"
         yield Problem(place, message, "for example iqn.2026-11.com.example", "ISCSI_NAME_INVALID")
 
 
 @rule(f"{_TARGETS}[].portals[]")
 def iscsi_portals_are_addresses(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want addresses: open-iscsi files its records under them, and a name may move on."""
+    """Require IP addresses as portals: open-iscsi stores its records by address."""
     for index, target in enumerate(spec.storage.iscsi.targets):
         for number, text in enumerate(target.portals):
             try:
@@ -44,12 +44,14 @@ def iscsi_portals_are_addresses(spec: ClusterSpec) -> Iterator[Problem]:
             except ValueError:
                 place = f"{_TARGETS}[{index}].portals[{number}]"
                 hint = "for example 192.168.56.1, 192.168.56.1:3260 or [fd00::1]:3260"
-                yield Problem(place, "is no portal", hint, "PORTAL_INVALID")
+                yield Problem(
+                    place, "is not an IP address with an optional port", hint, "PORTAL_INVALID"
+                )
 
 
 @rule(f"{_TARGETS}[].iqn", f"{_TARGETS}[].portals[]")
 def iscsi_paths_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want each portal of a target once: a second session over it is no second path."""
+    """Refuse duplicate portals of a target: a second session does not add a path."""
 
     def paths() -> Iterator[tuple[str, str, str]]:
         for i, target in enumerate(spec.storage.iscsi.targets):
@@ -60,12 +62,12 @@ def iscsi_paths_differ(spec: ClusterSpec) -> Iterator[Problem]:
                     continue
                 yield f"{_TARGETS}[{i}].portals[{j}]", "", f"{target.iqn} at {address}:{port}"
 
-    yield from repeated(paths(), hint="say it once", code="PORTAL_DUPLICATE")
+    yield from repeated(paths(), hint="list each portal only once", code="PORTAL_DUPLICATE")
 
 
 @rule(f"{_TARGETS}[].user", f"{_TARGETS}[].secret", f"{_TARGETS}[].mutual_user")
 def iscsi_chap_is_complete(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want name and secret together, and a target's answer only where the node gives its own.
+    """Require CHAP user and secret together, and one-way CHAP wherever mutual CHAP is set.
 
     Source: open-iscsi refuses ``password_in`` without ``password`` (iscsid.conf, CHAP settings).
     """
@@ -74,31 +76,31 @@ def iscsi_chap_is_complete(spec: ClusterSpec) -> Iterator[Problem]:
         for user, secret in (("user", "secret"), ("mutual_user", "mutual_secret")):
             if bool(getattr(target, user)) != bool(getattr(target, secret)):
                 has, lacks = (user, secret) if getattr(target, user) else (secret, user)
-                hint = f"say {lacks} too, or take {has} out"
-                yield Problem(f"{place}.{has}", f"there is no {lacks}", hint, "CHAP_INCOMPLETE")
+                hint = f"set {lacks} too, or remove {has}"
+                yield Problem(f"{place}.{has}", f"is set without {lacks}", hint, "CHAP_INCOMPLETE")
         if target.mutual_user and not target.user:
-            message = "the target is asked for a password, but the node gives none"
-            hint = "say user and secret too"
+            message = "mutual CHAP also requires CHAP credentials for the nodes"
+            hint = "set user and secret too"
             yield Problem(f"{place}.mutual_user", message, hint, "CHAP_ONE_SIDED")
 
 
 @rule()
 def iscsi_times_are_seconds(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want whole seconds: open-iscsi counts in them."""
+    """Require iSCSI timeouts in whole seconds, the unit that open-iscsi uses."""
     for index, target in enumerate(spec.storage.iscsi.targets):
         for name in ("replacement_timeout", "noop_interval", "noop_timeout"):
             value = getattr(target, name)
             if isinstance(value, int) and value % 1000:
                 place = f"{_TARGETS}[{index}].{name}"
-                message = f"{value}ms are no whole seconds"
+                message = f"{value}ms is not a whole number of seconds"
                 yield Problem(place, message, f"for example {whole_seconds(value)}s", "NOT_SECONDS")
 
 
 @rule()
 def multipath_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want one name per disk and one disk per name (multipath.conf(5), ``alias``)."""
+    """Require one alias per disk and one disk per alias (multipath.conf(5), ``alias``)."""
     aliases = spec.storage.multipath.aliases
     hint = "give every disk its own name"
     yield from repeated_in(_ALIASES, aliases, hint=hint, code="ALIAS_DUPLICATE")
-    hint = "name every disk once"
+    hint = "list each disk only once"
     yield from repeated_in(_ALIASES, aliases, "wwid", hint=hint, code="WWID_DUPLICATE")

@@ -118,7 +118,7 @@ def test_a_device_that_is_too_small_or_missing_is_an_error(defined, pillar, devi
     pillar["vms"][0]["disks"][0]["size"] = "17MiB"
     assert "has 16MiB, expected at least 17MiB" in defined()["comment"]
     pillar["vms"][0]["disks"][0]["device"] = "/dev/disk/by-id/scsi-none"
-    assert "there is no such device on this node" in defined()["comment"]
+    assert "no such device on this node" in defined()["comment"]
 
 
 def test_a_wrong_checksum_is_refused_before_a_byte_is_written(defined, pillar, device, folder):

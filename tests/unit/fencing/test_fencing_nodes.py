@@ -68,4 +68,4 @@ def test_another_start_time_disturbs_no_running_cluster(counts):
     assert setting.address.endswith(":SBD_DELAY_START")
     assert file.address == f"file:{sbd.DROPIN}"
     assert plan.disruption is Disruption.NONE
-    assert "takes effect when the cluster of this node starts again" in plan.notes
+    assert "takes effect when the cluster services on this node restart" in plan.notes

@@ -84,7 +84,7 @@ def test_other_settings_of_a_running_sbd_stop_the_cluster(spec):
     assert [change.address for change in running.changes] == [
         f"sysconfig:{CONFIG}:SBD_WATCHDOG_DEV"
     ]
-    assert "takes effect when the cluster of this node starts again" in running.notes
+    assert "takes effect when the cluster services on this node restart" in running.notes
 
 
 def test_a_new_start_limit_disrupts_nothing(spec):
@@ -115,7 +115,7 @@ def test_a_missing_watchdog_without_a_driver_names_the_pillar_key(example, chang
 
 
 def test_a_driver_that_makes_another_watchdog_is_an_error(spec):
-    with pytest.raises(KvmhaError, match="although softdog is loaded"):
+    with pytest.raises(KvmhaError, match="softdog is loaded, but does not provide it"):
         sbd.plan_node(spec, bare(has_module=True), CONFIG)
 
 
@@ -198,7 +198,7 @@ def test_nodes_of_another_cluster_are_refused_until_consent_names_them(example, 
     observed = {device: seen(nodes, RIGHT, {"ha-host1": "clear", "prod-a": "clear"})}
     for entries in ([], [f"{device} 5ea1"], [f"{device} 5ea1 sbd of ha-host1"]):
         spec = load(changed(example("lab"), {"consent": {"overwrite": entries}}))
-        with pytest.raises(Refused, match="none of this cluster's: prod-a"):
+        with pytest.raises(Refused, match="outside this cluster: prod-a"):
             sbd.plan_devices(spec, observed)
     agreed = {"consent": {"overwrite": [f"{device} 5ea1 sbd of ha-host1, prod-a"]}}
     todo = sbd.plan_devices(load(changed(example("lab"), agreed)), observed)
@@ -269,7 +269,7 @@ def lost(*names):
 def test_a_living_cluster_does_without_one_of_three_disks(three):
     plan = sbd.plan_devices(three, lost("/dev/db"), running=True)
     assert not plan
-    assert plan.notes == ("SBD lives without a disk: /dev/db: gone",)
+    assert plan.notes == ("SBD is running with a disk missing: /dev/db: gone",)
 
 
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ def test_known_platform_is_chosen(grains, name):
     ],
 )
 def test_unknown_platform_is_refused_naming_what_is_supported(grains):
-    with pytest.raises(KvmhaError, match=r"no supported platform.*SLES 15 SP4"):
+    with pytest.raises(KvmhaError, match=r"not a supported platform.*SLES 15 SP4"):
         platforms.for_grains(grains)
 
 
@@ -75,7 +75,9 @@ def test_what_a_platform_lacks_is_refused_and_the_hint_leads_on(platform, exampl
     if "ocfs2" in platform.filesystems:
         refuse_unavailable(platform, spec)
         return
-    line = rf"filesystems\[0\]\.type: {platform.name} has no ocfs2 \(hint: set it to (\w+)"
+    line = (
+        rf"filesystems\[0\]\.type: {platform.name} does not support ocfs2 \(hint: set it to (\w+)"
+    )
     with pytest.raises(KvmhaError, match=line) as refused:
         refuse_unavailable(platform, spec)
     (other,) = re.findall(line, str(refused.value))

@@ -93,7 +93,7 @@ def test_an_empty_key_is_told_with_what_it_means(example, changed):
     data["fencing"]["sbd"]["devices"] = data["corosync"] = None
     disks, corosync = sorted(left_empty(data), key=lambda problem: problem.place, reverse=True)
     assert str(disks) == (
-        "fencing.sbd.devices: is empty, which means none: the watchdog works alone (hint:"
+        "fencing.sbd.devices: is empty, which means none: SBD uses only the watchdog (hint:"
         " write devices: [] if that is meant, else fill it in,"
         " for example /dev/disk/by-id/scsi-sbd) [LEFT_EMPTY]"
     )

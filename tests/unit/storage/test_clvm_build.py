@@ -103,7 +103,7 @@ def test_a_disk_more_is_added_and_a_disk_less_is_kept(spec):
     both = clvm.ObservedDisk(known="/dev/dm-2", group="vg-vms")
     todo = plan(spec, group(devices=("/dev/dm-1", "/dev/dm-2", "/dev/dm-9")), OURS, both)
     assert not todo
-    assert todo.notes == ("vg-vms has more disks than the pillar: /dev/dm-9 (kept)",)
+    assert todo.notes == ("vg-vms has disks that are not in the pillar: /dev/dm-9 (kept)",)
 
 
 @pytest.mark.parametrize(
@@ -111,7 +111,7 @@ def test_a_disk_more_is_added_and_a_disk_less_is_kept(spec):
     [
         (group(lock=""), OURS, "lock type is none, not dlm.*vgchange --lock-type dlm"),
         (group(lock="sanlock"), OURS, "lock type is sanlock"),
-        (group(missing=1), OURS, "lacks 1 of its disks"),
+        (group(missing=1), OURS, "is missing 1 of its disks"),
         (group(devices=("/dev/dm-7",)), BLANK, "on other disks: /dev/dm-7"),
     ],
 )
@@ -150,11 +150,11 @@ def test_a_volume_grows_and_never_shrinks(spec):
     ]
     larger = clvm.plan_volume(volume(spec), group(Volume("db1", "u", 2 * size)))
     assert not larger
-    assert "left as it is" in larger.notes[0]
+    assert "never shrunk" in larger.notes[0]
 
 
 def test_more_than_there_is_free_is_refused(spec):
-    with pytest.raises(KvmhaError, match="needs 200GiB more, and vg-vms has 10000MiB free"):
+    with pytest.raises(KvmhaError, match="needs 200GiB more, but vg-vms has only 10000MiB free"):
         clvm.plan_volume(volume(spec), group())
 
 
@@ -197,7 +197,7 @@ def test_a_volume_goes_only_with_consent_by_its_path(spec, example, changed):
 def test_a_volume_that_a_killed_run_made_is_emptied_by_the_next(spec):
     made = Volume("db1", "u", volume(spec).volume.size, active=True, is_new=True)
     todo = clvm.plan_volume(volume(spec), group(made))
-    assert todo.text() == "! lv:vg-vms/db1:empty: empty the new volume"
+    assert todo.text() == "! lv:vg-vms/db1:empty: wipe the new volume"
     assert todo.disruption is Disruption.NONE
 
 

@@ -76,7 +76,7 @@ def test_settings_are_those_of_the_pillar_and_the_seconds_are_told(part):
     todo = o2cb.plan_files(part, observed, CONFIG)
     assert f"~ sysconfig:{CONFIG}:O2CB_HEARTBEAT_THRESHOLD: 31 -> 61" in todo.text()
     assert f"+ sysconfig:{CONFIG}:O2CB_IDLE_TIMEOUT_MS = 60000" in todo.text()
-    assert "120 s is dead" in todo.notes[0]
+    assert "dead after 120 s" in todo.notes[0]
     assert not o2cb.plan_files(part, files(part), CONFIG)
 
 
@@ -105,12 +105,12 @@ def test_timeouts_change_only_while_nothing_is_mounted(part):
     busy = dataclasses.replace(free, regions=1, mounts=("/srv/vmstore",))
     todo = o2cb.plan_online(part, busy)
     assert not todo
-    assert "is 31 and not 61 until every node has unmounted" in todo.notes[0]
+    assert "is still 31: to set 61, unmount OCFS2 on every node" in todo.notes[0]
 
 
 def test_another_stack_or_cluster_that_is_in_use_is_an_error_with_the_next_step(part):
     pcmk = o2cb.ObservedKernel("pcmk", False, mounts=("/srv/a",))
-    with pytest.raises(KvmhaError, match=r"stack pcmk, mounted at /srv/a.*unmount these"):
+    with pytest.raises(KvmhaError, match=r"at /srv/a with the cluster stack pcmk.*unmount these"):
         o2cb.plan_online(part, pcmk)
     assert "pcmk -> o2cb" in o2cb.plan_online(part, dataclasses.replace(pcmk, mounts=())).text()
     other = o2cb.ObservedKernel("o2cb", True, mounts=("/srv/a",), others=("old",))
@@ -160,5 +160,5 @@ def test_the_line_of_fstab_replaces_its_own_alone(part, spec, tmp_path):
         "fstab:/srv/vmstore",
         "mount:/srv/vmstore",
     ]
-    with pytest.raises(KvmhaError, match="Pacemaker's to mount"):
+    with pytest.raises(KvmhaError, match="managed by Pacemaker"):
         mounts.plan(spec, "vmstore", mounted=True, path=str(path))

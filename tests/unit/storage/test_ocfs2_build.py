@@ -152,7 +152,7 @@ def test_slots_are_never_taken_away(spec):
 
 def test_a_volume_of_ours_for_another_stack_is_stamped_with_consent_and_unmounted(spec, consenting):
     other = dataclasses.replace(OURS, stack="o2cb")
-    with pytest.raises(Refused, match=r"for the stack o2cb and not pcmk.*consent: {overwrite"):
+    with pytest.raises(Refused, match=r"stack is o2cb, not pcmk.*consent: {overwrite"):
         plan(spec, seen(OCFS2, other))
     todo = plan(consenting, seen(OCFS2, other))
     assert todo.disruption is Disruption.CLUSTER_STOP

@@ -119,7 +119,7 @@ def test_logging_out_takes_what_was_named_and_no_more(portals):
         "x", {first: {"f": ""}, other: {"g": ""}}, frozenset({first, two, other})
     )
     plan = iscsi.plan_out(IQN, portals, state, {})
-    both = [f"! {first}:session: log out", f"- {first} (was a record)"]
+    both = [f"! {first}:session: log out", f"- {first} (was node record)"]
     assert plan.text().splitlines() == [*([] if portals else both), f"! {two}:session: log out"]
 
 
@@ -145,7 +145,7 @@ def test_multipath_case_gives_its_plan_and_file(folder, example, changed):
 @pytest.mark.parametrize(
     ("text", "message"),
     [("defaults {\n", "multipath.conf:1: this section is never closed"),
-     ("defaults {\n}\n}\n", "multipath.conf:3: a brace closes nothing")],
+     ("defaults {\n}\n}\n", "multipath.conf:3: unmatched closing brace")],
 )  # fmt: skip
 def test_a_broken_multipath_conf_is_an_error_with_its_line(text, message):
     with pytest.raises(KvmhaError, match=message):

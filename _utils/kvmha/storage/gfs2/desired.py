@@ -87,7 +87,10 @@ def plan(spec: ClusterSpec, filesystem: Filesystem, observed: Observed) -> Plan:
     if missing <= 0:
         return todo
     if not observed.mounted:
-        return todo.noted(f"{filesystem.name} gets {missing} more journals where it is mounted")
+        return todo.noted(
+            f"{filesystem.name} needs {missing} more journals; they are added on a node that has "
+            "it mounted"
+        )
     change = Change(
         Action.UPDATE,
         f"gfs2:{filesystem.device}:journals",

@@ -45,7 +45,7 @@ def read(reader: Reader) -> Volume | None:
     (size,) = struct.unpack_from(">I", sb, _BLOCK_SIZE)
     (master,) = struct.unpack_from(">Q", sb, _MASTER)
     if size not in (512, 1024, 2048, 4096):
-        raise ValueError(f"the superblock of GFS2 says blocks of {size} bytes")
+        raise ValueError(f"the GFS2 superblock has an invalid block size of {size} bytes")
     jindex = _entry(_inode(reader, master, size), b"jindex")
     (entries,) = struct.unpack_from(">I", _inode(reader, jindex, size), _ENTRIES)
     return Volume(
@@ -62,7 +62,7 @@ def _inode(reader: Reader, block: int, size: int) -> bytes:
     page = start // LENGTH * LENGTH
     data = reader(page, LENGTH)[start - page : start - page + size]
     if len(data) < size or struct.unpack_from(">II", data) != (_MAGIC, _DINODE):
-        raise ValueError(f"block {block} of GFS2 holds no inode")
+        raise ValueError(f"GFS2 block {block} does not contain an inode")
     return data
 
 
@@ -76,7 +76,7 @@ def _entry(folder: bytes, name: bytes) -> int:
         if not length:
             break
         at += length
-    raise ValueError(f"the master folder of GFS2 has no {name.decode()}")
+    raise ValueError(f"the GFS2 master directory has no {name.decode()}")
 
 
 def _text(data: bytes, at: int) -> str:

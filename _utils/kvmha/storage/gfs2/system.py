@@ -69,7 +69,9 @@ def inspect(device: str) -> Volume | None:
     try:
         return gfs2_volume.read(lambda offset, length: disk_io.read(device, offset, length))
     except ValueError as error:
-        raise KvmhaError(f"{device}: {error}", hint="fsck.gfs2 -n, with it unmounted") from None
+        raise KvmhaError(
+            f"{device}: {error}", hint="unmount the filesystem and check it with fsck.gfs2 -n"
+        ) from None
 
 
 def status(spec: ClusterSpec) -> dict[str, dict[str, Any]]:

@@ -101,7 +101,7 @@ def refuse_missing(spec: ClusterSpec, secrets: Mapping[str, str]) -> None:
         if key and key not in secrets
     ]
     if missing:
-        hint = "put the password below the pillar key kvmha_secrets, for the nodes only"
+        hint = "add the password under the pillar key kvmha_secrets, for the nodes only"
         raise KvmhaError("\n".join(missing), hint=hint)
 
 
@@ -123,7 +123,7 @@ def plan(spec: ClusterSpec, node: str, secrets: Mapping[str, str], observed: Obs
             if path not in observed.sessions:
                 changes.append(Change(Action.RUN, f"{path}:session", None, "log in"))
             elif differences:
-                notes.append(f"{path} is logged in: its settings count from the next login")
+                notes.append(f"{path} is logged in: the new settings take effect at the next login")
     return Plan(tuple(changes), observed.digest, tuple(notes))
 
 
@@ -145,7 +145,7 @@ def portals_of(texts: Collection[str]) -> set[tuple[str, int]]:
     try:
         return {portal(text) for text in texts}
     except ValueError as error:
-        raise KvmhaError(f"{error}", hint="a portal is ADDRESS or ADDRESS:PORT") from None
+        raise KvmhaError(f"{error}", hint="specify a portal as ADDRESS or ADDRESS:PORT") from None
 
 
 def plan_out(
@@ -166,14 +166,14 @@ def plan_out(
     if busy:
         raise Refused(
             "refused, disks are in use:\n  " + "\n  ".join(busy),
-            hint="stop or unmount what uses them, then run this again",
+            hint="stop or unmount everything that uses these disks, then try again",
         )
     changes = []
     for path in ours:
         if path in observed.sessions:
             changes.append(Change(Action.RUN, f"{path}:session", "logged in", "log out"))
         if path in observed.records:
-            changes.append(Change(Action.DELETE, str(path), "a record"))
+            changes.append(Change(Action.DELETE, str(path), "node record"))
     return Plan(tuple(changes), observed.digest)
 
 
@@ -191,7 +191,7 @@ def _record(
     if not files:
         user = desired[f"{_AUTH}.username"]
         chap = f"CHAP as {user}" if user else "no CHAP"
-        yield Change(Action.CREATE, str(path), None, f"a record ({chap})")
+        yield Change(Action.CREATE, str(path), None, f"node record ({chap})")
         return
     records = [iscsi_record.parse(text) for text in files.values()]
     for key, value in desired.items():

@@ -12,12 +12,14 @@ PORT = 3260
 
 @vocabulary(frozen=True)
 class IscsiTarget:
-    """``storage.iscsi.targets[]``: a target that every node is logged in to.
+    """``storage.iscsi.targets[]``: an iSCSI target that every node logs in to.
 
-    Passwords stand apart in the pillar, below ``kvmha_secrets``; here are their keys.
+    Passwords are stored under the pillar key ``kvmha_secrets`` and referenced here by name.
     """
 
-    iqn: str = field("text", "Name of the target.", example="iqn.2026-11.com.example:san1")
+    iqn: str = field(
+        "text", "iSCSI qualified name (IQN) of the target.", example="iqn.2026-11.com.example:san1"
+    )
     portals: tuple[str, ...] = field(
         "text",
         "Addresses of the target, with or without a port. Each one is a separate path "
@@ -39,7 +41,7 @@ class IscsiTarget:
     )
     mutual_user: str = field(
         "text",
-        "CHAP user name of the target, if the nodes are to verify it.",
+        "CHAP user name of the target, for mutual authentication.",
         default="",
         example="san1",
     )
@@ -73,7 +75,8 @@ class IscsiTarget:
     )
     noop_timeout: int = field(
         "duration",
-        "Time after which a connection is lost if a check is not answered.",
+        "How long the target may take to respond to a check before the connection is declared "
+        "lost.",
         default=5000,
         minimum=0,
         example="5s",
@@ -82,7 +85,7 @@ class IscsiTarget:
 
 @vocabulary(frozen=True)
 class Iscsi:
-    """``storage.iscsi``: disks over the network."""
+    """``storage.iscsi``: iSCSI initiator names and targets."""
 
     initiator_prefix: str = field(
         "text",
@@ -107,5 +110,5 @@ def portal(text: str) -> tuple[str, int]:
         head, tail = text, str(PORT)
     address = ipaddress.ip_address(head.removeprefix("[").removesuffix("]"))
     if not tail.isdecimal() or not 0 < int(tail) < 65536:
-        raise ValueError(f"{tail!r} is no port")
+        raise ValueError(f"{tail!r} is not a valid port")
     return str(address), int(tail)

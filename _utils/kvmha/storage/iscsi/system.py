@@ -31,11 +31,11 @@ CONNECTIONS = "sys/class/iscsi_connection"
 
 # Exit codes of iscsiadm(8), and what a person does about them.
 _HINTS = {
-    4: "is the portal's address right, and does a target listen there?",
-    5: "see the target's log, and: journalctl -b -u iscsid",
-    8: "is the portal's address reachable from this node? see: ping",
-    19: "the target offers no such name at this portal: see targets[].iqn",
-    24: "the target refuses the CHAP name or password, or this node's initiator name: compare "
+    4: "check the portal address, and that a target is listening on it",
+    5: "see the target's log and journalctl -b -u iscsid",
+    8: "check with ping that the portal is reachable from this node",
+    19: "the portal has no target with this name: check targets[].iqn",
+    24: "the target rejects the CHAP name or password, or this node's initiator name: check "
     "targets[].user, its secret in kvmha_secrets, and the target's access list",
 }
 _SESSION_EXISTS = 15

@@ -88,7 +88,7 @@ def plan_group(
     )
     cost = max(consent.cost(signatures) for signatures in taken.values())
     content = "; ".join(
-        f"{name} carries {consent.described(signatures)}"
+        f"{name} contains {consent.described(signatures)}"
         for name, signatures in taken.items()
         if signatures
     )
@@ -162,17 +162,18 @@ def plan_volume(desired: LogicalVolume, group: Group | None, elsewhere: str = ""
         access = "shared" if desired.shared else "exclusive"
         return Plan((Change(Action.CREATE, address, None, f"{values.size(size)}, {access}"),), base)
     if volume.is_new:
-        return Plan((Change(Action.RUN, f"{address}:empty", None, "empty the new volume"),), base)
+        return Plan((Change(Action.RUN, f"{address}:empty", None, "wipe the new volume"),), base)
     if volume.size > size:
         current = values.size(volume.size)
-        remark = f"{desired.name} has {current}, more than {values.size(size)}: left as it is"
+        remark = (
+            f"{desired.name} is {current}, larger than the desired {values.size(size)}; volumes "
+            "are never shrunk"
+        )
         return Plan((), base, (remark,))
     if volume.size == size:
         return Plan((), base)
     if elsewhere:
-        remark = (
-            f"{desired.name} is active on {elsewhere}, which lets it grow to {values.size(size)}"
-        )
+        remark = f"{desired.name} is active on {elsewhere}, which extends it to {values.size(size)}"
         return Plan((), base, (remark,))
     _refuse_above_free(desired, group, size - volume.size)
     change = Change(Action.UPDATE, f"{address}:size", values.size(volume.size), values.size(size))
@@ -252,7 +253,8 @@ def plan_removal(
         used = "in use" if volume.open else "active"
         raise Refused(
             f"refused: {device} is {used} on this node",
-            hint="stop what uses it; lvchange --activate n, if no resource does that",
+            hint="stop everything that uses the volume; if no resource manages it, deactivate it "
+            "with lvchange --activate n",
         )
     signatures = (Signature(f"a logical volume of {values.size(volume.size)}"),)
     consent.refuse([consent.foreign(device, signatures, spec.consent.overwrite, volume.stamp)])
@@ -273,20 +275,21 @@ def _refuse_another(
     name = group.name
     if not any(disk.group == name for disk in disks.values()):
         raise KvmhaError(
-            f"there is a volume group {name} on other disks: {', '.join(existing.devices)}",
-            hint="name those disks, or give the group another name",
+            f"volume group {name} already exists on other disks: {', '.join(existing.devices)}",
+            hint="list those disks under devices, or choose another name for the group",
         )
     lock = LOCKS[spec.storage.lvm.backend]
     if existing.lock != lock:
         raise KvmhaError(
-            f"volume group {name} is there, but its lock type is {existing.lock or 'none'}, "
-            f"not {lock}",
-            hint=f"with its volumes inactive on all nodes: vgchange --lock-type {lock} {name}",
+            f"volume group {name} exists, but its lock type is {existing.lock or 'none'}, not "
+            f"{lock}",
+            hint=f"deactivate its volumes on all nodes, then: vgchange --lock-type {lock} {name}",
         )
     if existing.missing:
         raise KvmhaError(
-            f"volume group {name} lacks {existing.missing} of its disks on this node",
-            hint=f"pvs -o+missing shows which; is the SAN attached? {CONFIG}: a filter?",
+            f"volume group {name} is missing {existing.missing} of its disks on this node",
+            hint="list them with pvs -o+missing; check the SAN connection and the filters in "
+            f"{CONFIG}",
         )
 
 
@@ -297,7 +300,7 @@ def _taken(disk: ObservedDisk) -> tuple[Signature, ...]:
     whose other disks, with all that LVM knows of it, are not seen on this node.
     """
     if disk.known and not disk.group:
-        return () if disk.empty else (Signature("a physical volume in no group, but with data"),)
+        return () if disk.empty else (Signature("a physical volume with data but no volume group"),)
     if disk.group:
         return (Signature(f"a physical volume of volume group {disk.group}"),)
     return disk.signatures
@@ -307,16 +310,17 @@ def _refuse_in_use(taken: Mapping[str, object], disks: Mapping[str, ObservedDisk
     reasons = [f"{name} is {disks[name].in_use}" for name in taken if disks[name].in_use]
     if reasons:
         raise Refused(
-            f"refused: {'; '.join(reasons)}", hint="stop what uses it, or name another disk"
+            f"refused: {'; '.join(reasons)}",
+            hint="stop everything that uses the disk, or specify another disk",
         )
 
 
 def _refuse_above_free(desired: LogicalVolume, group: Group | None, more: int) -> None:
     if group is not None and more > group.free:
         raise KvmhaError(
-            f"{desired.name} needs {values.size(more)} more, and {group.name} has"
-            f" {values.size(group.free)} free",
-            hint="add a disk to the group, or ask for less",
+            f"{desired.name} needs {values.size(more)} more, but {group.name} has only "
+            f"{values.size(group.free)} free",
+            hint="add a disk to the group, or specify a smaller size",
         )
 
 
@@ -328,7 +332,7 @@ def _beside(
     other = [name for name in (existing.devices if existing else ()) if name not in named]
     if not other:
         return ()
-    return (f"{group.name} has more disks than the pillar: {', '.join(other)} (kept)",)
+    return (f"{group.name} has disks that are not in the pillar: {', '.join(other)} (kept)",)
 
 
 def _rounded(desired: LogicalVolume, group: Group | None) -> int:

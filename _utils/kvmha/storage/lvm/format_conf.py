@@ -91,7 +91,7 @@ def _settings(text: str) -> Iterator[Setting]:
         else:
             raise _unreadable(text, token.start)
     if inside:
-        raise KvmhaError(f"lvm.conf: section {'/'.join(inside)} has no end")
+        raise KvmhaError(f"lvm.conf: section {'/'.join(inside)} has no closing brace")
 
 
 def _tokens(text: str) -> Iterator[_Token]:
@@ -116,7 +116,7 @@ def _value_ends(tokens: list[_Token], index: int) -> int:
 
 def _unreadable(text: str, at: int) -> KvmhaError:
     line = text.count("\n", 0, at)
-    return KvmhaError(f"lvm.conf cannot be read: line {line + 1}: {text.splitlines()[line]!r}")
+    return KvmhaError(f"lvm.conf cannot be parsed: line {line + 1}: {text.splitlines()[line]!r}")
 
 
 def _without(text: str, setting: Setting) -> str:

@@ -77,7 +77,7 @@ class Report:
             uuids = ", ".join(vg.uuid for vg in groups)
             raise KvmhaError(
                 f"there are {len(groups)} volume groups called {name}: {uuids}",
-                hint="vgrename UUID NEWNAME gives one of them another name",
+                hint="rename one of them with vgrename UUID NEWNAME",
             )
         return groups[0] if groups else None
 
@@ -93,7 +93,7 @@ def parse(text: str) -> Report:
     try:
         reports = json.loads(text)["report"]
     except (ValueError, KeyError, TypeError):
-        raise KvmhaError(f"this is no report of LVM: {text[:200]!r}") from None
+        raise KvmhaError(f"expected a JSON report from LVM, got {text[:200]!r}") from None
     groups = tuple(_group(report) for report in reports if report.get("vg"))
     idle = (
         pv["pv_name"] for report in reports if not report.get("vg") for pv in report.get("pv", ())

@@ -25,18 +25,19 @@ class Volume(Removable):
     name: str = field("name", "Name of the volume.", example="db1")
     size: int = field(
         "size",
-        "Size of the volume. It can be raised later, not lowered.",
+        "Size of the volume. It can be increased later, but not reduced.",
         example="20GiB",
     )
     access: str = field(
         "text",
-        "Where the volume is active. Default: as set for the group.",
+        "Where the volume is active. Default: the group's `access`.",
         default="",
         choices=("", SHARED, EXCLUSIVE),
         example="shared",
     )
     state: str = state(
-        "Whether it exists. To remove one takes the consent that the refusal prints."
+        "Whether the volume should exist. Removing a volume requires consent; the error message "
+        "shows the line to add."
     )
 
 
@@ -70,7 +71,7 @@ class VolumeGroup:
 
 @vocabulary(frozen=True)
 class Lvm:
-    """``storage.lvm``: settings of LVM on the nodes."""
+    """``storage.lvm``: LVM settings of the nodes."""
 
     backend: str = field(
         "text",
@@ -81,8 +82,8 @@ class Lvm:
     )
     filter: tuple[str, ...] = field(
         "text",
-        "Devices that LVM scans, written as for `global_filter` in lvm.conf: `a|REGEX|`"
-        " accepts, `r|REGEX|` rejects, the first match counts.",
+        "Devices that LVM scans, in the syntax of `global_filter` in lvm.conf: `a|REGEX|` "
+        "accepts, `r|REGEX|` rejects, and the first match wins.",
         many=True,
         default=(),
         example=["r|^/dev/sd[b-z]|"],

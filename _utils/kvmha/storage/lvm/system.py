@@ -42,9 +42,7 @@ def group(spec: ClusterSpec, name: str) -> VolumeGroup:
         if vg.name == name:
             return vg
     known = ", ".join(vg.name for vg in spec.storage.volume_groups) or "none"
-    raise KvmhaError(
-        f"there is no volume group {name!r}", hint=f"storage.volume_groups has: {known}"
-    )
+    raise KvmhaError(f"unknown volume group {name!r}", hint=f"storage.volume_groups has: {known}")
 
 
 def volume(spec: ClusterSpec, name: str) -> LogicalVolume:
@@ -53,7 +51,7 @@ def volume(spec: ClusterSpec, name: str) -> LogicalVolume:
         if lv.name == name:
             return lv
     known = ", ".join(lv.name for lv in volumes(spec)) or "none"
-    raise KvmhaError(f"there is no volume {name!r}", hint=f"the pillar has: {known}")
+    raise KvmhaError(f"unknown volume {name!r}", hint=f"the pillar has: {known}")
 
 
 def plan_config(spec: ClusterSpec, root: Path = _ROOT) -> Plan:
@@ -78,7 +76,9 @@ def plan_group(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     report = foresee(runner)
     disks = _disks(runner, desired, report)
     if report is UNREAD and (of_lvm := build.of_lvm(disks)):
-        note = f"{of_lvm} carries a volume group: which one is told once lvm2 is installed"
+        note = (
+            f"{of_lvm} contains a volume group, which cannot be identified until lvm2 is installed"
+        )
         return Plan(notes=(note,))
     return build.plan_group(spec, desired, report.group(name), disks)
 
@@ -156,8 +156,13 @@ def refuse_written(runner: Runner, device: str, name: str) -> None:
     """Raise Refused when the volume ``name``, which is tagged as new, has been used since."""
     content = blockdev.written_since(runner, device)
     if content:
-        hint = f"to keep that: lvchange --deltag {lvm_report.NEW} {name}; else remove the volume"
-        raise Refused(f"refused: {name} was to be emptied, but carries {content}", hint=hint)
+        hint = (
+            f"to keep the data, run lvchange --deltag {lvm_report.NEW} {name}; otherwise remove "
+            "the volume"
+        )
+        raise Refused(
+            f"refused: {name} is still marked for wiping, but contains {content}", hint=hint
+        )
 
 
 def plan_held(runner: Runner, spec: ClusterSpec) -> Plan:
@@ -198,7 +203,8 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
     desired = volume(spec, name)
     if desired.present:
         raise Refused(
-            f"refused: the pillar wants {name}", hint="say state: absent for it, and consent"
+            f"refused: {name} has state: present in the pillar",
+            hint="to remove the volume, set state: absent and give consent",
         )
     plan = plan_removal(runner, spec, name)
     plan.refuse_stale(expect)
@@ -361,8 +367,8 @@ def _change(runner: Runner, command: list[str]) -> Result:
     except CommandFailed as error:
         if any(message in error.output for message in _LOCKED):
             raise Refused(
-                f"refused: another node has it active: {error.output}",
-                hint="crm_mon shows where; stop the resource, or run this on that node",
+                f"refused: the volume is active on another node: {error.output}",
+                hint="find the node with crm_mon; then stop the resource, or run this on that node",
             ) from None
         raise
 
@@ -371,6 +377,7 @@ def _require_locking(runner: Runner, spec: ClusterSpec) -> None:
     daemon = spec.storage.lvm.backend
     if runner.run(["pgrep", "-x", daemon], ok=(0, 1)).returncode:
         raise KvmhaError(
-            f"{daemon} does not run on this node: no shared volume group can be made",
-            hint="does Pacemaker run its clone here? pacemaker.apply part=locking, then crm_mon -1",
+            f"cannot create a shared volume group: {daemon} is not running on this node",
+            hint="run pacemaker.apply part=locking, then check with crm_mon -1 that the clone has "
+            "started on this node",
         )

@@ -18,7 +18,7 @@ from kvmha.core.settings_file import text_of
 _OPEN = re.compile(r"([\w-]+)\s*\{\s*(?:[#!].*)?\Z")
 _SETTING = re.compile(r'([\w-]+)\s+("(?:[^"]|"")*"|[^\s"#!]+)')
 _FILE = "multipath.conf"
-_GONE = "gone, for another disk has the name"
+_GONE = "removed: another disk gets this alias"
 Scalar = str | int | bool
 
 
@@ -95,14 +95,15 @@ class Conf:
                 around = (*around, number)
             elif text[0] == "}":
                 if not around:
-                    raise KvmhaError(f"{_FILE}:{number + 1}: a brace closes nothing", hint=text)
+                    raise KvmhaError(f"{_FILE}:{number + 1}: unmatched closing brace", hint=text)
                 self.closed[around[-1]] = number
                 around = around[:-1]
             elif match := _SETTING.match(text):
                 self.settings.append(Line(number, match[1], _unquoted(match[2]), around))
         if around:
             raise KvmhaError(
-                f"{_FILE}:{around[-1] + 1}: this section is never closed", hint="close it by hand"
+                f"{_FILE}:{around[-1] + 1}: this section is never closed",
+                hint="add the closing brace",
             )
 
 

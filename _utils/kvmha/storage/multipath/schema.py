@@ -8,28 +8,36 @@ from kvmha.schema.fields import field, optional_field
 
 @vocabulary(frozen=True)
 class MultipathAlias:
-    """``storage.multipath.aliases[]``: a disk with a name, ``/dev/mapper/NAME``, on every node."""
+    """``storage.multipath.aliases[]``: a fixed name for a disk, ``/dev/mapper/NAME``."""
 
-    name: str = field("name", "Name of the disk below /dev/mapper.", example="vmstore")
+    name: str = field("name", "Name of the disk in /dev/mapper.", example="vmstore")
     wwid: str = field(
         "text",
         "WWID of the disk, as `multipath -ll` shows it in parentheses.",
         example="36001405abcdef0123456789abcdef012",
     )
     options: dict[str, str | int | bool] = optional_field(
-        "scalars", "Further settings of the disk in multipath.conf.", example={"no_path_retry": 12}
+        "scalars",
+        "Additional multipath.conf settings for this disk.",
+        example={"no_path_retry": 12},
     )
 
 
 @vocabulary(frozen=True)
 class MultipathBlacklist:
-    """``storage.multipath.blacklist``: disks that multipath leaves alone."""
+    """``storage.multipath.blacklist``: disks that multipath ignores."""
 
     devnodes: tuple[str, ...] = optional_field(
-        "text", "Regular expressions for kernel names.", many=True, example=["^vd[a-z]"]
+        "text",
+        "Regular expressions that match kernel device names.",
+        many=True,
+        example=["^vd[a-z]"],
     )
     wwids: tuple[str, ...] = optional_field(
-        "text", "WWIDs, or regular expressions for them.", many=True, example=["3600508b1001c"]
+        "text",
+        "WWIDs, or regular expressions that match them.",
+        many=True,
+        example=["3600508b1001c"],
     )
 
     def __bool__(self) -> bool:
@@ -38,7 +46,7 @@ class MultipathBlacklist:
 
 @vocabulary(frozen=True)
 class Multipath:
-    """``storage.multipath``: disks with several paths. In use if anything is entered here."""
+    """``storage.multipath``: disks with several paths. Setting any key enables multipath."""
 
     defaults: dict[str, str | int | bool] = optional_field(
         "scalars",
@@ -47,12 +55,16 @@ class Multipath:
     )
     blacklist: MultipathBlacklist = field(
         "object",
-        "Disks that multipath leaves alone.",
+        "Disks that multipath ignores.",
         of=MultipathBlacklist,
         default=MultipathBlacklist,
     )
     aliases: tuple[MultipathAlias, ...] = field(
-        "object", "Names for disks.", many=True, of=MultipathAlias, default=()
+        "object",
+        "Aliases: fixed names for multipath disks.",
+        many=True,
+        of=MultipathAlias,
+        default=(),
     )
 
     @property

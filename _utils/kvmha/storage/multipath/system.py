@@ -78,8 +78,8 @@ def write(runner: Runner, text: str) -> None:
         else:
             files.write(CONF, before)
         raise KvmhaError(
-            "multipath does not accept its configuration: " + "; ".join(complaints),
-            hint="see multipath.conf(5); the file is as it was",
+            "multipath rejected the configuration: " + "; ".join(complaints),
+            hint="see multipath.conf(5); the change to the file was rolled back",
         )
     # Fails where the daemon does not run: it reads the file when it starts.
     runner.run(["multipathd", "reconfigure"], ok=None)

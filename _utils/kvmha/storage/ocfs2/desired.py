@@ -116,7 +116,7 @@ def plan_format(spec: HasStorage, filesystem: Filesystem, observed: ObservedVolu
         notes = () if idle and observed.online else _remarks(spec, filesystem, volume)
         return Plan(tuple(changes) if idle else (), base, notes)
     if not observed.inspected and observed.signatures == _expected(filesystem, observed):
-        remark = f"{filesystem.device} can be looked into once ocfs2-tools is installed"
+        remark = f"{filesystem.device} cannot be inspected until ocfs2-tools is installed"
         return Plan((), base, (remark,))
     _refuse_in_use(filesystem, observed)
     if volume and _is_of_another_stack(spec, filesystem, volume):
@@ -135,7 +135,7 @@ def judged(spec: HasStorage, filesystem: Filesystem, observed: ObservedVolume) -
     """
     volume = observed.volume
     if volume and volume.entries is None:
-        damaged = "ocfs2 whose root folder cannot be read (fsck.ocfs2 may mend it)"
+        damaged = "ocfs2 with an unreadable root directory (fsck.ocfs2 may repair it)"
         return replace(observed, signatures=(Signature(damaged, volume.label, volume.uuid),))
     is_half = volume is not None and volume.unfinished and ours(spec, filesystem, volume)
     return replace(observed, unfinished=is_half)
@@ -192,10 +192,11 @@ def _restamped(
     if not consent.is_given(device, signatures, spec.consent.overwrite, observed.stamp):
         agreed = consent.pillar([consent.entry(device, signatures, observed.stamp())])
         raise Refused(
-            f"refused: {device} carries ocfs2 '{volume.label}' of this cluster, "
-            f"for the stack {old} and not {new}",
-            hint="unmount it on every node; then, to have it stamped anew (its files stay), write "
-            f"below kvmha in the pillar: {agreed}; or set storage.ocfs2.stack: {old}",
+            f"refused: {device} contains ocfs2 '{volume.label}' of this cluster, but its cluster "
+            f"stack is {old}, not {new}",
+            hint="to change the stack and keep the files, unmount the filesystem on every node "
+            f"and add this under kvmha in the pillar: {agreed}; or set storage.ocfs2.stack: "
+            f"{old}",
         )
     address = f"ocfs2:{filesystem.device}:stack"
     return Change(Action.UPDATE, address, old, new, Disruption.CLUSTER_STOP)
@@ -214,7 +215,7 @@ def _refuse_in_use(filesystem: Filesystem, observed: ObservedVolume) -> None:
     if reasons:
         raise Refused(
             f"refused: {filesystem.device} is {'; '.join(reasons)}",
-            hint="unmount it on every node (of a node that died: fsck.ocfs2 clears its slot)",
+            hint="unmount it on every node; if a node has crashed, fsck.ocfs2 clears its slot",
         )
 
 
@@ -224,7 +225,7 @@ def _remarks(spec: HasStorage, filesystem: Filesystem, volume: Volume) -> tuple[
     count = len(spec.nodes)
     short = f", too few for {count} nodes" if volume.slots < count else ""
     return (
-        f"{filesystem.name} has {volume.slots} slots{short}: {filesystem.max_nodes} can be made "
-        "while it is unmounted on every node, what stands on it stopped, and the cluster stack "
-        "online: then run this again",
+        f"{filesystem.name} has {volume.slots} slots{short}: to get {filesystem.max_nodes}, stop "
+        "everything that uses the filesystem, unmount it on every node, keep the cluster stack "
+        "online, and try again",
     )

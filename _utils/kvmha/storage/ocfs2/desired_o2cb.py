@@ -92,7 +92,7 @@ def plan_files(spec: HasStorage, observed: ObservedFiles, config: str) -> Plan:
     if not observed.enabled:
         changes.append(Change(Action.RUN, f"service:{SERVICE}.enable", "disabled", "enable"))
     seconds = (spec.storage.ocfs2.heartbeat_threshold - 1) * 2
-    note = f"a node that is silent on the disk for {seconds} s is dead"
+    note = f"a node is declared dead after {seconds} s without a disk heartbeat"
     return Plan(tuple(changes), fingerprint(observed), (note,))
 
 
@@ -138,7 +138,7 @@ def plan_absent(spec: HasStorage, files: ObservedFiles, observed: ObservedKernel
     if observed.regions or (observed.stack == STACK and observed.mounts):
         raise KvmhaError(
             f"OCFS2 is mounted at {', '.join(observed.mounts) or '?'}",
-            hint="unmount it first: ocfs2.unmounted",
+            hint="unmount it first with the state ocfs2.unmounted",
         )
     name, changes = spec.cluster.name, []
     stop = Disruption.RESOURCE_RESTART
@@ -160,14 +160,16 @@ def _refuse_other(spec: HasStorage, observed: ObservedKernel) -> None:
     where = ", ".join(observed.mounts)
     if observed.stack not in ("", STACK):
         raise KvmhaError(
-            f"the kernel runs OCFS2 on the stack {observed.stack}, mounted at {where}",
-            hint="there is one stack at a time: unmount these on this node, then run this again",
+            f"OCFS2 is mounted at {where} with the cluster stack {observed.stack}",
+            hint="the kernel runs one stack at a time: unmount these filesystems on this node, "
+            "then try again",
         )
     if observed.others and not observed.nodes:
         raise KvmhaError(
-            f"the kernel is a member of the cluster {', '.join(observed.others)}, with OCFS2 "
+            f"this node is a member of the o2cb cluster {', '.join(observed.others)}, with OCFS2 "
             f"mounted at {where}",
-            hint=f"there is one at a time: unmount these, then {spec.cluster.name} can start",
+            hint="the kernel joins one cluster at a time: unmount these filesystems so that "
+            f"{spec.cluster.name} can start",
         )
 
 
@@ -181,7 +183,7 @@ def _current(observed: ObservedKernel, key: str) -> str | None:
 
 def _timeout_notes(observed: ObservedKernel, differ: Mapping[str, str]) -> list[str]:
     return [
-        f"{key} is {_current(observed, key)} and not {value} until every node has unmounted "
-        "OCFS2 and this ran again"
+        f"{key} is still {_current(observed, key)}: to set {value}, unmount OCFS2 on every node "
+        "and try again"
         for key, value in differ.items()
     ]

@@ -8,9 +8,9 @@ from kvmha.schema.fields import field
 
 @vocabulary(frozen=True)
 class Ocfs2:
-    """``storage.ocfs2``: cluster stack of OCFS2; all settings but ``stack`` are for ``o2cb``.
+    """``storage.ocfs2``: the OCFS2 cluster stack. All keys except ``stack`` apply to ``o2cb``.
 
-    Defaults and least values are those of ocfs2-tools (o2cb.sysconfig(5)).
+    Defaults and minimum values are those of ocfs2-tools (o2cb.sysconfig(5)).
     """
 
     stack: str = field(

@@ -89,7 +89,7 @@ def _carry_out(
         )
     blockdev.leave_note(disk.path)
     if plan.changes[-1].address.endswith(":slots"):
-        hint = "the cluster stack has to be online: start dlm (pcmk), or o2cb"
+        hint = "the cluster stack must be online: start dlm (for pcmk) or o2cb"
         run(build.add_slots(filesystem), 600, hint)
 
 

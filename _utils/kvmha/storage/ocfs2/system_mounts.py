@@ -13,7 +13,7 @@ from kvmha.storage.schema import Filesystem
 from kvmha.storage.schema_alone import HasStorage, StoragePart
 
 FSTAB = "/etc/fstab"
-_HINT = "is the cluster online (o2cb.online), is the disk formatted? see: dmesg"
+_HINT = "check that the cluster is online (o2cb.online) and the disk is formatted; see dmesg"
 
 
 def line(filesystem: Filesystem) -> str:
@@ -32,15 +32,16 @@ def plan(spec: HasStorage, name: str, *, mounted: bool, path: str = FSTAB) -> Pl
     """
     filesystem = formatting.of_kind(spec, name, ("ocfs2",))
     if not isinstance(spec, StoragePart):
-        hint = "the resource is fs-" + filesystem.name
-        raise KvmhaError(f"{filesystem.mount} is Pacemaker's to mount", hint=hint)
+        hint = "start or stop the resource fs-" + filesystem.name
+        raise KvmhaError(f"the mount {filesystem.mount} is managed by Pacemaker", hint=hint)
     text = files.read(path) or ""
     changes = list(fstab.diff(text, filesystem.mount, line(filesystem) if mounted else None))
     current = host.mounts().get(filesystem.mount)
     if current and current["type"] != filesystem.type:
-        hint = "unmount it, or choose another folder"
+        hint = "unmount it, or choose another mount point"
         raise KvmhaError(
-            f"{filesystem.mount} is {current['type']} of {current['device']}", hint=hint
+            f"{current['device']} ({current['type']}) is already mounted at {filesystem.mount}",
+            hint=hint,
         )
     if mounted and not current:
         changes.append(Change(Action.RUN, f"mount:{filesystem.mount}", None, filesystem.device))
@@ -76,6 +77,6 @@ def apply(
             files.make_folder(filesystem.mount)
             runner.run(["mount", filesystem.mount], timeout=300, hint=_HINT)
         else:
-            hint = f"see who uses it: fuser -vm {filesystem.mount}"
+            hint = f"list the processes that use it: fuser -vm {filesystem.mount}"
             runner.run(["umount", filesystem.mount], timeout=300, hint=hint)
     return todo

@@ -163,6 +163,6 @@ def _set(path: Path, value: str) -> None:
         files.set_value(path, value)
     except OSError as error:
         raise KvmhaError(
-            f"the kernel does not take {value} for {path.name}: {error.strerror}",
+            f"the kernel rejected {value} for {path.name}: {error.strerror}",
             hint="unmount OCFS2 on every node first",
         ) from None

@@ -2,8 +2,8 @@
 all: {locks_over: tcp}
 ha-host2:
   errors:
-    storage at /srv/vmstore: "no answer since 2026-11-27 17:58:12 UTC"
-    heartbeats: "no answer since 2026-11-27 17:58:12 UTC"
+    storage at /srv/vmstore: "no response since 2026-11-27 17:58:12 UTC"
+    heartbeats: "no response since 2026-11-27 17:58:12 UTC"
 ha-host3:
   errors:
-    storage at /srv/vmstore: "no answer since 2026-11-27 17:58:13 UTC"
+    storage at /srv/vmstore: "no response since 2026-11-27 17:58:13 UTC"
