@@ -74,7 +74,7 @@ def is_signed(opts, minion, signature, *content):
         raw = base64.b64decode(text)
         return crypt.verify_signature(path, _message(minion, content), raw, **_options(algorithm))
     except Exception as error:
-        log.debug("no signature of %s: %s", minion, error)
+        log.debug("no valid signature from %s: %s", minion, error)
         return False
 
 

@@ -53,7 +53,7 @@ def _reason():
 
 def _get_library():
     if _ON_SERVER:  # a sync would delete the server's own modules
-        return "install the package kvmha-formula again"
+        return "reinstall the package kvmha-formula"
     bundle = "venv-" if "/venv-salt-minion/" in sys.executable else ""
     program = "salt-run" if _KIND == "runners" else f"{bundle}salt-call"
     return f"run `{program} saltutil.sync_utils`"
@@ -61,11 +61,11 @@ def _get_library():
 
 def _newer_python():
     if _ON_SERVER:
-        return "the server has that from version 5.1 on. The form and highstates work without"
-    other = "install the Salt project's own package of salt-minion, which brings a newer one"
+        return "server versions 5.1 and later include it. The form and highstates work without it"
+    other = "install the Salt project's salt-minion package, which includes a newer Python"
     if _is_packaged() and which("zypper"):
         command = "zypper install python311-salt python311-lxml"
-        return f"run `{command}`, {_MEDIUM}; where zypper finds no such package, {other}"
+        return f"run `{command}`, {_MEDIUM}; if zypper finds no such package, {other}"
     return other
 
 
@@ -75,7 +75,7 @@ def _install_lxml():
             if which(program):
                 return f"run `{command.format(*sys.version_info)}`, {_MEDIUM}"
     pip = "salt-pip" if sys.prefix.startswith("/opt/saltstack") else f"{sys.executable} -m pip"
-    offline = "without internet: get it elsewhere by `pip download lxml`, and install that file"
+    offline = "without internet: run `pip download lxml` on another machine, and install that file"
     return f"run `{pip} install lxml`, then restart Salt ({offline})"
 
 

@@ -38,7 +38,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("takes a step in changing corosync's key; out of order, that splits the cluster")
+@disruptive("runs one step of a corosync key change; steps in the wrong order split the cluster")
 def key(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
     """Take a ``step``: ``write`` on all nodes, then ``reload`` on one, then ``end`` on all.
 

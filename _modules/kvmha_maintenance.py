@@ -336,6 +336,6 @@ def _restart(vm: str, to: str, spec: dict[str, Any] | None) -> Plan:
     missing = Plan.from_dict(__salt__["libvirt_domain.plan"](spec, vm))
     if plan.disruption and missing:
         lines = "; ".join(change.text() for change in missing.changes)
-        text = f"{vm} would start without what is missing or not deployed: {lines}"
+        text = f"{vm} would start without these changes, which are not deployed: {lines}"
         raise Refused(text, hint="salt-run kvmha.plan")
     return plan

@@ -19,7 +19,7 @@ __virtualname__ = "kvmha_master"
 
 def __virtual__():
     if __opts__.get("__role") != "master":
-        return False, "kvmha_master is for the master"
+        return False, "kvmha_master runs only on the master"
     return loadable(__virtualname__, __version__)
 
 

@@ -32,7 +32,7 @@ def certificate() -> dict[str, str]:
 
 
 @user_errors
-@disruptive("makes a new key for this node's qdevice")
+@disruptive("creates a new key for this node's qdevice")
 def request(spec: dict[str, Any] | None = None) -> dict[str, str]:
     """Return the ``request`` for a certificate; its key is not used before ``install``.
 
@@ -46,7 +46,7 @@ def request(spec: dict[str, Any] | None = None) -> dict[str, str]:
 
 
 @user_errors
-@disruptive("replaces the certificate of this node's qdevice, and restarts that")
+@disruptive("replaces the certificate of this node's qdevice, and restarts the qdevice")
 def install(signed: dict[str, str]) -> dict[str, str]:
     """Use what ``sign`` has returned for this node's ``request``.
 

@@ -141,9 +141,9 @@ def _refuse_lost_list(folder: Path, nodes: "set[str]") -> None:
     _bytes(path)  # one that is there and cannot be read is no lost one: OSError
     if _parsed(path) is None:
         raise _Refused(
-            f"the server has the key of cluster {folder.name}, and has lost the list of its nodes"
-            f" (hint: if these are its nodes, on the server: echo"
-            f" {shlex.quote(json.dumps(sorted(nodes)))} > {path})"
+            f"the server has the key of cluster {folder.name}, but its node list is missing "
+            "(hint: if these are its nodes, on the server: echo "
+            f"{shlex.quote(json.dumps(sorted(nodes)))} > {path})"
         )
 
 
@@ -298,7 +298,7 @@ def _parsed(path: Path) -> "list[str] | None":
     try:
         ids = json.loads(_bytes(path) or b"null")
     except ValueError:
-        log.error("kvmha: %s holds no JSON: salt-run kvmha.deploy writes it anew", path)
+        log.error("kvmha: %s is not valid JSON: salt-run kvmha.deploy recreates it", path)
         return None
     except OSError as error:
         log.error("kvmha: %s cannot be read: %s", path, error.strerror)
@@ -325,7 +325,7 @@ def _public_keys(data: bytes) -> "dict[str, Any]":
     try:
         keys = json.loads(data)
     except ValueError:
-        log.error("kvmha: ssh.json holds no JSON: salt-run kvmha.deploy writes it anew")
+        log.error("kvmha: ssh.json is not valid JSON: salt-run kvmha.deploy recreates it")
         return {}
     return keys if isinstance(keys, dict) else {}
 

@@ -32,7 +32,7 @@ def backup(reason: str = "on request", minion: str = "") -> dict[str, Any]:
     """
     answer = answer_of(__opts__, system_backup.take, None, minion, reason=reason)
     if not answer.get("backup") and not answer["problems"]:
-        answer = {"problems": ["these hosts are no cluster yet (hint: salt-run kvmha.deploy)"]}
+        answer = {"problems": ["these hosts are not a cluster yet (hint: salt-run kvmha.deploy)"]}
     return _ended({key: value for key, value in answer.items() if value})
 
 

@@ -43,7 +43,7 @@ def validate_pillar(*paths: str) -> dict[str, Any]:
         return ended(__context__, False) | {"valid": False, "problems": [str(error)]}
     findings = pillar_files.findings(names, SaltYamlSafeLoader, _grains)
     if not paths:
-        findings["problems"] = ["no file is named (hint: salt-run kvmha.validate_pillar FILE...)"]
+        findings["problems"] = ["no file specified (hint: salt-run kvmha.validate_pillar FILE...)"]
     valid = not findings["problems"]
     return ended(__context__, valid) | {"valid": valid} | findings
 

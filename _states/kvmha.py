@@ -44,7 +44,7 @@ def names_managed(
 
     .. code-block:: yaml
 
-        Nodes know each other by name:
+        The hosts file lists all nodes:
           kvmha.names_managed: []
     """
     return _converged(name, "kvmha.names", spec, allow)
@@ -57,7 +57,7 @@ def time_managed(
 
     .. code-block:: yaml
 
-        The clock follows the time servers:
+        Time servers are configured:
           kvmha.time_managed: []
     """
     return _converged(name, "kvmha.time", spec, allow)
@@ -70,7 +70,7 @@ def firewall_managed(
 
     .. code-block:: yaml
 
-        The firewall lets the nodes speak:
+        The firewall allows cluster traffic:
           kvmha.firewall_managed: []
     """
     return _converged(name, "kvmha.firewall", spec, allow)
@@ -100,7 +100,7 @@ def stage(name: str, text: str = "") -> dict[str, Any]:
         "Stage: packages":
           kvmha.stage:
             - name: packages
-            - text: installing what is missing on 3 nodes
+            - text: installing missing packages on 3 nodes
     """
     _say(f"{name}: {text}" if text else name)
     return {"name": name, "changes": {}, "result": True, "comment": text}
@@ -154,7 +154,7 @@ def disks_present(name: str, spec: dict[str, Any] | None = None) -> dict[str, An
         missing=lambda: __salt__["kvmha.disks_missing"](spec),
         test=__opts__["test"],
         timeout=30,
-        comment=lambda: "All are there.",
+        comment=lambda: "All disks are present.",
     )
 
 
@@ -177,7 +177,7 @@ def members_present(
         test=__opts__["test"],
         timeout=timeout,
         interval=5,
-        comment=lambda: "All are there.",
+        comment=lambda: "No nodes to wait for.",
     )
 
 
@@ -233,7 +233,7 @@ def migration_possible(name: str, spec: dict[str, Any] | None = None) -> dict[st
 
     .. code-block:: yaml
 
-        Virtual machines may come to every node:
+        Virtual machines can migrate to every node:
           kvmha.migration_possible: []
     """
     table: list[str] = []

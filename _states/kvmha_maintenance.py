@@ -41,7 +41,7 @@ def nodes_forgotten(
 
     .. code-block:: yaml
 
-        Pacemaker and SBD know no former nodes:
+        Former nodes are removed from Pacemaker and SBD:
           kvmha_maintenance.nodes_forgotten: []
     """
     return converged(__salt__, __opts__, name, "kvmha_maintenance.forget_plan", spec, allow=allow)
@@ -55,7 +55,7 @@ def qdevice_certified(
 
     .. code-block:: yaml
 
-        The nodes may ask their qnetd server:
+        All nodes have a qdevice certificate:
           kvmha_maintenance.qdevice_certified: []
     """
     master = Master(__opts__, __pillar__, __context__)

@@ -89,7 +89,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
     assert len(preview["changes"]) == 4
     refused = cluster.states()["kvmha_adopt.adopted"]("stays1", live=True)
     assert refused["result"] is False
-    assert "say confirm=stays1" in refused["comment"]
+    assert "add confirm=stays1" in refused["comment"]
     assert state_of(cluster) == before
 
     master = cluster.master()
@@ -136,7 +136,7 @@ def test_all_that_is_in_the_way_is_told_and_nothing_is_touched(cluster, define):
         " virsh undefine --keep-nvram local1",
         f"{disk} is not on shared storage (hint: move it to {cluster.store}/",
         "bridge br9 is missing on ha-host1, ha-host2 (hint: create it there)",
-        "the cluster is not as the pillar says: ~ cib:property/stonith-timeout: 99s -> 71s",
+        "the cluster differs from the pillar: ~ cib:property/stonith-timeout: 99s -> 71s",
     ):
         assert reason in str(refused.value)
     assert state_of(cluster) == before

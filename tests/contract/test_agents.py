@@ -140,7 +140,7 @@ def test_without_pacemaker_an_agent_speaks_for_itself(tmp_path):
 @pytest.mark.parametrize(
     ("script", "why"),
     [
-        ("echo '<resource-agent><parameters>'", "is no XML"),
+        ("echo '<resource-agent><parameters>'", "is not valid XML"),
         ("echo usage: Agent start", "no <resource-agent>"),
         ("echo no such action >&2; exit 3", "exited with 3: no such action"),
     ],

@@ -130,7 +130,7 @@ def test_a_resource_that_runs_is_not_dropped_and_standby_stays(cluster):
     node, new = cluster[0], '<primitive id="new" class="ocf" provider="pacemaker" type="Dummy"/>'
     node.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=new)
     by_hand(node)
-    with pytest.raises(Refused, match="does not have new, which runs"):
+    with pytest.raises(Refused, match="does not contain new, which is running"):
         system_restore.plan(*cluster)
     by_hand(node, "crm_attribute -N ha-host1 -n standby -v on")
     system_restore.apply(*cluster)
@@ -163,7 +163,7 @@ def test_an_erased_cib_comes_back_and_without_sbd_nothing_restarts(cluster):
 def test_no_shorter_wait_for_fencing_than_the_pillar_needs(cluster):
     node, here, saved = cluster
     pair = '<nvpair id="t" name="stonith-timeout" value="9s"/></cluster_property_set>'
-    with pytest.raises(Refused, match="unsafe with today's pillar"):
+    with pytest.raises(Refused, match="unsafe with the current pillar"):
         system_restore.plan(
             node, here, {"cib": saved["cib"].replace("</cluster_property_set>", pair)}
         )
@@ -188,5 +188,5 @@ def test_a_stopped_node_and_a_moving_disk_get_nothing_that_does_not_fit(vm_folde
     here, folder = vm_folder
     (folder / ".moving.json").write_text('{"target": "hda", "old": "/a", "new": "/b"}')
     saved = {"corosync.conf/ha-host1": CONF, "sbd/ha-host1": "", "domain/web1": "<domain/>"}
-    with pytest.raises(Refused, match=r"(?s)node\[ha-host2\].*SBD_DEVICE.*has not ended"):
+    with pytest.raises(Refused, match=r"(?s)node\[ha-host2\].*SBD_DEVICE.*has not finished"):
         system_restore.plan(Runner(), here, saved)

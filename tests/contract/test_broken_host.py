@@ -38,9 +38,9 @@ def test_a_write_that_fails_names_the_file_and_leaves_it_whole(disk, option, com
 def test_a_program_that_cannot_be_killed_is_left_behind(disk):
     subprocess.run(["fsfreeze", "--freeze", disk], check=True)
     try:
-        with pytest.raises(CommandFailed, match="waits in the kernel"):
+        with pytest.raises(CommandFailed, match="blocked in the kernel"):
             Runner().run(["touch", f"{disk}/a"], timeout=2)
-        with pytest.raises(CommandFailed, match="waits in the kernel"):
+        with pytest.raises(CommandFailed, match="blocked in the kernel"):
             Runner().follow(["touch", f"{disk}/b"], print, timeout=2)
     finally:
         subprocess.run(["fsfreeze", "--unfreeze", disk], check=True)

@@ -117,9 +117,9 @@ def test_without_a_file_there_is_nothing_to_describe(tmp_path):
 
 
 def test_what_is_no_file_is_told_so(tmp_path):
-    with pytest.raises(KvmhaError, match=r"cannot be read: it is no regular file"):
+    with pytest.raises(KvmhaError, match=r"cannot be read: it is not a regular file"):
         corosync.export_conf(tmp_path)
-    with pytest.raises(KvmhaError, match=r"cannot be read: it is no regular file"):
+    with pytest.raises(KvmhaError, match=r"cannot be read: it is not a regular file"):
         corosync.plan_conf(Runner(), load_part({"corosync": {}}), tmp_path)
 
 

@@ -82,7 +82,7 @@ def test_link_of_another_user_is_not_followed(foreign, tmp_path):
     link(foreign / "sub", aim, NOBODY)
     link(foreign / "moved", aim, 0)  # root's own, but its folder's owner may have moved it here
     for name in ("sub", "moved"):
-        with pytest.raises(UnsafePath, match="symbolic link of another user"):
+        with pytest.raises(UnsafePath, match="symbolic link owned by another user"):
             files.write(foreign / name / "x", "text", mode=0o600)
         with pytest.raises(UnsafePath):
             files.remove(foreign / name / "x")

@@ -82,7 +82,7 @@ def test_what_others_put_on_a_disk_is_refused_until_consent(disk, spec_for, make
     with pytest.raises(Refused, match=r"consent: \{overwrite") as refused:
         maker.apply(Runner(), spec_for(disk), "vmstore")
     assert message in str(refused.value)
-    assert f"{disk} carries" in str(refused.value)
+    assert f"{disk} contains" in str(refused.value)
     assert disks.digest(disk) == before
     spec = spec_for(disk, consent=disks.consent(refused.value))
     assert maker.plan(Runner(), spec, "vmstore").disruption is Disruption.DATA_LOSS

@@ -112,7 +112,7 @@ def test_a_link_of_another_user_is_no_source(tmp_path, source):
     link.symlink_to(source)
     assert make(tmp_path / "ours.raw", source=link)
     os.chown(link, 65534, 65534, follow_symlinks=False)
-    with pytest.raises(UnsafePath, match="a symbolic link of another user"):
+    with pytest.raises(UnsafePath, match="a symbolic link owned by another user"):
         make(tmp_path / "disk0.raw", source=link)
     assert not (tmp_path / "disk0.raw").exists()
 
@@ -147,9 +147,9 @@ def test_an_image_that_another_user_can_write_is_no_source(tmp_path, source, mod
         pytest.skip("only root can give a file away")
     source.chmod(mode)
     os.chown(source, 65534 if mode == 0o644 else 0, 0)
-    with pytest.raises(UnsafePath, match="can be written by another user"):
+    with pytest.raises(UnsafePath, match="is writable by another user"):
         make(tmp_path / "disk0.raw", source=str(source))
-    with pytest.raises(UnsafePath, match="can be written by another user"):
+    with pytest.raises(UnsafePath, match="is writable by another user"):
         images.verify(source, "sha256:0")
 
 

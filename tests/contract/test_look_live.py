@@ -114,7 +114,7 @@ def test_a_look_that_hangs_holds_up_nobody():
     assert time.monotonic() - began < 2
     assert answers == {"works": 7}
     assert errors == {
-        "hangs": "no answer within 0.5 s",
+        "hangs": "no response within 0.5 s",
         "refuses": "the disk is gone",
         "breaks": "KeyError: 'key'",
     }

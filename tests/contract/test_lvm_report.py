@@ -91,7 +91,7 @@ def test_a_physical_volume_in_no_group_is_refused_where_data_is_behind_its_label
 
 def test_a_filesystem_is_refused_until_consent(spec, pair):
     disks.ext4(pair[1])
-    with pytest.raises(Refused, match=f"{pair[1]} carries ext4 'mine'") as refused:
+    with pytest.raises(Refused, match=f"{pair[1]} contains ext4 'mine'") as refused:
         lvm.plan_group(Runner(), spec(), "vg-vms")
     agreed = lvm.plan_group(Runner(), spec(overwrite=disks.consent(refused.value)), "vg-vms")
     assert agreed.disruption is Disruption.DATA_LOSS
@@ -107,7 +107,7 @@ def test_a_disk_that_another_hosts_lvm_uses_is_refused(spec, pair):
     """LVM hides a group that has the system ID of another host, and its disks."""
     disks.run("vgcreate", "--systemid", "other-host", "vg-other", os.path.realpath(pair[0]))
     assert lvm.read(Runner()) == lvm_report.Report()
-    with pytest.raises(Refused, match=f"{pair[0]} carries LVM2_member"):
+    with pytest.raises(Refused, match=f"{pair[0]} contains LVM2_member"):
         lvm.plan_group(Runner(), spec(), "vg-vms")
 
 

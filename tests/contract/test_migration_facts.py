@@ -43,7 +43,7 @@ def test_files_are_looked_at_where_they_are(spec, tmp_path):
 def test_xml_that_is_none_is_told_in_words(spec, tmp_path):
     (tmp_path / "web1").mkdir()
     (tmp_path / "web1" / "web1.xml").write_text("<domain")
-    assert "is no XML" in facts(spec)["vms"]["web1"]["xml"]
+    assert "is not valid XML" in facts(spec)["vms"]["web1"]["xml"]
 
 
 @pytest.mark.parametrize("transport", ["ssh", "tcp"])

@@ -231,7 +231,7 @@ def test_a_pool_and_its_volumes_come_and_go(libvirt, state, pillar, changed, tmp
     for test in (True, False):
         ret = state("volume_absent", "images/plain.raw", document=gone, test=test)
         assert ret["result"] is False
-        assert f"{folder}/plain.raw carries a volume of 1MiB" in ret["comment"]
+        assert f"{folder}/plain.raw contains a volume of 1MiB" in ret["comment"]
         assert "consent: {overwrite" in ret["comment"]
     preview = state("volume_absent", "images/one.qcow2", document=gone)
     assert "volume images/one.qcow2 is present in the pillar" in preview["comment"]

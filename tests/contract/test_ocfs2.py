@@ -79,7 +79,7 @@ def test_a_disk_of_two_gigabytes_takes_the_layout_for_images(tmp_path, spec_for)
 def test_a_disk_of_sbd_is_refused(disk, spec_for):
     with disks.loop(disk) as device:
         disks.run("sbd", "-d", device, "create")
-    with pytest.raises(Refused, match="carries sbd"):
+    with pytest.raises(Refused, match="contains sbd"):
         plan(spec_for(disk))
 
 

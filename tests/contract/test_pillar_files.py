@@ -13,10 +13,16 @@ GREETING = "kvmha:\n  cluster: {name: älpha}\n"
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        (GREETING.encode("latin-1"), "2:19: file: is no text in UTF-8 from here on (hint: save it"),
-        (GREETING.encode("utf-16"), "1:1: file: is no text in UTF-8 from here on (hint: save it"),
-        (b"kvmha: " + b"[" * 1000 + b"]" * 1000, "1:1: file: is nested too deep"),
-        (b"kvmha:\n  vms: " + b"9" * 5000, "2:8: file: has a number without end"),
+        (
+            GREETING.encode("latin-1"),
+            "2:19: file: is not valid UTF-8 at this position (hint: save it",
+        ),
+        (
+            GREETING.encode("utf-16"),
+            "1:1: file: is not valid UTF-8 at this position (hint: save it",
+        ),
+        (b"kvmha: " + b"[" * 1000 + b"]" * 1000, "1:1: file: is nested too deeply"),
+        (b"kvmha:\n  vms: " + b"9" * 5000, "2:8: file: contains a number that is too long"),
     ],
     ids=["latin-1", "utf-16", "deep", "long"],
 )

@@ -137,7 +137,7 @@ def test_what_others_put_on_a_disk_is_refused_until_consent(file, device, spec_f
     with pytest.raises(Refused) as refused:
         sbd.apply_devices(Runner(), spec_for(device))
     assert message in str(refused.value)
-    assert f"{device} carries" in str(refused.value)
+    assert f"{device} contains" in str(refused.value)
     assert disks.read(file) == before
     sbd.apply_devices(Runner(), spec_for(device, consent=disks.consent(refused.value)))
     assert not sbd.plan_devices(Runner(), spec_for(device))

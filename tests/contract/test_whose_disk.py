@@ -71,10 +71,12 @@ def run(make, example, changed, device):
 def test_at_the_first_use_the_pillar_has_to_say_whose_it_is(device, make, run):
     make(device)
     before = disks.digest(device)
-    with pytest.raises(Refused, match="nothing says that it is this cluster's") as refused:
+    with pytest.raises(Refused, match="is not marked as belonging to this cluster") as refused:
         run()
     assert disks.digest(device) == before
-    (line,) = re.findall(r"to keep it: consent: (\{adopt: \[.*?\]\})", str(refused.value))
+    (line,) = re.findall(
+        r"belongs to this cluster: consent: (\{adopt: \[.*?\]\})", str(refused.value)
+    )
     assert not run(**yaml.safe_load(line))
     assert disks.digest(device) == before
     done = run(overwrite=disks.consent(refused.value))

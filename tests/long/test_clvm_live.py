@@ -131,7 +131,7 @@ def test_a_volume_stays_without_consent_and_while_it_is_open(volumes):
     absent = volumes.spec("64MiB", "absent")
     code, said = volumes.ask(volumes.first, "clvm.lv_apply", volumes.exclusive, spec=absent)
     assert code != 0
-    assert f"refused: /dev/{volumes.exclusive} carries" in said
+    assert f"refused: /dev/{volumes.exclusive} contains" in said
     (owner,) = volumes.active(volumes.exclusive)
     agreed = volumes.spec("64MiB", "absent", *disks.consent(said))
     wait = "touch /run/held; while test -e /run/held; do sleep 1; done"
@@ -157,7 +157,7 @@ def test_a_foreign_disk_is_not_taken_into_the_group(volumes):
     before = node.run(f"sha256sum {spare}").stdout
     code, said = volumes.ask(volumes.first, "clvm.vg_apply", volumes.group, spec=spec)
     assert code != 0
-    assert f"refused: {spare} carries" in said
+    assert f"refused: {spare} contains" in said
     assert node.run(f"sha256sum {spare}").stdout == before
 
 

@@ -27,10 +27,10 @@ def test_a_host_is_switched_off_and_gets_what_was_deployed_meanwhile(story: Stor
     assert story.highstate(host)[host][0]["__id__"] == "The node is in maintenance"
     story.lab.off(host)
     assert "out of service" in run(story, "status")
-    assert "no quorum" in run(story, f"maintenance {story.host_of('db1')} test=True", 1)
+    assert "would lose quorum" in run(story, f"maintenance {story.host_of('db1')} test=True", 1)
     with edited(story) as document:
         document["corosync"]["token"] = "13s"
-    assert f"{host} is left out" in run(story, "deploy")
+    assert f"{host} is skipped" in run(story, "deploy")
     story.lab.on(host)
     story.lab.wait_minions()
     assert not story.succeeds(host, "pgrep -x 'corosync|sbd'")

@@ -39,7 +39,7 @@ def test_a_change_by_hand_is_told_and_a_second_run_is_refused(story: Story) -> N
         story.nodes[1].run("crm_attribute --name no-quorum-policy --update stop")
         assert "is busy with a deployment since" in run(story, "deploy", 1)
         assert process.wait(600) == 0, log(story)
-    assert "planned again and done: ha-host1: ~ cib:property/no-quorum-policy" in log(story)
+    assert "also applied: ha-host1: ~ cib:property/no-quorum-policy" in log(story)
 
 
 def test_more_memory_waits_for_a_restart_beside_a_host_in_standby(story: Story) -> None:

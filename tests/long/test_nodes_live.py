@@ -38,7 +38,7 @@ def set_nodes(story: Story, *numbers: int) -> None:
 def deploy(story: Story, *numbers: int, allow: str = "reload") -> None:
     """Have these nodes be the cluster; nobody is fenced, and nothing is left of others."""
     set_nodes(story, *numbers)
-    assert "somebody changed" not in run(story, f"deploy allow={allow}")
+    assert "changed after planning" not in run(story, f"deploy allow={allow}")
     for number in numbers:
         node = story.nodes[number - 1]
         assert set(map(int, re.findall(r"ha-host(\d)", node.run(TRACES).stdout))) == set(numbers)
@@ -76,4 +76,4 @@ def test_no_other_host_gets_the_id_of_a_former_node(story: Story) -> None:
     set_nodes(story, 3, 4, 1)
     with edited(story) as document:
         document["nodes"][2]["id"] = 5
-    assert "id 5 was that of ha-host5 (hint: id: 6)" in run(story, "plan", 1)
+    assert "id 5 was used by ha-host5 (hint: id: 6)" in run(story, "plan", 1)

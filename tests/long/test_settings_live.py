@@ -71,8 +71,8 @@ def test_watchdog_cipher_and_protocol_change_in_one_stop(story):
         pillar["corosync"]["crypto_cipher"] = "aes192"
     before = starts(story, "db1")
     with undisturbed(story):
-        assert "db1 is away for about" in run(story, "plan", 1)
-        assert "db1 was away for at most" in run(story, "deploy allow=cluster_stop")
+        assert "db1 is down for about" in run(story, "plan", 1)
+        assert "db1 was down for at most" in run(story, "deploy allow=cluster_stop")
     assert starts(story, "db1") == before + 1
     assert re.search(r"watchdog\) *: 16", first(story, f"sbd -d {DISK}sbd dump"))
     assert first(story, "cat /sys/kernel/config/dlm/cluster/protocol") == "1"
@@ -87,7 +87,7 @@ def test_the_cluster_is_renamed_though_the_run_is_killed_twice(story):
     with undisturbed(story):
         kill_at(story, "stopping the cluster services", "kvmha.deploy", "allow=cluster_stop")
         kill_at(story, "writing the new settings", "kvmha.deploy", "allow=cluster_stop")
-        assert "was cut short" in run(story, "start confirm=beta", 1)
+        assert "was interrupted" in run(story, "start confirm=beta", 1)
         run(story, "deploy allow=cluster_stop")
     assert starts(story, "db1") == before + 1
     assert first(story, "crm_attribute --query --quiet --name cluster-name") == "beta"

@@ -41,9 +41,9 @@ def test_a_third_node_gets_a_slot_and_a_journal(story):
         pillar["nodes"] = nodes(1, 2, 3)
         for filesystem in pillar["storage"]["filesystems"]:
             filesystem["max_nodes"] = 4
-    assert "db1 is away for about" in run(story, "plan", 1)
+    assert "db1 is down for about" in run(story, "plan", 1)
     before = starts(story, "db1")
     with undisturbed(story):
-        assert "db1 was away for at most" in run(story, "deploy allow=cluster_stop")
+        assert "db1 was down for at most" in run(story, "deploy allow=cluster_stop")
     assert starts(story, "db1") == before + 1
     assert story.succeeds("ha-host3", "mountpoint /srv/vmstore && mountpoint /srv/fast")

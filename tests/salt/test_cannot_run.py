@@ -84,15 +84,15 @@ def answers(folder: Path, lack: str = "", code: Path = ROOT) -> set[str]:
 def test_an_old_python_is_told_with_what_to_install(tmp_path):
     (line,) = answers(tmp_path, OLD)
     assert line == (
-        "kvmha needs Python 3.10 or newer, and Salt has 3.6 here: install the Salt project's own"
-        " package of salt-minion, which brings a newer one"
+        "kvmha needs Python 3.10 or newer, and Salt has 3.6 here: install the Salt project's"
+        " salt-minion package, which includes a newer Python"
     )
 
 
 def test_missing_lxml_is_told_with_the_command_that_installs_it(tmp_path):
     (line,) = answers(tmp_path, NO_LXML)
     assert f"needs lxml in Salt's Python: run `{sys.executable} -m pip install lxml`" in line
-    assert "without internet: get it elsewhere by `pip download lxml`" in line
+    assert "without internet: run `pip download lxml` on another machine" in line
 
 
 @pytest.mark.parametrize(
@@ -113,7 +113,7 @@ def test_the_python_of_a_distribution_gets_packages_of_the_distribution(
 
 def test_a_service_pack_without_a_newer_python_has_another_way(tmp_path):
     (line,) = answers(tmp_path, f"{ONLY.format('zypper')}; {OLD}; sys.prefix = '/usr'")
-    assert "where zypper finds no such package, install the Salt project's own package" in line
+    assert "if zypper finds no such package, install the Salt project's salt-minion package" in line
 
 
 @pytest.mark.parametrize(
@@ -139,6 +139,6 @@ def test_nothing_is_synced_or_replaced_on_a_server_of_suse_multi_linux_manager(t
     code = tmp_path / "srv/salt/kvmha/code"
     without_library(code)
     (line,) = answers(tmp_path, code=code)
-    assert "install the package kvmha-formula again" in line
+    assert "reinstall the package kvmha-formula" in line
     (line,) = answers(tmp_path, f"{ONLY.format('zypper')}; {OLD}; sys.prefix = '/usr'", code)
-    assert "the server has that from version 5.1 on" in line
+    assert "server versions 5.1 and later include it" in line

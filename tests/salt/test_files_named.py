@@ -14,8 +14,8 @@ import pytest
 from tests.salt.conftest import MASTER
 from tests.salt.test_public_functions import RUNNER, Function, document, functions, trial
 
-REFUSED = "files of a host are named on that host only"
-NO_TEXT = " has to be a text"  # a list with the file's name
+REFUSED = "file paths are accepted only in local calls"
+NO_TEXT = " must be a string"  # a list with the file's name
 # What arguments are called that name a file. Others are tried all the same.
 FILES = {"path", "*paths", "cib_file", "xml", "junit"}
 # Arguments that never name a thing.

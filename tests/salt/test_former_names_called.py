@@ -28,7 +28,8 @@ def test_former_name_works_and_is_deprecated_once_per_call(functions, caplog):
         answer = functions["kvmha_view.look"](light=True)
     assert "/" in answer["mounts"]
     assert [line for line in caplog.messages if "deprecated" in line] == [
-        "kvmha_view.look is deprecated and ends with the next release: use kvmha_observe.node"
+        "kvmha_view.look is deprecated and will be removed in the next release:"
+        " use kvmha_observe.node"
     ]
 
 

@@ -78,7 +78,7 @@ def test_a_status_has_nothing_that_another_minion_says(salt, tmp_path):
     nodes = {node["name"]: node for node in json.loads(shown)["snapshot"]["nodes"]}
     answered = {name: node["answered"] for name, node in nodes.items()}
     assert answered == {"ha-host1": False, "ha-host2": True, AWAY: False}
-    assert "has no signature" in nodes["ha-host1"]["errors"]["look"]
+    assert "has no valid signature" in nodes["ha-host1"]["errors"]["look"]
 
 
 def test_no_key_of_another_minion_reaches_the_nodes(salt, example, changed, tmp_path):
@@ -98,7 +98,7 @@ def test_no_key_of_another_minion_reaches_the_nodes(salt, example, changed, tmp_
             done = salt.run("salt-run", *asked)
     finally:
         salt.describe(example("lab"), live.beta())
-    assert "ha-host1: what came in its name has no signature" in done.stdout + done.stderr
+    assert "ha-host1: its response has no valid signature" in done.stdout + done.stderr
     assert not path.exists()
 
 

@@ -103,7 +103,7 @@ def test_a_document_of_his_own_tries_no_password(ask, example, changed):
         ask("pacemaker.plan", spec=fencing("login", SECRET), losses=False),
         ask("libvirt_domain.plan", spec=changed(example("lab"), domain), vm="web1"),
     ):
-        assert "a password stands in the document" in document_of_his_own
+        assert "this is a plain-text password" in document_of_his_own
         assert SECRET not in document_of_his_own
 
 
@@ -137,9 +137,9 @@ def test_a_document_of_his_own_names_no_file_of_the_host(ask, example, changed, 
     path = tmp_path / "shadow"
     path.write_text("root:K7x")
     answer = ask("filesystem.plan", "vmstore", spec=document(example, changed, str(path)))
-    assert "files of a host are named on that host only" in answer
+    assert "file paths are accepted only in local calls" in answer
     image = changed(example("lab"), {"vms[0].disks[0].source": str(path)})
-    assert "named on that host only" in ask("libvirt_domain.plan", spec=image, vm="web1")
+    assert "accepted only in local calls" in ask("libvirt_domain.plan", spec=image, vm="web1")
 
 
 def test_a_file_below_dev_is_no_disk(ask, example, changed):
@@ -150,8 +150,8 @@ def test_a_file_below_dev_is_no_disk(ask, example, changed):
             answer = ask("filesystem.plan", "vmstore", spec=document(example, changed, name))
             assert (
                 "not a block device" in answer
-                or "no absolute path" in answer
-                or "host only" in answer
+                or "not an absolute path" in answer
+                or "only in local calls" in answer
             )
     finally:
         path.unlink()

@@ -72,7 +72,7 @@ def test_bad_spec_fails_a_state_with_all_mistakes(hosts, make_opts):
     states = states_of(make_opts("ha-host1", {}))
     ret = states["kvmha.names_managed"]("names", spec={"nodes": "three"})
     assert ret["result"] is False
-    assert "mistakes" in ret["comment"]
+    assert "errors" in ret["comment"]
     assert "Traceback" not in ret["comment"]
 
 
@@ -102,7 +102,9 @@ def test_a_highstate_stops_at_its_first_state_where_the_platform_lacks_a_filesys
 def test_a_host_with_another_form_than_the_others_is_left_as_it_is(pillar, modules):
     node = modules("ha-host1", pillar | {"kvmha_differs": ["ha-host2"]})
     assert node["kvmha.layout"]()["valid"] is False
-    with pytest.raises(Exception, match=r"another form than ha-host2.*deselect it and save"):
+    with pytest.raises(
+        Exception, match=r"form differs from that of ha-host2.*deselect Kvmha.*and save"
+    ):
         node["kvmha.packages_plan"]()
 
 
@@ -162,7 +164,7 @@ def test_master_functions_are_kept_from_nodes(pillar, modules):
 def test_a_node_does_nothing_that_is_for_the_master(pillar, make_opts, tmp_path):
     states = states_of(make_opts("ha-host1", pillar, test=False))
     returned = states["kvmha.authkey_made"]("key", spec=pillar["kvmha"])
-    assert returned["result"] is False and "this is for the master" in returned["comment"]
+    assert returned["result"] is False and "this runs only on the master" in returned["comment"]
     assert not (tmp_path / "etc/kvmha").exists()
 
 

@@ -49,7 +49,7 @@ def test_all_examples_are_valid_at_once(runner):
 @pytest.mark.parametrize("name", ["status", "support", "watch"])
 def test_an_argument_of_another_type_is_a_problem_in_words(runner, name):
     answer = runner(name, silent="soon")
-    assert answer == {"retcode": 1, "problems": ["silent has to be a number"]}
+    assert answer == {"retcode": 1, "problems": ["silent must be a number"]}
 
 
 def test_fencing_off_is_taken_as_yaml_reads_it(runner):
@@ -75,7 +75,7 @@ def test_each_mistake_has_its_line(told):
     assert [line.rpartition(" (hint")[0] for line in told(MISTAKES)] == [
         "5:24: nodes[1].id: 1 is already used by 'ha-host1'",
         "6:7: nodes[2].id: is missing",
-        "7:7: nodes[2].link: is no known key",
+        "7:7: nodes[2].link: is not a known key",
         "10:7: fencing.sbd.watchdog_timeout: '5' has no unit",
     ]
 
@@ -104,7 +104,7 @@ def test_what_the_nodes_platform_lacks_is_told_where_the_master_knows_it(make_op
 def test_a_repeated_key_and_the_other_mistakes_are_told_together(told):
     text = MISTAKES.replace("id: 1, links: [192.168.56.102]", "id: 2, id: 1, links: [a]")
     lines = [line.partition(" (hint")[0] for line in told(text)]
-    assert "5:31: nodes[1].id: is there already, on line 5" in lines
+    assert "5:31: nodes[1].id: is already defined on line 5" in lines
     assert "5:31: nodes[1].id: 1 is already used by 'ha-host1'" in lines
     assert len(lines) == 6
 
@@ -112,13 +112,13 @@ def test_a_repeated_key_and_the_other_mistakes_are_told_together(told):
 @pytest.mark.parametrize(
     ("text", "line"),
     [
-        ("", "1:1: file: has no key kvmha"),
+        ("", "1:1: file: has no top-level key kvmha"),
         ("kvmha:\n", "1:1: kvmha: is empty or missing"),
-        ("kvmha: [\n", "2:1: file: is no YAML"),
-        ("kvmha: {{ pillar }}\n", "1:8: file: has Jinja"),
-        ("#!py\n", "1:1: file: is written for the renderer py"),
-        ("kvmha: !!python/name:os.system x\n", "1:8: file: is no YAML"),
-        ("kvmha:\n  ? [a]\n  : 1\n", "2:5: file: is no YAML"),
+        ("kvmha: [\n", "2:1: file: is not valid YAML"),
+        ("kvmha: {{ pillar }}\n", "1:8: file: contains Jinja"),
+        ("#!py\n", "1:1: file: uses the renderer py"),
+        ("kvmha: !!python/name:os.system x\n", "1:8: file: is not valid YAML"),
+        ("kvmha:\n  ? [a]\n  : 1\n", "2:5: file: is not valid YAML"),
     ],
 )
 def test_a_file_that_cannot_be_read_is_one_line(text, line, told):

@@ -54,7 +54,7 @@ def share(*sets):
 )
 def test_a_value_of_the_wrong_kind_is_refused_without_its_words(minion, place, option, key):
     answer = minion("plan", spec={"cib": {place: [{"secrets": {option: key}}]}}, losses=False)
-    assert "is no" in answer
+    assert "is not " in answer
     assert "PLANTED" not in answer and "p9" not in answer
 
 

@@ -102,7 +102,7 @@ def test_every_sls_of_a_node_compiles_by_itself(name, example, compiler):
 def test_only_the_first_node_does_what_is_done_once(example, compiler):
     document = example("lab")
     first, last = minions_of(document)
-    once = {"SBD's disks carry its header", "Filesystem vmstore is on its disk"}
+    once = {"SBD disks are initialized", "Filesystem vmstore is on its disk"}
     assert once <= set(compiled(compiler(first, {"kvmha": document}), "kvmha")[0])
     assert not once & set(compiled(compiler(last, {"kvmha": document}), "kvmha")[0])
 
@@ -205,7 +205,7 @@ def test_a_host_that_is_no_node_gets_nothing_of_the_cluster(example, compiler):
     assert [chunk["fun"] for chunk in chunks] == ["packages_installed"]
     returned = made.state.states["kvmha.packages_installed"]("packages")
     assert returned["result"] is False
-    assert "minion monitor1 is none of the cluster's nodes" in returned["comment"]
+    assert "minion monitor1 is not a node of the cluster" in returned["comment"]
 
 
 def test_no_sls_runs_programs():

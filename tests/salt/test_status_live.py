@@ -86,4 +86,4 @@ def test_a_key_that_lost_its_indentation_is_in_the_status(salt):
     path = salt.pillar / "alpha.sls"
     with edited(path, f"{path.read_text()}\nvms: []\n"):
         shown = salt.run("salt-run", "kvmha.status", "drift=False", SILENT)
-    assert "vms: stands beside kvmha" in " ".join(shown.stdout.split())
+    assert "vms: is at the same level as kvmha" in " ".join(shown.stdout.split())

@@ -23,5 +23,5 @@ def test_the_report_has_all_that_a_helper_needs_and_waits_for_nobody_long(salt):
     assert re.search(r"^platform +Debian$", text, re.MULTILINE)
     assert "- /dev/disk/by-id/scsi-lab-sbd" in text, "the pillar"
     assert "msgwait 30s = 2 * watchdog 15s" in text, "what follows from it"
-    assert "ha-host2, ha-host3: its minion does not answer" in text, "the plan"
+    assert "ha-host2, ha-host3: its minion does not respond" in text, "the plan"
     assert "ha-host1: corosync does not run" in text, "the status"

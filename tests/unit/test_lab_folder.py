@@ -41,7 +41,7 @@ def symbolic_link(root):
 def test_folder_that_others_made_is_refused(root, made):
     made(root)
     for use in (lambda: Lab("lab"), control.names, lambda: model.LabSpec.read("lab")):
-        with pytest.raises(LabError, match=r"is no folder that belongs to us alone.*rm -r"):
+        with pytest.raises(LabError, match=r"is not a private directory of this user.*rm -r"):
             use()
 
 

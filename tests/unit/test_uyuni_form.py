@@ -152,16 +152,19 @@ BOMB = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n" + "".join(
     [
         ("vms: [", "is not YAML: line 1"),
         ("vms: [\n", "is not YAML: line 2"),
-        ("corosync: {token: 9s}\nvms: []\ncorosync: {consensus: 20s}", "line 3: corosync is there"),
+        (
+            "corosync: {token: 9s}\nvms: []\ncorosync: {consensus: 20s}",
+            "line 3: corosync is a duplicate",
+        ),
         ("{% if x %}\nvms: []", "line 1: found character '%'"),
         ("corosync:\n\ttoken: 9s", "is not YAML: line 2"),
-        (BOMB, "line 2: a form takes no aliases"),
-        ("vms: &x [*x]", "line 1: a form takes no aliases"),
+        (BOMB, "line 2: aliases (*NAME) are not allowed"),
+        ("vms: &x [*x]", "line 1: aliases (*NAME) are not allowed"),
         ("vms: " + 900 * "[" + 900 * "]", "line 1: more than 50 levels deep"),
-        ("vms:\n- name: 2026-02-30", "line 2: no such number or date"),
-        ("web1", "has no keys of the pillar"),
-        ("cluster: {name: beta}", "names another cluster, or other nodes"),
-        ("nodes: [{name: ha-host9, id: 9, links: [192.168.56.109]}]", "names another cluster, or"),
+        ("vms:\n- name: 2026-02-30", "line 2: invalid number or date"),
+        ("web1", "contains no pillar keys"),
+        ("cluster: {name: beta}", "sets a cluster name or nodes that differ"),
+        ("nodes: [{name: ha-host9, id: 9, links: [192.168.56.109]}]", "sets a cluster name or"),
     ],
 )
 def test_mistakes_in_the_field_for_yaml_are_told_as_such(text, message, form, example):

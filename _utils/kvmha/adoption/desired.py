@@ -58,8 +58,8 @@ def _objections(
         yield "corosync.conf needs a nodelist, with the nodeid of each node (hint: crm_node --list)"
     elif (names := {first["names"][str(entry["nodeid"])] for entry in listed}) != set(minions):
         yield (
-            f"the cluster's nodes are {', '.join(sorted(names))}, and these minions run on"
-            f" {', '.join(sorted(minions))} (hint: name the minions of all nodes)"
+            f"the cluster's nodes are {', '.join(sorted(names))}, but these minions run on "
+            f"{', '.join(sorted(minions))} (hint: list the minions of all nodes)"
         )
     if "cluster_name" not in first["corosync"].get("totem", {}):
         yield "corosync.conf has no totem.cluster_name"
@@ -97,24 +97,24 @@ def without_faults(pillar: dict[str, Any], problems: Iterable[Problem]) -> Itera
         name = problem.place.removeprefix("cib.properties.")
         for values in (values for values in sets if name in values):
             del values[name]
-            yield f"{name}: {problem.message}: take fencing out of as_found"
+            yield f"{name}: {problem.message}: remove fencing from as_found"
 
 
 def weaknesses(pillar: Mapping[str, Any]) -> Iterator[str]:
     """Yield what the pillar describes and should be better, each with the edit that mends it."""
     corosync = pillar["corosync"]
     if corosync["crypto_cipher"] == "none":
-        yield "corosync does not encrypt: take corosync.crypto_cipher and crypto_hash out"
+        yield "corosync does not encrypt: remove corosync.crypto_cipher and crypto_hash"
     if len(pillar["nodes"][0]["links"]) == 1:
         yield "one network failure splits the cluster: give each node a second address in links"
     for key in sorted({"two_node", "expected_votes"} & corosync.get("quorum", {}).keys()):
         more = ", here and in corosync.conf" * (key == "expected_votes")  # else it is kept
-        yield f"quorum does not follow the number of nodes: take corosync.quorum.{key} out{more}"
+        yield f"quorum does not follow the number of nodes: remove corosync.quorum.{key}{more}"
 
 
 def text(pillar: Mapping[str, Any], advice: Sequence[str]) -> str:
     """Return the file, with ``advice`` as comments; its first line turns Jinja off."""
-    head = ["The cluster as it was found. What should be better:", *advice] if advice else []
+    head = ["The cluster as it was found. Recommended improvements:", *advice] if advice else []
     comments = "".join(f"# {line}\n" for line in head)
     body = yaml.safe_dump({"kvmha": dict(pillar)}, sort_keys=False, default_flow_style=False)
     return f"#!yaml\n{comments}{body}"

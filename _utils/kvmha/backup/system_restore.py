@@ -108,7 +108,7 @@ def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
         _refuse_other_sbd(here.spec, text)
     if kind == "domain":
         if any(moves.begun(here.spec, vm) for vm in here.spec.vms if name == f"domain/{vm.name}"):
-            raise Refused("the move of a disk has not ended", hint="salt-run kvmha.deploy")
+            raise Refused("a disk move has not finished", hint="salt-run kvmha.deploy")
         _refuse_lost_disks(text)
         return Plan(changes, notes=(f"{name} takes effect when the VM next starts",))
     return Plan(changes)
@@ -126,7 +126,7 @@ def _refuse_other_cluster(runner: Runner, spec: ClusterSpec, text: str) -> None:
         or (change.disruption is Disruption.CLUSTER_STOP and change.action is Action.UPDATE)
     ]
     if stops:
-        raise Refused(f"the cluster has another {', '.join(stops)}", hint=_BY_DEPLOYMENT)
+        raise Refused(f"the cluster has a different {', '.join(stops)}", hint=_BY_DEPLOYMENT)
     corosync.accepts(runner, text)
 
 
@@ -134,7 +134,7 @@ def _refuse_other_sbd(spec: ClusterSpec, text: str) -> None:
     in_use, saved = started_with.variables() or desired_sbd.settings(spec), sysconfig.parse(text)
     for key in ("SBD_DEVICE", "SBD_WATCHDOG_TIMEOUT") if in_use else ():
         if not desired_sbd.same(key, in_use.get(key, ""), saved.get(key, "")):
-            raise Refused(f"the cluster has another {key}", hint=_BY_DEPLOYMENT)
+            raise Refused(f"the cluster has a different {key}", hint=_BY_DEPLOYMENT)
 
 
 def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
@@ -152,14 +152,14 @@ def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
         least = 0 if "fencing" in spec.as_found or change.new == "-1" else waits.get(name, 0)
         is_short = least and (duration_of(change.new) or 0) < least
         if is_short or (change.address in needed and change.new is None):
-            hint = "take a later backup, or single objects: only=cib/ID"
-            raise Refused(f"unsafe with today's pillar: {change.text()}", hint=hint)
+            hint = "restore a later backup, or single objects: only=cib/ID"
+            raise Refused(f"unsafe with the current pillar: {change.text()}", hint=hint)
 
 
 def _refuse_lost_disks(text: str) -> None:
     paths = domain.disk_files(domain.parse(text)).values()
     if lost := [path for path in paths if path and not Path(path).exists()]:
-        hint = "a backup has no contents of disks; choose other objects with only="
+        hint = "backups do not include disk contents; choose other objects with only="
         raise Refused(f"the VM could not start without {', '.join(lost)}", hint=hint)
 
 
@@ -191,7 +191,7 @@ def _refuse_orphans(runner: Runner, root: Any) -> None:
     }
     if names := ", ".join(sorted(active - kept)):
         hint = "stop or remove that first, or restore single objects: only=cib/ID"
-        raise Refused(f"the backup does not have {names}, which runs", hint=hint)
+        raise Refused(f"the backup does not contain {names}, which is running", hint=hint)
 
 
 def _edit(root: Any, saved: str, only: str) -> None:

@@ -72,7 +72,10 @@ def _key(path: Path) -> Any:
     try:  # Salt may have been built with another library
         from cryptography.hazmat.primitives import serialization  # noqa: PLC0415
     except ImportError:
-        hint = "install it for Salt's Python, as lxml: docs/how-to/nodes.md#python-for-salt"
+        hint = (
+            "install it for Salt's Python, in the same way as lxml: "
+            "docs/how-to/nodes.md#python-for-salt"
+        )
         raise KvmhaError("backups need the package cryptography", hint=hint) from None
     try:
         data = path.read_bytes()

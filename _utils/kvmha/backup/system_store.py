@@ -45,7 +45,9 @@ class Store:
         """Return the last backup up to ``date``: a day, a minute or a second."""
         date = date.replace(" ", "T")
         if not _DATE.fullmatch(date):
-            raise KvmhaError(f"{date!r} is no date like 2026-12-24 or 2026-12-24T22:00", hint=_LIST)
+            raise KvmhaError(
+                f"{date!r} is not a date such as 2026-12-24 or 2026-12-24T22:00", hint=_LIST
+            )
         date = date.removesuffix("Z")
         earlier = [name for name in self.names() if name[: len(date)] <= date]
         if not earlier:
@@ -57,7 +59,7 @@ class Store:
         try:
             return dict(self.keys.unseal(self._read(name).get("sealed", "")))
         except KvmhaError as error:
-            raise KvmhaError(f"{self._path(name)}: {error}", hint="take an earlier one") from None
+            raise KvmhaError(f"{self._path(name)}: {error}", hint="use an earlier backup") from None
 
     def add(self, objects: Objects, reason: str, keep: int) -> str:
         """Keep ``objects`` unless the last backup has the same; return the name under which.

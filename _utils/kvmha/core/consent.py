@@ -130,7 +130,9 @@ def strange(
         is_given(device, signatures, entries, stamp) for entries in (given.adopt, given.overwrite)
     ):
         return None
-    reason = f"{device} carries {described(signatures)}, and nothing says that it is this cluster's"
+    reason = (
+        f"{device} contains {described(signatures)}, and is not marked as belonging to this cluster"
+    )
     return Objection(reason, entry(device, signatures, stamp()), adoptable=True)
 
 
@@ -188,7 +190,7 @@ def foreign(
     """
     if not signatures or is_given(device, signatures, overwrite, stamp):
         return None
-    reason = reason or f"{device} carries {described(signatures)}"
+    reason = reason or f"{device} contains {described(signatures)}"
     if any(device_of(listed) == device and has_stamp(listed) for listed in overwrite):
         reason += "; the consent in the pillar is for another disk or other content"
     return Objection(reason, entry(device, signatures, stamp()))
@@ -204,12 +206,13 @@ def refuse(objections: Iterable[Objection | None]) -> None:
     listed = [objection for objection in objections if objection is not None]
     if listed:
         hint = (
-            "check that it is the right disk and that nobody needs it; then write below "
-            f"kvmha in the pillar, for one run: {pillar(objection.entry for objection in listed)}"
+            "check that it is the right disk and that its data is not needed; then add this "
+            "under kvmha in the pillar, for one run: "
+            f"{pillar(objection.entry for objection in listed)}"
         )
         ours = [objection.entry for objection in listed if objection.adoptable]
         if ours:
-            hint += f"; or, if it is this cluster's, to keep it: {pillar(ours, 'adopt')}"
+            hint += f"; or, to keep a disk that belongs to this cluster: {pillar(ours, 'adopt')}"
         raise Refused(f"refused: {'; '.join(objection.reason for objection in listed)}", hint=hint)
 
 

@@ -118,7 +118,10 @@ class _Run:
     def note_changes(self, done: Plan) -> None:
         """Note what was changed."""
         self.plan = done
-        again = "Somebody changed something after the plan, so it was made again.\n" * self.is_again
+        again = (
+            "The configuration changed after planning, so the plan was recalculated.\n"
+            * self.is_again
+        )
         self.ret |= {"changes": done.salt_changes(), "comment": f"{again}Changed:\n{done.text()}"}
 
     def fail_if_left(self, left: Plan) -> None:

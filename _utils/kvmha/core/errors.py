@@ -73,10 +73,10 @@ def of_system(error: OSError) -> KvmhaError:
     folder = shlex.quote(posixpath.dirname(path) or "/")
     hints = {
         errno.ENOSPC: f"free some space; see: df -h {folder}; df -i {folder}",
-        errno.EROFS: f"did the disk have errors? see: findmnt -T {folder}; dmesg",
+        errno.EROFS: f"check for disk errors: findmnt -T {folder}; dmesg",
         errno.EIO: "see: dmesg",
         errno.EACCES: f"see: namei -l {shlex.quote(path)}",
-        errno.EPERM: f"is it immutable? see: lsattr -a {folder}",
+        errno.EPERM: f"check for the immutable attribute: lsattr -a {folder}",
     }
     text = ": ".join(filter(None, [path, error.strerror or str(error)]))
     return KvmhaError(text, hint=hints.get(error.errno or 0, ""))
@@ -89,7 +89,7 @@ class InvalidInput(KvmhaError):
         self.problems = tuple(problems)
         lines = "\n".join(f"  {problem}" for problem in self.problems)
         count = len(self.problems)
-        super().__init__(f"{source} has {count} mistake{'s' if count != 1 else ''}:\n{lines}")
+        super().__init__(f"{source} has {count} error{'s' if count != 1 else ''}:\n{lines}")
 
 
 class CommandFailed(KvmhaError):
@@ -101,7 +101,7 @@ class CommandFailed(KvmhaError):
         self.argv = tuple(argv)
         self.returncode = returncode
         self.output = output.strip()
-        ended = "did not end in time" if returncode is None else f"exited with {returncode}"
+        ended = "timed out" if returncode is None else f"exited with {returncode}"
         details = f": {self.output}" if self.output else ""
         super().__init__(f"{' '.join(self.argv)!r} {ended}{details}", hint=hint)
 
@@ -114,7 +114,7 @@ class UnsafePath(KvmhaError, OSError):
     """A file that another user could have put there; it is not touched."""
 
     def __init__(self, path: object, why: str) -> None:
-        hint = "put a plain file or folder of root in its place"
+        hint = "replace it with a regular file or directory owned by root"
         super().__init__(f"{path} {why}: not touched", hint=hint)
         self.strerror = f"it {why}"  # beside a path, as the system says its own
 

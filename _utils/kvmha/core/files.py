@@ -73,7 +73,7 @@ def trusted(path: str | Path) -> BinaryIO:
     status = os.fstat(handle)
     if stat.S_ISREG(status.st_mode) and (status.st_uid not in _trusted() or status.st_mode & 0o022):
         os.close(handle)
-        raise UnsafePath(path, "can be written by another user")
+        raise UnsafePath(path, "is writable by another user")
     return os.fdopen(handle, "rb")
 
 
@@ -148,7 +148,7 @@ def opened(path: str | Path, how: str, *, mode: int = 0o600) -> BinaryIO:
         ours = status.st_uid in _trusted() and status.st_nlink == 1
         if not stat.S_ISREG(status.st_mode) or not ours:
             os.close(handle)
-            raise UnsafePath(path, "is no regular file of ours")
+            raise UnsafePath(path, "is not a regular file owned by this user")
         os.set_blocking(handle, True)
         return os.fdopen(handle, "r+b" if how == "update" else "wb")
 
@@ -185,7 +185,7 @@ def require_private(path: str | Path) -> None:
         or status.st_uid not in _trusted()
         or status.st_mode & 0o022
     ):
-        raise UnsafePath(path, "is no folder that belongs to us alone")
+        raise UnsafePath(path, "is not a private directory of this user")
 
 
 def give(path: str | Path, owner: str) -> None:
@@ -261,7 +261,9 @@ def _readable(path: Path, *, device: bool = False) -> int:
             if not stat.S_ISLNK(status.st_mode):
                 return _opened_plain(path, name, folder, device)
             if {status.st_uid, os.fstat(folder).st_uid} - _trusted():
-                raise UnsafePath(path, f"is, or leads to, {here}, a symbolic link of another user")
+                raise UnsafePath(
+                    path, f"is, or leads to, {here}, a symbolic link owned by another user"
+                )
             here = here.parent / os.readlink(name, dir_fd=folder)
     raise OSError(errno.ELOOP, os.strerror(errno.ELOOP), str(path))
 
@@ -271,9 +273,9 @@ def _opened_plain(path: Path, name: str, folder: int, device: bool) -> int:
     status, above = os.fstat(handle), os.fstat(folder)
     is_shared = above.st_uid not in _trusted() or above.st_mode & 0o022
     is_wanted = stat.S_ISREG(status.st_mode) or (device and stat.S_ISBLK(status.st_mode))
-    why = "" if is_wanted else "is no regular file"
+    why = "" if is_wanted else "is not a regular file"
     if is_shared and status.st_nlink > 1:
-        why = why or "has a second name, which another user could have given it"
+        why = why or "has a hard link that another user could have created"
     if why:
         os.close(handle)
         raise UnsafePath(path, why)
@@ -299,7 +301,9 @@ def _walk(path: Path, *, make: int | None = None, owner: str = "") -> int:
                 target = os.readlink("", dir_fd=below)
                 os.close(below)
                 if {status.st_uid, os.fstat(here).st_uid} - _trusted() or links > _MAX_LINKS:
-                    raise UnsafePath(path, f"leads over {name}, a symbolic link of another user")
+                    raise UnsafePath(
+                        path, f"passes through {name}, a symbolic link owned by another user"
+                    )
                 names += reversed(Path(target).parts)
                 continue
             os.close(here)

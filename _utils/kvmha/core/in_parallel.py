@@ -43,4 +43,4 @@ def at_once(tasks: Tasks, seconds: float) -> tuple[dict[str, Any], dict[str, str
             break
         (results if well else errors)[name] = result
     late = [name for name in tasks if name not in results and name not in errors]
-    return results, errors | dict.fromkeys(late, f"no answer within {seconds:g} s")
+    return results, errors | dict.fromkeys(late, f"no response within {seconds:g} s")

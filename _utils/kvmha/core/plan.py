@@ -40,7 +40,7 @@ class Disruption(IntEnum):
         except KeyError:
             known = ", ".join(level.pillar_name for level in cls)
             raise KvmhaError(
-                f"allow: {name!r} is no level of disruption",
+                f"allow: {name!r} is not a disruption level",
                 hint=f"{known}; names go in a list: {{resource_restart: [db1]}}",
             ) from None
 
@@ -253,11 +253,11 @@ class Plan:
         above = [change for change in self.changes if not limit.covers(change)]
         if above:
             others = len(self.changes) - len(above)
-            rest = [f"with it {others} other change{'s' * (others != 1)}"] * bool(others)
+            rest = [f"and {others} other change{'s' * (others != 1)}"] * bool(others)
             lines = [*(change.text() for change in above), *rest, *self.consequences()]
             details = "\n".join(f"  {line}" for line in lines)
             raise Refused(
-                f"refused, since this needs permission:\n{details}",
+                f"refused, because this needs permission:\n{details}",
                 hint=permission(above, command),
             )
 
@@ -268,8 +268,8 @@ class Plan:
         """
         if expect and self and self.digest != expect:
             raise StalePlan(
-                f"the plan is no longer the one that was shown; now it is:\n{self.text()}",
-                hint="look at the new plan, then apply again",
+                f"the plan has changed since it was shown; the new plan is:\n{self.text()}",
+                hint="review the new plan, then apply again",
             )
 
     def carry_out(self, expect: str | None, act: Callable[[], object]) -> Plan:
@@ -347,7 +347,7 @@ class Plan:
 def at_next_start(vm: str, *, is_written: bool = False) -> str:
     """Return what is told of a VM that is ``pending``; a restart helps once all ``is_written``."""
     when = "to restart it" if is_written else "after the deployment"
-    text = f"restart pending: {vm} takes its changes when it next starts"
+    text = f"restart pending: the changes to {vm} take effect at its next start"
     return f"{text}; {when}: {restart_command(vm)}"
 
 
@@ -371,8 +371,8 @@ def permission(refused: Sequence[Change], command: str = DEPLOY) -> str:
     if [*worst] == ["all"]:
         text = worst["all"].pillar_name
     return (  # the names come from nodes, and the command is pasted into root's shell
-        f"permit it for one run: {command} allow={shlex.quote(text)};"
-        f" or for good, in the pillar below kvmha: allow: {text}"
+        f"allow it for one run: {command} allow={shlex.quote(text)}; or permanently, in the "
+        f"pillar under kvmha: allow: {text}"
     )
 
 

@@ -194,10 +194,10 @@ def _late(
 ) -> CommandFailed:
     _end(process)
     if process.returncode is None:
-        text = f"after {timeout:g} s it waits in the kernel, and cannot be killed"
-        hint = f"a disk or filesystem does not answer; see: dmesg; cat /proc/{process.pid}/stack"
+        text = f"blocked in the kernel after {timeout:g} s, and cannot be killed"
+        hint = f"a disk or filesystem does not respond; see: dmesg; cat /proc/{process.pid}/stack"
         return CommandFailed(argv, None, text, hint=hint)
-    hint = hint or "does a daemon hang? see: ps axo stat,pid,comm | grep '^[DT]'"
+    hint = hint or "check for a hung daemon: ps axo stat,pid,comm | grep '^[DT]'"
     return CommandFailed(argv, None, f"stopped after {timeout:g} s", hint=hint)
 
 

@@ -27,7 +27,7 @@ def once(on_message: Callable[[str], None]) -> Iterator[None]:
         nonlocal ending
         name = signal.Signals(number).name
         if ending:
-            on_message(f"{name}: it is healing; after that it ends")
+            on_message(f"{name}: healing is in progress; the command exits afterwards")
             return
         ending = True
         raise KeyboardInterrupt(name)

@@ -98,12 +98,12 @@ def problem(parameter: Parameter, text: str, place: str) -> Problem | None:
     if not text.strip() or text.startswith(("$", "lrm://")) or fits(parameter, text):
         return None
     if parameter.choices:
-        message = f"is none of {', '.join(parameter.choices)}"
+        message = f"is not one of {', '.join(parameter.choices)}"
         return Problem(place, message, values.nearest(text, parameter.choices), "NOT_A_CHOICE")
     description, example = _WORDS[parameter.type]
     if parameter.default and fits(parameter, parameter.default):
         example = parameter.default
-    return Problem(place, f"is no {description}", f"for example {example}", "WRONG_KIND")
+    return Problem(place, f"is not a valid {description}", f"for example {example}", "WRONG_KIND")
 
 
 def milliseconds(text: str) -> int:
@@ -145,14 +145,14 @@ def score_text(score: int) -> str:
 
 def _integer(text: str) -> str:
     if not _INTEGER.fullmatch(text):
-        raise ValueError(f"{text!r} is no whole number")
+        raise ValueError(f"{text!r} is not an integer")
     return str(int(text))
 
 
 def _port(text: str) -> str:
     number = _integer(text)
     if not 0 < int(number) < 65536:
-        raise ValueError(f"{text!r} is no port")
+        raise ValueError(f"{text!r} is not a port number")
     return number
 
 
@@ -177,7 +177,7 @@ def _score(text: str) -> str:
 def _percentage(text: str) -> str:
     match = _PERCENTAGE.fullmatch(text)
     if not match:
-        raise ValueError(f"{text!r} is no percentage")
+        raise ValueError(f"{text!r} is not a percentage")
     return f"{int(match.group(1))}%"
 
 
@@ -197,7 +197,7 @@ _READERS: dict[str, Callable[[str], str]] = {
 }
 # How a type is called in a message, and an example of a value.
 _WORDS = {
-    "integer": ("whole number", "5"),
+    "integer": ("integer", "5"),
     "port": ("port number", "3121"),
     "boolean": ("boolean", "true or false"),
     "duration": ("duration", "30s"),

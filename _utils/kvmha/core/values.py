@@ -66,7 +66,7 @@ def milliseconds(text: str | int | float, *, unit: str | None = None) -> int:
     """
     match = _DURATION.match(str(text).strip().lower())
     if not match:
-        raise ValueError(f"{text!r} is no duration such as 5s, 500ms or 2min")
+        raise ValueError(f"{text!r} is not a duration such as 5s, 500ms or 2min")
     suffix = match.group(2) or unit
     if suffix is None:
         if float(match.group(1)) == 0:
@@ -129,7 +129,7 @@ def size_bytes(text: str | int) -> int:
     """
     match = _SIZE.match(str(text).strip())
     if not match or not (match.group(2) or match.group(3)):
-        raise ValueError(f"{text!r} is no size such as 512MiB or 20GiB")
+        raise ValueError(f"{text!r} is not a size such as 512MiB or 20GiB")
     power = f" {POWERS}".index(match.group(2).upper() or " ")
     return int(float(match.group(1)) * 1024**power)
 

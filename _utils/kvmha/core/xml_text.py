@@ -24,7 +24,7 @@ def parse(text: str | bytes, name: str, *, hint: str = "", **options: Any) -> An
         return etree.fromstring(data, parser(**options))
     except (etree.XMLSyntaxError, UnicodeError) as error:
         why = getattr(error, "msg", None) or error
-        raise KvmhaError(f"{name} is no XML: {why}", hint=hint) from None
+        raise KvmhaError(f"{name} is not valid XML: {why}", hint=hint) from None
 
 
 def text_of(element: Any) -> str:

@@ -6,15 +6,15 @@ import re
 from collections.abc import Iterable
 
 _MOST = 8  # names in a line
-_DELETE = "say it in the pillar, or delete all that is not there by unmanaged: remove"
+_DELETE = "add them to the pillar, or set unmanaged: remove to delete everything that is not in it"
 _KINDS = (
     (r"cib:primitive/vm-([^/@]+)", "VMs", "to remove one: vms: [{{name: {name}, memory: 1GiB,"
      " state: absent}}]"),
     (r"folder:(.+)", "folders without a VM", "salt-run kvmha.delete_disks NAME test=True"),
     (r"cib:(?:primitive|group|clone|master|bundle)/([^/@]+)", "resources", _DELETE),
     (r"cib:constraint/([^/@]+)", "constraints", _DELETE),
-    (r"cib:(.+)", "values of Pacemaker", _DELETE),
-    (r"corosync\.conf:(.+)", "values of corosync.conf", _DELETE),
+    (r"cib:(.+)", "Pacemaker settings", _DELETE),
+    (r"corosync\.conf:(.+)", "corosync.conf settings", _DELETE),
 )  # fmt: skip
 
 

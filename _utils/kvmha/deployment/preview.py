@@ -87,10 +87,10 @@ def text(data: Mapping[str, Any]) -> str:
         lines += [f"{vm} starts on {host}" for vm, host in data["starts"].items()]
     lines += [at_next_start(vm, is_written=not data["changes"]) for vm in data["pending"]]
     lines += [f"known later: {line}" for line in data["later"]]
-    lines += ["In the cluster, not in the pillar, and kept:"] * bool(data["kept"])
+    lines += ["Not in the pillar, but kept in the cluster:"] * bool(data["kept"])
     lines += [f"  {line}" for line in data["kept"]]
     lines += [f"note: {line}" for line in data["notes"]]
-    lines += ["Problems of the cluster; a deployment fails if they last:"] * bool(data["health"])
+    lines += ["Current problems (a deployment fails if they persist):"] * bool(data["health"])
     lines += [f"  {line}" for line in data["health"]]
     return "\n".join([*lines, *_permission(data)])
 

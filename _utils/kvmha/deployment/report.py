@@ -60,7 +60,7 @@ def text(report: Mapping[str, Any]) -> str:
         lines.append(report["vms"])
     if report["failover"]:
         lines.append(f"failover: {FailoverResult.from_dict(report['failover']).text()}")
-    lines += ["In the cluster, not in the pillar, and kept:"] * bool(report["kept"])
+    lines += ["Not in the pillar, but kept in the cluster:"] * bool(report["kept"])
     lines += [f"  {line}" for line in report["kept"]]
     lines += [f"note: {line}" for line in report["notes"]]
     lines += [_failed(report)] * bool(report["failures"])

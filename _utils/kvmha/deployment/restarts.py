@@ -68,7 +68,7 @@ def impact(spec: ClusterSpec, node: str, active: Sequence[str]) -> tuple[str, ..
     here = [vm for vm in spec.vms if vm.name in active]
     live = ", ".join(vm.name for vm in here if vm.migrate)
     others = ", ".join(vm.name for vm in here if not vm.migrate)
-    effects = f"; moved live to another node: {live}" if live else ""
+    effects = f"; live-migrated to another node: {live}" if live else ""
     effects += f"; shut down and started on another node: {others}" if others else ""
     return (f"{node}: its cluster services restart{effects or '; no VM runs there'}",)
 
@@ -90,7 +90,7 @@ def of_cluster(spec: ClusterSpec, nodes: Mapping[str, Plan], allow: Allowance) -
     if any(takes_all(change) for plan in waiting.values() for change in plan.changes):
         return Plan(notes=tuple(_note(node, waiting[node], ALL) for node in waiting))
     if lost := [node for node in waiting if not keeps_quorum(spec, node)]:
-        why = f"the others have no quorum without it, so {ALL}"
+        why = f"the other nodes would lose quorum without it, so {ALL}"
         return Plan(notes=tuple(_note(node, waiting[node], why) for node in lost))
     allowed = [node for node in waiting if allow.covers(changes[node])]
     return Plan(

@@ -66,7 +66,7 @@ def _of_corosync(
     ]
     yield from (replace(change, disruption=STOP) for change in changes)
     if corosync.is_switching(runner):
-        text = f"use the key that a rotation has left; to avoid a stop, {corosync.CONTINUE}"
+        text = f"activate the pending key of a rotation; to avoid a stop, {corosync.CONTINUE}"
         yield Change(Action.RUN, SWITCH, None, text, STOP)
 
 
@@ -95,7 +95,10 @@ def _of_dlm(spec: ClusterSpec) -> Iterator[Change]:
     wanted, spoken = spec.storage.dlm_protocol, dlm.locks_over()
     if spoken and wanted not in ("auto", spoken):
         if wanted == "sctp" and not kernel.speaks_sctp():
-            raise Refused("its kernel has no SCTP", hint="`modprobe sctp` there says why")
+            raise Refused(
+                "its kernel does not support SCTP",
+                hint="run `modprobe sctp` on that host to see why",
+            )
         yield Change(Action.UPDATE, PROTOCOL, spoken, wanted, STOP)
 
 

@@ -94,8 +94,10 @@ def read(config_dir: Path) -> dict[str, frozenset[str]]:
             ids = json.loads(files.read(path) or "[]")
             members[path.parent.name] = frozenset(map(str, ids))
         except (TypeError, ValueError) as error:
-            hint = f"rm {path}; the next salt-run kvmha.deploy writes it anew"
-            raise KvmhaError(f"{path} holds no list of minions: {error}", hint=hint) from None
+            hint = f"rm {path}; the next salt-run kvmha.deploy recreates it"
+            raise KvmhaError(
+                f"{path} does not contain a list of minions: {error}", hint=hint
+            ) from None
     return members
 
 
@@ -117,9 +119,9 @@ def _refuse_foreign(
         folder = authkey.path_of(config_dir, other).parent
         if taken:
             lines.append(
-                f"{', '.join(taken)}: belongs to cluster {other} of this master (hint: deploy"
-                f" {other} without it first; if {other} is no more: rm -r {folder}; if it was"
-                f" renamed: cluster.former_names: [{other}], with the same nodes)"
+                f"{', '.join(taken)}: belongs to cluster {other} of this master (hint: deploy "
+                f"{other} without it first; if {other} no longer exists: rm -r {folder}; if it "
+                f"was renamed: cluster.former_names: [{other}], with the same nodes)"
             )
     if lines:
         raise Refused("\n".join(lines))
@@ -132,8 +134,8 @@ def _refuse_strangers(
     answers, expected = proofs(challenge), authkey.sign(path, challenge)
     if expected not in answers.values() and not answers.keys() & set(before):
         raise Refused(
-            f"this master has a key for cluster {name}, and none of these nodes has it: are they"
-            " another cluster?",
+            f"this master has a key for cluster {name}, but none of these nodes has it: they may "
+            "be a different cluster",
             hint="choose another cluster.name; only if none of its former hosts is left:"
             f" rm -r {path.parent}",
         )

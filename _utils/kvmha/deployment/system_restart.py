@@ -55,7 +55,7 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
     stopped, where the node could not join the others again, and TimedOut when it does not.
     """
     if any(map(restarts.takes_all, todo.changes)):
-        raise KvmhaError(f"{todo.base} could not join the others again", hint=restarts.ALL)
+        raise KvmhaError(f"{todo.base} would be unable to rejoin the cluster", hint=restarts.ALL)
     runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
     start()
     wait_online(runner, spec, todo.base)

@@ -68,13 +68,13 @@ def _keep_quorum(runner: Runner, name: str) -> None:
     if not quorum or not quorum.quorate or quorum.votes - own >= quorum.needed:
         return
     if 2 * own >= quorum.votes:
-        raise Refused(f"the others have no quorum without the votes of {name}")
+        raise Refused(f"the other nodes would lose quorum without the votes of {name}")
     runner.run(["corosync-quorumtool", "-e", str(quorum.votes)])
 
     def missing() -> str:
         now = corosync.quorum(runner)
         is_safe = now and now.votes - own >= now.needed
-        return "" if is_safe else f"the others would have no quorum without {name}"
+        return "" if is_safe else f"the other nodes would lose quorum without {name}"
 
     eventually(missing, timeout=10)
 

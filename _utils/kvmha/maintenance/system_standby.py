@@ -77,7 +77,7 @@ def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, 
     known = services.of_cib(root)
     emptied = {switch.node for switch in switches if switch.on}
     if emptied and (reasons := _obstacles(result, emptied, known)):
-        raise Refused("\n".join(reasons), hint="salt-run kvmha.explain NAME says why")
+        raise Refused("\n".join(reasons), hint="salt-run kvmha.explain NAME shows why")
     for item in expected:
         service = known.get(item.action.resource)
         if service and item.cost > Disruption.RELOAD:

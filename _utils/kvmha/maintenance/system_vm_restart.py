@@ -40,8 +40,8 @@ def plan(runner: Runner, vm: str, to: str = "") -> Plan:
     if not hosts and leftovers:
         begun = [node for item in leftovers for node in item.xpath("rule/expression/@value")]
         if to and to not in begun:
-            raise Refused(f"another restart of {vm} was cut short", hint=restart_command(vm))
-        return Plan((Change(Action.RUN, f"vm:{vm}", None, "start; its restart was cut short"),))
+            raise Refused(f"another restart of {vm} was interrupted", hint=restart_command(vm))
+        return Plan((Change(Action.RUN, f"vm:{vm}", None, "start; its restart was interrupted"),))
     if len(hosts) != 1:
         raise Refused(f"{vm} runs on {' and '.join(hosts) or 'no node'}", hint=why)
     target = to or hosts[0]

@@ -22,7 +22,7 @@ def next_start(window: str, now: datetime, seconds: float) -> datetime:
         return now
     match = re.fullmatch(f"{_CLOCK}-{_CLOCK}", window)
     if not match:
-        raise KvmhaError("window: this is not two times of day", hint="window=22:00-02:00")
+        raise KvmhaError("window: expected a start and an end time", hint="window=22:00-02:00")
     opens, closes = (
         now.replace(hour=int(match[group]), minute=int(match[group + 1]), second=0, microsecond=0)
         for group in (1, 3)
@@ -39,6 +39,6 @@ def next_time(clock: str, now: datetime) -> datetime:
     """Return when it is next ``clock``, such as ``05:00``; raise KvmhaError for other texts."""
     match = re.fullmatch(_CLOCK, clock)
     if not match:
-        raise KvmhaError("until: this is not a time of day", hint="until=05:00")
+        raise KvmhaError("until: expected a time of day", hint="until=05:00")
     today = now.replace(hour=int(match[1]), minute=int(match[2]), second=0, microsecond=0)
     return today if today > now else today + _DAY

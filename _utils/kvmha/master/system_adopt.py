@@ -60,8 +60,8 @@ def apply(
     case = _case(master, spec, vm, node, live)
     case.todo.refuse_stale(expect)
     if case.todo and confirm != vm:
-        effect = "goes on running" if live else "is shut down and started again by the cluster"
-        raise Refused(f"adopting {vm} was not confirmed: it {effect}", hint=f"say confirm={vm}")
+        effect = "keeps running" if live else "is shut down and started again by the cluster"
+        raise Refused(f"adopting {vm} was not confirmed: it {effect}", hint=f"add confirm={vm}")
     gaps = backups.around_change(master, f"before adopting {vm}").notes if case.todo else ()
     for change in case.todo.changes:
         _STEPS[change.address.rpartition(":")[2]](master, case)
@@ -99,8 +99,8 @@ def _case(
     reasons = adopt.in_the_way(name, observed, source, live=live)
     if document.get("unmanaged") == "remove" and not known:
         reasons.append(
-            "the pillar says unmanaged: remove, and knows no such VM: its next run would remove"
-            f" it (hint: add it to vms first: {snippet})"
+            "the VM is not in the pillar, which sets unmanaged: remove, so the next deployment "
+            f"would remove it (hint: add it to vms first: {snippet})"
         )
     reasons += adopt.check(cluster, root, reached)
     if observed[source].resource == "":
@@ -143,9 +143,11 @@ def _host(cluster: ClusterSpec, name: str, node: str, observed: dict[str, adopt.
     owners = [owner for owner, state in observed.items() if state.persistent]
     owners = owners or [owner for owner, state in observed.items() if state.runs or state.placed]
     if node and cluster.node(node) is None:
-        raise KvmhaError(f"there is no node {node}", hint=f"known are {', '.join(observed)}")
+        raise KvmhaError(f"there is no node {node}", hint=f"known nodes: {', '.join(observed)}")
     if node and node not in owners:
-        raise KvmhaError(f"{node} has no VM {name}", hint=f"{', '.join(owners) or 'no node'} has")
+        raise KvmhaError(
+            f"{node} has no VM {name}", hint=f"found on {', '.join(owners) or 'no node'}"
+        )
     if not owners:
         raise KvmhaError(
             f"no node has a libvirt domain {name}", hint="see: salt '*' libvirt_domain.status"
@@ -159,7 +161,7 @@ def _pending(master: Master, pillar: str, name: str, node: str, cluster: Cluster
         master.cmd, cluster, "kvmha_adopt.other_changes", {"vm": name, "spec": pillar}, nodes={node}
     )[node]
     return [
-        f"the cluster is not as the pillar says: {change.text()} (hint: salt-run kvmha.deploy)"
+        f"the cluster differs from the pillar: {change.text()} (hint: salt-run kvmha.deploy)"
         for change in Plan.from_dict(plan).changes
     ]
 
@@ -193,8 +195,8 @@ def _until_it_runs(master: Master, case: adopt.Case) -> None:
     def missing() -> str:
         hosts = _to_observed(_observe_vm(master, case)).hosts
         if case.live and hosts and hosts != (case.host,):
-            return f"vm-{case.vm} is seen on {', '.join(hosts)}, not on {case.host} alone"
-        return "" if hosts else f"vm-{case.vm} is not seen to run (hint: see crm_mon -1r)"
+            return f"vm-{case.vm} is active on {', '.join(hosts)}, expected only on {case.host}"
+        return "" if hosts else f"vm-{case.vm} is not reported as running (hint: see crm_mon -1r)"
 
     eventually(missing, timeout=case.cluster.deadlines.resources / 1000, interval=3)
 

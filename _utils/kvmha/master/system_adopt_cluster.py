@@ -28,13 +28,13 @@ def apply(
     own_path(master.opts, path)
     if not minions:
         raise KvmhaError(
-            "no minion is named", hint="salt-run kvmha.adopt ha-host1,ha-host2 test=True"
+            "no minions specified", hint="salt-run kvmha.adopt ha-host1,ha-host2 test=True"
         )
     master.sync_minions(list(minions))
     pillar = _document(_ask(master, minions, "kvmha_adopt.cluster"))
     faults = list(adoption.without_faults(pillar, _problems(pillar)))
     if left := _problems(pillar):
-        refuse(["fix this with the cluster's present tools first:", *map(str, left)])
+        refuse(["fix this with the cluster's current tools first:", *map(str, left)])
     cluster = load(pillar)
     changes = _ask(master, minions, "kvmha_adopt.differences", spec=pillar)
     pillar["as_found"] = [part for part in AS_FOUND if _lines(changes, part)]
@@ -42,12 +42,15 @@ def apply(
     advice = list(map(printable.line, advice))
     text, name = adoption.text(pillar, advice), cluster.cluster.name
     if test:
-        return {"pillar": text, "next": f"to take it over, say confirm={name} path=FILE"}
-    refuse_unconfirmed(confirm, name, f"has this master keep the key and the nodes of {name}")
+        return {"pillar": text, "next": f"to adopt the cluster, add confirm={name} path=FILE"}
+    refuse_unconfirmed(confirm, name, f"stores the key and the node list of {name} on this master")
     if path and files.read(path) not in (None, text):
-        raise Refused(f"{path} exists already", hint="name a new file")
+        raise Refused(f"{path} already exists", hint="specify a new file")
     _register(master, cluster, _ask(master, minions[:1], "kvmha_backup.collect", spec=pillar))
-    after = "give it to the nodes and the master in the pillar's top.sls; then: salt-run kvmha.plan"
+    after = (
+        "assign the file to the nodes and the master in the pillar's top.sls; then: salt-run "
+        "kvmha.plan"
+    )
     if not path:
         return {"pillar": text, "next": after}
     files.write(path, text)
@@ -66,7 +69,7 @@ def _document(found: dict[str, Any]) -> dict[str, Any]:
     try:
         return adoption.document(found)
     except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"the nodes' answers make no sense: {error!r}") from None
+        raise KvmhaError(f"invalid response from the nodes: {error!r}") from None
 
 
 def _problems(pillar: dict[str, Any]) -> tuple[Problem, ...]:
@@ -85,8 +88,13 @@ def _lines(changes: dict[str, Any], part: str) -> list[str]:
 
 
 def _advice(changes: dict[str, Any]) -> Iterator[str]:
-    titles = {"anyway": "this cannot be described as it is, and a deployment would change it:"}
-    titles |= {part: f"{why}: take {part} out of as_found, for:" for part, why in AS_FOUND.items()}
+    titles = {
+        "anyway": "the pillar cannot express these settings, so a deployment would change them:"
+    }
+    titles |= {
+        part: f"{why}: remove {part} from as_found, which changes:"
+        for part, why in AS_FOUND.items()
+    }
     for part, title in titles.items():
         if lines := _lines(changes, part):
             yield from (title, *(f"  {line}" for line in lines))
@@ -102,7 +110,7 @@ def _register(master: Master, cluster: ClusterSpec, collected: dict[str, Any]) -
     known = members.read(master.config_folder).get(cluster.cluster.name)
     is_other = known not in (None, {node.minion_id for node in cluster.nodes})
     if is_other or (key and path.exists() and path.read_bytes() != key):
-        hint = f"only if that one is no more: rm -r {path.parent}"
+        hint = f"only if that cluster no longer exists: rm -r {path.parent}"
         raise Refused(f"this master has another cluster {cluster.cluster.name}", hint=hint)
     proofs = (lambda challenge: {minion: authkey.sign(path, challenge)}) if key else lambda _: {}
     todo = members.plan(master.config_folder, cluster, {}, proofs)

@@ -59,7 +59,7 @@ def _part(
 ) -> tuple[bool, dict[str, str], list[tuple[str, str]]]:
     """Return whether Pacemaker runs on ``node``, the objects that it may speak for, its errors."""
     if not answer or "error" in answer:
-        raise KvmhaError(answer["error"] if answer else "its minion does not answer")
+        raise KvmhaError(answer["error"] if answer else "its minion does not respond")
     content = keys.with_minion(master.opts, node.minion_id).unseal(answer["sealed"])
     kinds = set(backup.KINDS) - {"pillar", *backup.OF_NODE}
     own = {f"{kind}/{node.name}" for kind in backup.OF_NODE}
@@ -121,7 +121,7 @@ def unpack(master: Master, date: str, path: str) -> dict[str, Any]:
     path, store = own_path(master.opts, path), store_of(master)
     objects = store.load(store.find(date))
     if Path(path).exists():
-        raise KvmhaError(f"{path} exists already", hint="name a new folder")
+        raise KvmhaError(f"{path} already exists", hint="specify a new directory")
     files.make_folder(path, mode=0o700)
     files.require_private(path)
     for name, text in objects.items():

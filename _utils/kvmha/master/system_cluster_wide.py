@@ -52,11 +52,11 @@ def priced(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
     reasons = [*_away(job), *_obstacles(job, todo)]
     kind = _Stop(addresses=tuple(change.address for change in changes)).kind
     last = job.master.record(job.cluster, _TIMES).get(kind)
-    length = f"{last} s, as last time" if last else f"{_USUAL[kind]} s, and its guest's shutdown"
+    length = f"{last} s, as last time" if last else f"{_USUAL[kind]} s, plus the guest's shutdown"
     what = "cluster services" if kind == "services" else "shared storage"
     impact = (
         f"all VMs shut down in the order of their tiers, for a restart of the {what} on all nodes",
-        *(f"{vm} is away for about {length}; then the guest boots" for vm in _running(job)),
+        *(f"{vm} is down for about {length}; then the guest boots" for vm in _running(job)),
     )
     # Whichever node a value belongs to, all are hit.
     stop = Change(Action.RUN, cluster_wide.STOP, None, f"stop and start the {what}", STOP)
@@ -69,9 +69,9 @@ def unfinished(job: Job) -> Plan:
     if not shutdown.is_changing(job):
         return Plan()
     if (subject := _record(job).subject) not in ("", _subject(job)):
-        text = f"the stop that was cut short was planned for {subject}"
+        text = f"the interrupted stop was planned for {subject}"
         raise Refused(text, hint="put that back into the pillar, and finish the stop first")
-    text = f"go on with the stop of {utc(_record(job).began)}, and start the cluster"
+    text = f"resume the stop of {utc(_record(job).began)}, and start the cluster"
     impact = tuple(f"{vm} may be shut down and started again" for vm in _running(job))
     return Plan((Change(Action.RUN, cluster_wide.STOP, None, text, STOP),), impact=impact)
 
@@ -88,7 +88,10 @@ def _away(job: Job) -> Iterator[str]:
     present = max(node.votes for node in job.snapshot.nodes)
     names = [node.name for node in job.cluster.nodes if not job.snapshot.is_member(node.name)]
     if names and present < known:
-        yield f"this change needs all nodes, and {', '.join(names)} is away (hint: bring it back)"
+        yield (
+            f"this change needs all nodes, but {', '.join(names)} is unavailable (hint: bring it "
+            "back)"
+        )
     if len(job.snapshot.partitions) > 1:
         yield "this change needs all nodes in one partition (hint: salt-run kvmha.status)"
 
@@ -175,7 +178,7 @@ def _stop(job: Job, todo: Plan) -> Plan:
         master.keep(cluster, _TIMES, master.record(cluster, _TIMES) | {stop.kind: seconds})
     places = observe(master, cluster, job.pillar).places
     notes = tuple(
-        f"{vm} was away for at most {seconds} s" if vm in places else f"{vm} did not start again"
+        f"{vm} was down for at most {seconds} s" if vm in places else f"{vm} did not start again"
         for vm in stop.vms
     )
     shown = {change.address for change in todo.changes}

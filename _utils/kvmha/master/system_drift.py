@@ -32,7 +32,9 @@ def check(master: Master) -> dict[str, Any]:
     pillar, cluster = master.cluster(None)
     name = cluster.cluster.name
     if job := lock.holder(master, cluster):
-        raise KvmhaError(f"cluster {name} is busy with {job}", hint="compare it afterwards")
+        raise KvmhaError(
+            f"cluster {name} is busy with {job}", hint="try again when that has finished"
+        )
     plan, now = system_plan.plan(master), utc(time.time(), _ISO)
     before, deployed = master.record(cluster, _SEEN), master.record(cluster, _DEPLOYED)
     is_edited = deployed.get("pillar", pillar) != pillar
@@ -78,9 +80,9 @@ def _entry(answer: Mapping[str, Any] | None, address: str) -> tuple[str, str]:
 def text(result: Mapping[str, Any]) -> str:
     """Return what ``check`` has found, for a person."""
     count = len(result["drift"])
-    lines = [f"{count} difference{'s' * (count != 1)} from the pillar (found -> wanted):"]
+    lines = [f"{count} difference{'s' * (count != 1)} from the pillar (found -> desired):"]
     for item in result["drift"]:
         lines += [f"  {item['text']}", f"      since {item['since']}; changed by: {item['by']}"]
-    lines.append("Nothing was changed. To put it right, begin with: salt-run kvmha.plan")
+    lines.append("Nothing was changed. To fix the drift, start with: salt-run kvmha.plan")
     gaps = ["Not everything could be compared:", *(f"  {line}" for line in result["problems"])]
     return "\n".join(lines * bool(count) + gaps * bool(result["problems"])) or "No drift."

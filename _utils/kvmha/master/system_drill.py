@@ -64,7 +64,7 @@ def run(
     drill = scenarios.all_of(cluster).get(name)
     if drill is None:
         known = ", ".join(scenarios.all_of(cluster))
-        raise KvmhaError(f"there is no drill '{name}'", hint=f"drills are {known}")
+        raise KvmhaError(f"there is no drill '{name}'", hint=f"available drills: {known}")
     if not test:
         lock.acquire(master, cluster, f"the drill {name}")
     setting = Setting.from_drill(cluster, drill)

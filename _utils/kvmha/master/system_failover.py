@@ -51,7 +51,7 @@ def apply(
     """
     pillar, cluster = master.cluster(spec)
     if not test:
-        lock.acquire(master, cluster, "a proof of failover")
+        lock.acquire(master, cluster, "a failover test")
     snapshot = observe(master, cluster, pillar)
     todo = of_snapshot(master, cluster, snapshot, deploying=deploying)
     if test:
@@ -102,7 +102,7 @@ def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tup
     if known := proof.readable(results):
         return doubts or tuple(f"{vm}: proven: {result.text()}" for vm, result in known.items())
     # Kept by the preflight of this run; a run without one knows nothing of its hosts.
-    used = master.context.get(IN_USE, ["nobody looked at them when this run began"])
+    used = master.context.get(IN_USE, ["they were not checked when this run began"])
     return (*doubts, f"these hosts are in use, so none is fenced: {used[0]}") if used else ()
 
 

@@ -59,7 +59,7 @@ class Job:
     def _busy(self) -> str:
         answers = self.activity([node.name for node in self.snapshot.nodes if node.answered])
         busy = [node for node, answer in answers.items() if answer.get("busy")]
-        return f"still at work on {', '.join(busy)}" if busy else ""
+        return f"still running on {', '.join(busy)}" if busy else ""
 
     def leave_out(self, nodes: Collection[str]) -> None:
         """From now on, neither ask ``nodes`` nor wait for them."""
@@ -70,7 +70,7 @@ class Job:
         for node in self.snapshot.nodes:
             if node.pacemaker and node.quorate and node.name not in without:
                 return node.name
-        raise Refused("no node that answers has quorum", hint="salt-run kvmha.status")
+        raise Refused("no responding node has quorum", hint="salt-run kvmha.status")
 
     def call(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
         """Call ``function``, by default one of ``kvmha_maintenance``; return node -> answer."""
@@ -120,7 +120,7 @@ def plan_of(node: str, answer: Any) -> Plan:
         plan = Plan.from_dict(printable.data(answer, printable.line))
         plan.text()
     except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"{node}: its answer makes no sense: {error}") from None
+        raise KvmhaError(f"{node}: invalid response: {error}") from None
     return plan
 
 

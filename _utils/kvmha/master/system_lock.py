@@ -44,7 +44,8 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
     if not is_ours:
         raise Refused(
             f"cluster {name} is busy with {_job(path)}; nothing was changed",
-            hint="repeat the command when that has ended; salt-run kvmha.watch follows the cluster",
+            hint="repeat the command when that job has finished; salt-run kvmha.watch shows the "
+            "cluster meanwhile",
         )
 
 

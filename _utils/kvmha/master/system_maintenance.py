@@ -43,7 +43,7 @@ def apply(
     todo = plan_return(job, node) if end else plan_leave(job, node, "maintenance")
     todo.refuse_above(allowed, command)
     if test:
-        return todo.noted(f"to do it, say confirm={node}").to_dict()
+        return todo.noted(f"to proceed, add confirm={node}").to_dict()
     refuse_unconfirmed(confirm, node, f"{'ends' if end else 'begins'} the maintenance of {node}")
     allowed = allowed.limited_to(todo.changes)
     if end:
@@ -78,7 +78,7 @@ def plan_leave(job: Job, node: str, reason: str) -> Plan:
     if job.snapshot.is_member(node):
         away = _away(job)
         if not restarts.keeps_quorum(job.cluster, node, *away):
-            reasons.append(f"the others have no quorum without {', '.join([node, *away])}")
+            reasons.append(f"the other nodes would lose quorum without {', '.join([node, *away])}")
         reasons += obstacles(job, node)
     try:
         todo = job.plan(job.able(without=[node]), "standby", hosts=[node], reason=reason)

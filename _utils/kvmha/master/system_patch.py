@@ -42,14 +42,14 @@ def apply(
         return Plan(notes=("all hosts are up to date",)).to_dict()
     todo.refuse_above(allowed, command)
     if test:
-        return todo.noted(*ends, f"to do it, say confirm={name}").to_dict()
+        return todo.noted(*ends, f"to proceed, add confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, f"updates and may reboot {', '.join(turns)}")
     allowed, longest = allowed.limited_to(todo.changes), 0.0
     notes = list(backups.around_change(master, "before package updates").notes)
     for node in turns:
         began = time.time()
         if began + longest > deadline:
-            notes.append(f"{node}: not begun, for lack of time; the same command continues")
+            notes.append(f"{node}: skipped for lack of time; repeat the command to continue")
             continue
         done = _patch(job, node, allowed, command)
         longest = max(longest, time.time() - began)
@@ -66,7 +66,7 @@ def _turns(job: Job) -> dict[str, Plan]:
     for name in begun:
         if not snapshot.node(name).answered:
             _wait_for_boot(job, name, before=None)
-    job.master.progress("asking all hosts for their updates")
+    job.master.progress("checking all hosts for updates")
     updates = {name: plan_of(name, plan) for name, plan in job.call(names, "updates_plan").items()}
     hosts = list(dict.fromkeys([*begun, *filter(updates.get, names)]))
     if not hosts:
@@ -120,7 +120,7 @@ def _patch(job: Job, node: str, allowed: Allowance, command: str) -> str:
         maintenance.bring_back(job, node, allowed, command)
     except KvmhaError as error:
         text = f"stopped at {node}; the hosts after it were not touched:\n{error}\n"
-        raise KvmhaError(f"{text}The same command continues.") from None
+        raise KvmhaError(f"{text}Repeat the command to continue.") from None
     return f"packages updated: {answer.get('updated')}" + ", rebooted" * bool(answer.get("reboot"))
 
 
@@ -135,5 +135,5 @@ def _wait_for_boot(job: Job, node: str, before: str | None) -> None:
         is_back = job.activity([node])[node].get("boot", before) != before
         return "" if is_back else f"{node} is not back from its reboot"
 
-    job.master.progress(f"  waiting for {node} to answer")
+    job.master.progress(f"  waiting for {node} to respond")
     eventually(missing, timeout=job.cluster.deadlines.reboot / 1000, interval=5)

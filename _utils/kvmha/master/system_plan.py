@@ -153,7 +153,7 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
         item["address"]: {"old": item["old"], "new": item["new"]} for item in data["plan"]
     }
     if result and not count and data["health"]:
-        changes = {"cluster": {"old": "; ".join(data["health"]), "new": "looked at again"}}
+        changes = {"cluster": {"old": "; ".join(data["health"]), "new": "checked again"}}
     if result and not master.opts["test"]:
         master.progress(f"  {count} change{'s' * (count != 1)} to be made")
         for line in data["impact"]:
@@ -216,7 +216,7 @@ class _Own:
         """Return a plan for keys, which nodes cannot plan for until their pillar has them."""
         part = self._part(_MASTER, lambda: make(self.master, self.pillar))
         if any(plan or plan.notes for plan in part.plans.values()):
-            self.later[:] = ["the keys that the master hands to the nodes"]
+            self.later[:] = ["the keys that the master distributes to the nodes"]
         return part
 
     def _removal(self) -> dict[str, Any]:
@@ -239,7 +239,7 @@ def _not_without(out: Sequence[str], changes: Sequence[Change]) -> list[str]:
 
 def _waiting(out: Sequence[str]) -> tuple[str, ...]:
     return tuple(
-        f"{node} is left out: it gets its changes when its maintenance ends" for node in out
+        f"{node} is skipped: its changes are applied when its maintenance ends" for node in out
     )
 
 

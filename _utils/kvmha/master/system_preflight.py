@@ -93,7 +93,7 @@ def _idle(
         nodes = [node for node, answer in answered.items() if answer.get("busy")]
         if nodes:
             master.progress(f"  waiting for an earlier state run on {', '.join(nodes)}")
-        return f"{', '.join(nodes)}: still at work on an earlier state run" if nodes else ""
+        return f"{', '.join(nodes)}: an earlier state run is still in progress" if nodes else ""
 
     eventually(busy, timeout=cluster.deadlines.resources / 1000, interval=5)
     return latest[0]

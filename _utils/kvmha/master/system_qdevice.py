@@ -71,6 +71,6 @@ def _server(master: Master, cluster: ClusterSpec, function: str, **kwargs: Any) 
         master.sync_minions([server])
         answer = ask()
     if answer is None or "error" in answer:
-        why = answer["error"] if answer else "its minion does not answer"
+        why = answer["error"] if answer else "its minion does not respond"
         raise Refused(f"qnetd server {server}: {why}")
     return answer

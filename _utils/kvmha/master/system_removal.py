@@ -75,7 +75,7 @@ def apply(
         master.progress(f"removal: {leave.base} leaves the cluster")
         answer = _call(job, [minion], "leave_apply", expect=leave.digest)[minion]
         if not answer or "error" in answer:
-            raise KvmhaError(f"{leave.base}: {answer['error'] if answer else 'no answer'}")
+            raise KvmhaError(f"{leave.base}: {answer['error'] if answer else 'no response'}")
 
     def still_there() -> str:  # by the word of those that stay
         names = ", ".join(filter(observe(master, cluster, pillar).is_member, removal.running))
@@ -131,7 +131,8 @@ def _plan(job: Job, removal: _Removal) -> Plan:
         for name, number in new.items()
     ]
     notes = [
-        f"{name} cannot be reached and keeps the cluster's key: take it off the SAN, and wipe it"
+        f"{name} cannot be reached and keeps the cluster's key: disconnect it from the SAN, and "
+        "wipe it"
         for name in new
         if name not in reached
     ]
@@ -144,8 +145,8 @@ def _objections(job: Job, removal: _Removal) -> Iterator[str]:
     reached = {leave.base for leave in removal.leaves.values() if leave}
     for name in sorted(set(removal.running) - reached):
         yield (
-            f"{name}: still runs in the cluster, but is not in nodes any more, and its minion"
-            " cannot be asked (hint: docs/how-to/nodes.md#a-node-that-salt-cannot-reach)"
+            f"{name}: still runs in the cluster, but is no longer in nodes, and its minion is "
+            "unreachable (hint: docs/how-to/nodes.md#a-node-that-salt-cannot-reach)"
         )
     for name in removal.ids:
         if any("unclean" in node.flags.get(name, ()) for node in job.snapshot.trusted):
@@ -153,8 +154,8 @@ def _objections(job: Job, removal: _Removal) -> Iterator[str]:
     away = [node.name for node in job.cluster.nodes if not job.snapshot.is_member(node.name)]
     if removal.running and away:
         yield (
-            f"no running node is removed while {', '.join(away)} is not a member (hint: first add"
-            " or bring back the one, then remove the other)"
+            f"cannot remove a running node while {', '.join(away)} is not a member (hint: add or "
+            "bring back the missing node first)"
         )
 
 
@@ -165,7 +166,7 @@ def _reused_ids(job: Job, leaving: Mapping[str, str]) -> Iterator[str]:
     free = max([*used, *(node.id for node in job.cluster.nodes)]) + 1
     for node in job.cluster.nodes:
         if (former := taken.get(str(node.id), node.name)) != node.name:
-            yield f"{node.name}: id {node.id} was that of {former} (hint: id: {free})"
+            yield f"{node.name}: id {node.id} was used by {former} (hint: id: {free})"
 
 
 def _too_many(job: Job) -> Iterator[str]:

@@ -94,7 +94,9 @@ def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
 def _restart(master: Master, pillar: str, cluster: ClusterSpec, nodes: dict[str, Plan]) -> None:
     reasons, known = _check_gates(master, pillar, cluster)
     if reasons:
-        raise KvmhaError("\n".join(["no node is restarted while one is away:", *reasons]))
+        raise KvmhaError(
+            "\n".join(["cannot restart a node while another is unavailable:", *reasons])
+        )
 
     def missing() -> str:
         away, others = _check_gates(master, pillar, cluster)

@@ -96,7 +96,7 @@ def _left_out(job: Job, name: str, text: str) -> str:
         can = any(other.pacemaker and other.quorate for other in job.snapshot.nodes)
         return "" if can else "start the cluster, then repeat the command"
     if not job.snapshot.node(node).answered:
-        return f"{node} does not answer, or is no node any more"
+        return f"{node} does not respond, or is no longer a node"
     in_use = authkey.current(job.master, job.cluster) if kind == "authkey" else None
     if in_use and in_use != text.encode(errors="surrogateescape"):
         return f"the cluster has a newer key, {node_key.fingerprint(in_use)}"

@@ -19,7 +19,10 @@ from kvmha.salt_adapter.modules import refuse_unconfirmed
 
 # Each node drops the old key when its own message comes back, without waiting for the others
 # (message_handler_req_exec_cfg_reconfig_crypto in cfg.c). See ADR 35.
-_RISK = "corosync rarely loses a node in the switch; that host is then fenced, and its VMs restart"
+_RISK = (
+    "in rare cases corosync loses a node in the switch; that host is then fenced, and its VMs "
+    "restart"
+)
 _STEP = "kvmha_cluster_wide.key"
 
 
@@ -32,23 +35,25 @@ def apply(
     begun = _outstanding(job)
     refuse(list(_objections(job, begun, live=live)))
     cost = Disruption.RELOAD if live else Disruption.NONE
-    text = "the key that is waiting" if begun else "a new random key"
+    text = "the pending key" if begun else "a new random key"
     where = "switch all nodes to" if live else "keep on the master"
     change = Change(Action.RUN, "corosync:authkey", None, f"{where} {text}", cost)
-    notes = () if live else (f"the nodes take it in a stop of the cluster: {restarts.COMMAND}",)
+    notes = () if live else (f"the key takes effect after a cluster stop: {restarts.COMMAND}",)
     if test:
         impact = (_RISK,) if live else ()
         return Plan(
-            (change,), notes=(*notes, f"to do it, say confirm={name}"), impact=impact
+            (change,), notes=(*notes, f"to proceed, add confirm={name}"), impact=impact
         ).to_dict()
-    refuse_unconfirmed(confirm, name, f"changes the key: {_RISK}" if live else "makes a new key")
+    refuse_unconfirmed(confirm, name, f"changes the key: {_RISK}" if live else "creates a new key")
     done = Plan((change,), notes=notes).noted(
         *backups.around_change(master, "before a new key").notes
     )
     if not begun:
         authkey.renew(path, owner=master.opts.get("user", ""))
         if not _outstanding(job):
-            raise Refused("the nodes' pillar brings a kvmha_authkey of its own", hint="change that")
+            raise Refused(
+                "the nodes' pillar sets its own kvmha_authkey", hint="change the key there"
+            )
     if live:
         _switch(job)
         done = done.noted(*backups.around_change(master, "after a new key").notes)
@@ -71,7 +76,7 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
         if not change.address.startswith("corosync:authkey"):
             yield f"deploy this first: {change.text()}"
     if live and not all(own.get("live") for own in job.call(nodes, "corosync.rotation").values()):
-        yield "this corosync takes a new key only when it starts (hint: leave live=True out)"
+        yield "this corosync version loads a new key only at startup (hint: omit live=True)"
 
 
 def _switch(job: Job) -> None:

@@ -43,7 +43,7 @@ class Master:
     def __post_init__(self) -> None:
         """Raise KvmhaError on a node, which keeps no keys and asks nobody."""
         if self.opts.get("__role") != "master":
-            raise KvmhaError("this is for the master", hint="salt-run kvmha.deploy")
+            raise KvmhaError("this runs only on the master", hint="salt-run kvmha.deploy")
         if document := self.pillar.get(DOCUMENT):
             object.__setattr__(self, "pillar", {**self.pillar, "kvmha": document})
 

@@ -40,8 +40,8 @@ def document_of_node(
     renamed has none. Raises KvmhaError where there are several.
     """
     if minion and not is_file_name(minion):  # Salt and its external pillars name files by it
-        hint = "minion= is an id that `salt-key --list accepted` shows"
-        raise KvmhaError(f"{minion!r} is no id of a minion", hint=hint)
+        hint = "set minion= to an ID from `salt-key --list accepted`"
+        raise KvmhaError(f"{minion!r} is not a minion ID", hint=hint)
     if minion:
         document: Mapping[str, Any] | None = compile_pillar(minion).get("kvmha")
         if not document:
@@ -55,7 +55,7 @@ def document_of_node(
         arguments = [f"minion={node} ({name})" for name, (node, _) in living.items()]
         raise KvmhaError(
             f"this master has several clusters: {', '.join(living)}",
-            hint=f"name a node of the one that you mean: {' or '.join(arguments)}",
+            hint=f"select a cluster by one of its nodes: {' or '.join(arguments)}",
         )
     return next((document for _, document in living.values()), {})
 

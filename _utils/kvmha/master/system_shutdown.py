@@ -28,14 +28,14 @@ def stop(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, 
     again = f"to start the cluster: salt-run kvmha.start confirm={name}"
     names = [node.name for node in nodes if not node.held]
     if not names:
-        return Plan(notes=("the cluster is stopped already", again)).to_dict()
+        return Plan(notes=("the cluster is already stopped", again)).to_dict()
     able = job.able() if any(any(node.resources.values()) for node in nodes) else ""
     resources = job.plan(able, "stop_all") if able else Plan()
     text = f"stop and mask Pacemaker and corosync on {', '.join(names)}"
     change = Change(Action.RUN, "cluster:stop", None, text, Disruption.CLUSTER_STOP)
     todo = Plan.joined([resources, Plan((change,))])
     if test:
-        return todo.noted(f"to do it, say confirm={name}").to_dict()
+        return todo.noted(f"to proceed, add confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, "shuts down all VMs and stops the cluster")
     gaps = backups.around_change(master, "before a cluster stop").notes
     if able:
@@ -51,11 +51,11 @@ def start(master: Master, *, confirm: str = "", test: bool = False) -> dict[str,
     _refuse_missing(job)
     names = [node.name for node in nodes if node.held or not node.pacemaker]
     if not names and not any(node.options.get("stop_all_resources") for node in nodes):
-        return Plan(notes=("the cluster runs already",)).to_dict()
+        return Plan(notes=("the cluster is already running",)).to_dict()
     services = f"the cluster services on {', '.join(names)}, then " if names else ""
     todo = Plan((Change(Action.RUN, "cluster:start", None, f"start {services}storage and VMs"),))
     if test:
-        return todo.noted(f"to do it, say confirm={name}").to_dict()
+        return todo.noted(f"to proceed, add confirm={name}").to_dict()
     refuse_unconfirmed(confirm, name, "starts the cluster and all VMs")
     start_services(job)
     start_resources(job)
@@ -101,7 +101,7 @@ def is_changing(job: Job) -> bool:
 
 def _refuse_missing(job: Job) -> None:
     """A cluster that starts fences the nodes that it does not see."""
-    half = f"a deployment stopped the cluster, and was cut short (hint: {restarts.COMMAND})"
+    half = f"a deployment stopped the cluster, and was interrupted (hint: {restarts.COMMAND})"
     reasons = [half] * is_changing(job)
     for node in job.snapshot.nodes:
         if job.snapshot.reason_of(node.name):
@@ -111,6 +111,6 @@ def _refuse_missing(job: Job) -> None:
         elif not node.answered or node.is_unobserved("pacemaker"):
             hint = "docs/how-to/maintenance.md#without-one-host"
             reasons.append(
-                f"{node.name} does not answer, and would be fenced at the start (hint: {hint})"
+                f"{node.name} does not respond, and would be fenced at the start (hint: {hint})"
             )
     refuse(reasons)

@@ -27,7 +27,7 @@ _KEYS = {
 _NO_KEY = ("the master has no Salt key for it", "start salt-minion there with the id {0}")
 _HOST_RUNS = (
     "the host runs in the cluster, so its minion has stopped, hangs, or has a full disk",
-    "there: systemctl status salt-minion; df -h /var/cache",
+    "on that host: systemctl status salt-minion; df -h /var/cache",
 )
 
 

@@ -41,7 +41,7 @@ def run_states(
     answers = master.cmd(minions, "state.sls", kwarg=kwargs, timeout=120)
     joined = node_states.joined(minions, sls, printable.data(answers))
     notes = [
-        f"somebody changed the cluster after it was planned; planned again and done: {line}"
+        f"the cluster changed after planning; also applied: {line}"
         for minion, plans in node_states.plans(joined).items()
         for line in _unplanned(master, cluster.name_of_minion(minion), plans)
     ]

@@ -21,7 +21,7 @@ def apply(
     job.leave_out(job.snapshot.out_of_service)
     reasons = [f"{vm} is in the pillar" for other in job.cluster.vms if other.name == vm]
     reasons += [f"{vm} runs on {host}" for host in job.snapshot.hosts(vm)]
-    hint = "(hint: give it state: absent, and deploy that)"
+    hint = "(hint: set state: absent for it, and deploy first)"
     refuse([*(f"{reason} {hint}" for reason in reasons), *job.problems("storage")])
     answers = job.call(master.in_service(job.cluster), f"{_NOUN}_plan", vm=vm)
     plans = {node: plan_of(node, answer) for node, answer in answers.items()}
@@ -32,6 +32,6 @@ def apply(
     if test:
         return todo.noted(f"to do it: {command} allow='{{data_loss: [{vm}]}}'").to_dict()
     todo.refuse_above(job.allowance(allow), command)
-    refuse_unconfirmed(confirm, vm, f"deletes the disks of {vm} for good")
-    listed = [f"now take {vm} out of vms" for other in job.cluster.former_vms if other.name == vm]
+    refuse_unconfirmed(confirm, vm, f"permanently deletes the disks of {vm}")
+    listed = [f"now remove {vm} from vms" for other in job.cluster.former_vms if other.name == vm]
     return job.apply(node, _NOUN, todo, vm=vm).noted(*listed).to_dict()

@@ -38,7 +38,7 @@ def apply(
         start = next_start(window, datetime.now(), longest(job.cluster, todo))
         when = [f"begins at {start:%Y-%m-%d %H:%M}, by the master's clock"] * bool(window)
         if test:
-            return todo.noted(*when, f"to do it, say confirm={_names(vm, todo)}").to_dict()
+            return todo.noted(*when, f"to proceed, add confirm={_names(vm, todo)}").to_dict()
         _refuse_unconfirmed(confirm, vm, todo)
         master.progress(f"the restart of {vm} {when[0]}")
         pause(max(start.timestamp() - datetime.now().timestamp(), 0))
@@ -47,7 +47,9 @@ def apply(
     try:
         done = job.apply(node, "restart_vm", todo, vm=vm, to=to)
     except KvmhaError as error:
-        hint = "salt-run kvmha.status; if the restart was cut short, the same command continues it"
+        hint = (
+            "salt-run kvmha.status; if the restart was interrupted, repeat the command to continue"
+        )
         raise KvmhaError(f"{error}\n{vm} may be down", hint=hint) from None
     return Plan(todo.changes, notes=done.notes).to_dict()
 

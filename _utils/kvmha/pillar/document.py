@@ -24,8 +24,8 @@ _PREFIX = "pillar:"
 # What was saved on a host's own page is taken in place of the group's form: Uyuni keeps both
 # (saveServerFormulaData in FormulaFactory.java, merge_formula_data in suma_minion.py).
 _FOLLOW_GROUP = (
-    "in the web interface, open the page Formulas of each host: where Kvmha is selected, deselect"
-    " it and save; the host then follows the form of its group"
+    "in the web UI, open each host's Formulas page, deselect Kvmha if it is selected, and save; "
+    "the host then uses its group's form"
 )
 # Read on the master alone, so that a run may change them for itself.
 _OF_THE_MASTER = ("drills", "validate")
@@ -44,9 +44,9 @@ class PillarDiffers(KvmhaError):
     """
 
     def __init__(self, *, is_form: bool = False) -> None:
-        hint = "give the nodes and the master's own id the same file in the pillar's top file"
+        hint = "assign the same file to the nodes and to the master's ID in the pillar's top file"
         super().__init__(
-            f"its pillar kvmha is not the one that the master has {DIFFERS}",
+            f"its pillar kvmha differs from the master's {DIFFERS}",
             hint=_FOLLOW_GROUP if is_form else hint,
         )
 
@@ -84,7 +84,7 @@ def refuse_other_forms(pillar: Mapping[str, Any]) -> None:
     """
     if others := pillar.get("kvmha_differs"):
         named = ", ".join(map(str, others))
-        raise KvmhaError(f"this host has another form than {named}", hint=_FOLLOW_GROUP)
+        raise KvmhaError(f"this host's form differs from that of {named}", hint=_FOLLOW_GROUP)
 
 
 def files_beside(spec: Mapping[str, Any], pillar: Mapping[str, Any]) -> Iterator[str]:
@@ -122,7 +122,7 @@ def secret_of(pillar: Mapping[str, Any], reference: str) -> str:
     """Return the value that ``secret:NAME`` stands for; KvmhaError where ``pillar`` has none."""
     name, secrets = reference.removeprefix(REFERENCE).strip(), secrets_of(pillar)
     if name not in secrets:
-        hint = "give this minion that pillar"
+        hint = "add the secret to this minion's pillar"
         raise KvmhaError(f"pillar kvmha_secrets has no {name!r}", hint=hint)
     return secrets[name]
 

@@ -20,8 +20,8 @@ _SHEBANG = re.compile(r"\A#!\s*(\S+)")
 _INDEX = re.compile(r"\[(\d+)\]")
 # Whole numbers that YAML reads as others than they are written: how, and the way out.
 _REREAD = {
-    re.compile(r"[-+]?0[\d_]"): ("without its leading zero", "leave it out, or use quotes"),
-    re.compile(r".*:"): ("as a number to base 60", "put it in quotes"),
+    re.compile(r"[-+]?0[\d_]"): ("without its leading zero", "remove the zero, or use quotes"),
+    re.compile(r".*:"): ("as a base-60 number", "put it in quotes"),
 }
 _ENDLESS = re.compile(r"\d{4000}")  # Python reads no number that is much longer
 # What YAML takes for one of its own words may be a password that begins with *, & or !.
@@ -47,14 +47,14 @@ def unrendered(text: str) -> Finding | None:
     """
     shebang = _SHEBANG.match(text)
     renderers = shebang.group(1).split("|") if shebang else ["jinja", "yaml"]
-    hint = "check what it renders to: salt-run pillar.show_pillar MINION --out=yaml > FILE"
+    hint = "check the rendered pillar: salt-run pillar.show_pillar MINION --out=yaml > FILE"
     if renderers[-1] not in ("yaml", "json") or set(renderers) - {"jinja", "yaml", "json"}:
-        message = f"is written for the renderer {'|'.join(renderers)}, only YAML can be checked"
+        message = f"uses the renderer {'|'.join(renderers)}; only YAML can be checked"
         return Finding(1, 1, Problem("file", message, hint, "NOT_YAML"))
     jinja = _JINJA.search(text) if "jinja" in renderers else None
     if jinja is None:
         return None
-    message = "has Jinja in it: its lines are not those that Salt reads"
+    message = "contains Jinja; only plain YAML can be checked"
     where = _line_and_column(text, jinja.start())
     return Finding(*where, Problem("file", message, hint, "JINJA"))
 
@@ -62,7 +62,7 @@ def unrendered(text: str) -> Finding | None:
 def no_text(error: UnicodeDecodeError) -> Finding:
     """Return the finding for a file that is no UTF-8, as older editors and Windows save it."""
     before = error.object[: error.start]
-    problem = Problem("file", "is no text in UTF-8 from here on", "save it as UTF-8", "NOT_UTF8")
+    problem = Problem("file", "is not valid UTF-8 at this position", "save it as UTF-8", "NOT_UTF8")
     return Finding(before.count(b"\n") + 1, len(before) - before.rfind(b"\n"), problem)
 
 
@@ -70,9 +70,11 @@ def beyond_python(error: Exception, text: str) -> Finding:
     """Return the finding for YAML that is right, and too much for Python: its depth, a number."""
     endless = _ENDLESS.search(text)
     if isinstance(error, RecursionError) or endless is None:
-        problem = Problem("file", "is nested too deep", "no cluster needs that", "TOO_DEEP")
+        problem = Problem("file", "is nested too deeply", "reduce the nesting", "TOO_DEEP")
         return Finding(1, 1, problem)
-    problem = Problem("file", "has a number without end", "no setting needs it", "TOO_LONG")
+    problem = Problem(
+        "file", "contains a number that is too long", "shorten the number", "TOO_LONG"
+    )
     return Finding(*_line_and_column(text, endless.start()), problem)
 
 
@@ -82,7 +84,7 @@ def not_yaml(error: Any, text: str) -> Finding:
     parts = (getattr(error, "context", ""), getattr(error, "problem", ""))
     message = "; ".join(filter(None, parts)) or str(error).partition("\n")[0]
     message = _WORD.sub(r"\1", message)
-    problem = Problem("file", f"is no YAML: {message}", _advice(message), "NOT_YAML")
+    problem = Problem("file", f"is not valid YAML: {message}", _advice(message), "NOT_YAML")
     if mark is None:  # an error of its reader: a character that YAML does not allow
         return Finding(*_line_and_column(text, getattr(error, "position", 0)), problem)
     return Finding(mark.line + 1, mark.column + 1, problem)
@@ -93,7 +95,7 @@ def without_key(root: Any) -> Finding | None:
     if root is not None and root.id == "mapping" and any(key.value == KEY for key, _ in root.value):
         return None
     hint = f"put the document below a line '{KEY}:'"
-    problem = Problem("file", f"has no key {KEY} at its top", hint, "MISSING")
+    problem = Problem("file", f"has no top-level key {KEY}", hint, "MISSING")
     return Finding(*_position(root), problem) if root is not None else Finding(1, 1, problem)
 
 
@@ -111,8 +113,8 @@ def beside(keys: Iterable[str], names: Collection[str]) -> Iterator[Problem]:
     """Yield a warning for each of ``keys``, which stand beside ``kvmha``, that is in ``names``."""
     for key in keys:
         if key in names:
-            message = f"stands beside {KEY}, and is not read as a part of it"
-            yield Problem(key, message, "indent it, unless it is not kvmha's", "BESIDE")
+            message = f"is at the same level as {KEY}, so kvmha ignores it"
+            yield Problem(key, message, "indent it if it belongs to kvmha", "BESIDE")
 
 
 def located(root: Any, problems: Iterable[Problem]) -> list[Finding]:
@@ -162,8 +164,8 @@ def _repeated(node: Any, place: str) -> Iterator[Finding]:
         earlier = first.setdefault((key.tag, key.value), key)
         if earlier is not key:
             line, column = _position(key)
-            message = f"is there already, on line {_position(earlier)[0]}"
-            hint = "keep one of them: Salt refuses the file, other readers take the last"
+            message = f"is already defined on line {_position(earlier)[0]}"
+            hint = "keep only one: Salt rejects duplicate keys, and other parsers use the last"
             where = _join(place, key.value).removeprefix(f"{KEY}.")
             yield Finding(line, column, Problem(where, message, hint, "KEY_REPEATED"))
 
@@ -228,9 +230,9 @@ def _line_and_column(text: str, offset: int) -> tuple[int, int]:
 
 def _advice(message: str) -> str:
     if "'\\t'" in message:
-        return "indent with blanks, not with tabs"
+        return "indent with spaces, not tabs"
     if re.search("alias|anchor|tag", message):
         return "put a value that begins with *, & or ! in quotes"
     if "character #x" in message:
-        return "take the character out"
-    return "look at the indentation, colons, quotes and brackets there and above"
+        return "remove the character"
+    return "check the indentation, colons, quotes and brackets on this line and above"

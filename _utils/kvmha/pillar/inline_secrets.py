@@ -19,8 +19,8 @@ _PASSWORD = re.compile(
     re.IGNORECASE,
 )
 _HINT = (
-    "say secret:NAME here, and write the value below the pillar key kvmha_secrets, which only the"
-    " nodes get"
+    "use secret:NAME here, and put the value under the pillar key kvmha_secrets, which only the "
+    "nodes receive"
 )
 
 
@@ -75,16 +75,16 @@ def _check_value(name: str, value: Any, place: str, names: frozenset[str]) -> It
         return
     if name in FREE_TEXTS:
         if _PASSWORD.search(text):
-            hint = "take it out: everybody in the guest can read /proc/cmdline"
-            yield _problem(place, "this text has a password in it", hint if in_guest else _HINT)
+            hint = "remove it: every user in the guest can read /proc/cmdline"
+            yield _problem(place, "this text contains a password", hint if in_guest else _HINT)
     elif is_secret(name) or name in names:
-        yield _problem(place, "a password stands in the document", _HINT)
+        yield _problem(place, "this is a plain-text password", _HINT)
     elif text != shown_urls(text):
-        hint = "fetch it to the Salt master and say salt://, or have its server ask for no password"
-        yield _problem(place, "this URL says who logs in", hint)
+        hint = "copy the file to the Salt master and use salt://, or serve it without a password"
+        yield _problem(place, "this URL contains credentials", hint)
     elif sets_secret(text):
-        hint = "have libvirt keep it: virsh secret-define" if ".domain." in place else _HINT
-        yield _problem(place, "a password stands within this value", hint)
+        hint = "store it as a libvirt secret: virsh secret-define" if ".domain." in place else _HINT
+        yield _problem(place, "this value contains a password", hint)
 
 
 def _problem(place: str, message: str, hint: str) -> Problem:

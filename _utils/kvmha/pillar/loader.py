@@ -92,7 +92,7 @@ def load_storage(data: Mapping[str, Any]) -> HasStorage:
     part: StoragePart = reader.object(StoragePart, data, "")
     problems = [*reader.all_problems(), *check_storage(part, unread=reader.unread)]
     if problems:
-        raise InvalidInput("the document of the storage", problems)
+        raise InvalidInput("the storage configuration", problems)
     return part
 
 
@@ -108,14 +108,19 @@ def left_empty(data: Mapping[str, Any]) -> list[Problem]:
 
 
 def _absent(data: Any) -> Problem:
-    hint = "give this minion pillar kvmha (pillar/examples), then run saltutil.refresh_pillar"
+    hint = (
+        "assign the pillar kvmha to this minion (see pillar/examples), then run "
+        "saltutil.refresh_pillar"
+    )
     if data is None or data in ("", {}):
         return Problem("kvmha", "is empty or missing", hint, "MISSING")
     if kinds.is_masked(data):
         return masked_problem(["kvmha"])
-    return Problem("kvmha", f"wanted a mapping, found {kinds.described(data)}", hint, "WRONG_KIND")
+    return Problem(
+        "kvmha", f"expected a mapping, found {kinds.described(data)}", hint, "WRONG_KIND"
+    )
 
 
 def _wrapped() -> Problem:
-    hint = "pass what stands below it: pillar['kvmha']"
-    return Problem("kvmha", "the key kvmha itself is no part of the spec", hint, "UNKNOWN_KEY")
+    hint = "pass only its contents: pillar['kvmha']"
+    return Problem("kvmha", "the spec must not include the key kvmha itself", hint, "UNKNOWN_KEY")

@@ -56,8 +56,8 @@ def fencing_levels_have_one_place(objects: Objects) -> Iterator[Problem]:
 
 
 def _contradiction(place: str, value: str, other_place: str, ours: str) -> Problem:
-    hint = "say it in one of the two places"
-    return Problem(place, f"is {value}, but {other_place} says {ours}", hint, "VALUE_CONTRADICTS")
+    hint = "set it in only one of the two places"
+    return Problem(place, f"is {value}, but {other_place} sets {ours}", hint, "VALUE_CONTRADICTS")
 
 
 def _values(cib: Cib) -> _Values:

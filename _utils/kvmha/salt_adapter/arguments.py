@@ -15,14 +15,14 @@ from kvmha.core.values import boolean
 
 _NAMES = {
     bool: "true or false",
-    int: "a whole number",
+    int: "an integer",
     float: "a number",
-    str: "a text",
+    str: "a string",
     list: "a list",
     dict: "a mapping",
 }
 _ENDLESS = 1e15  # whatever is counted: seconds and bytes are fewer
-_QUOTE = "YAML reads yes, no, on and off as true and false; in two pairs of quotes they are text"
+_QUOTE = "YAML reads yes, no, on and off as booleans; quote them twice to pass a string"
 
 
 def by_name(signature: inspect.Signature, args: Any, kwargs: Mapping[str, Any]) -> dict[str, Any]:
@@ -57,14 +57,14 @@ def _convert(name: str, value: Any, annotation: Any) -> Any:
         except (KeyError, TypeError, ValueError):
             continue
     names = " or ".join(_NAMES[kind] for kind in kinds if kind in _NAMES)
-    raise KvmhaError(f"{name} has to be {names}", hint=_QUOTE if isinstance(value, bool) else "")
+    raise KvmhaError(f"{name} must be {names}", hint=_QUOTE if isinstance(value, bool) else "")
 
 
 def _convert_items(name: str, value: Any, hints: tuple[Any, ...]) -> Any:
     item = next((get_args(hint)[0] for hint in hints if get_origin(hint) is list), None)
     if item is None or not isinstance(value, list):
         return value
-    return [_convert(f"each of {name}", part, item) for part in value]
+    return [_convert(f"each item of {name}", part, item) for part in value]
 
 
 def _is(value: Any, kind: Any) -> bool:

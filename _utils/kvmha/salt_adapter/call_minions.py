@@ -20,8 +20,8 @@ _Call = Callable[[list[str], str, dict[str, Any]], Mapping[str, Any]]
 
 # In the place of an answer that the minion has not signed: see ``signed_client``.
 UNSIGNED = {
-    "ret": "what came in its name has no signature of it (hint: salt-run kvmha.deploy test=True"
-    " sends it kvmha's modules; if that does not help, another minion answers in its name)",
+    "ret": "its response has no valid signature (hint: salt-run kvmha.deploy test=True syncs "
+    "kvmha's modules to it; if the error persists, another minion is responding in its name)",
     "retcode": 1,
 }
 # Has a minion read its pillar anew; ``wait``: until it has.
@@ -39,7 +39,8 @@ def own_pillar(
     if not document:
         raise KvmhaError(
             f"the master ({master}) has no pillar kvmha",
-            hint="name it in the pillar's top file, or name a node that has it: minion=ha-host1",
+            hint="add the master to the pillar's top file, or specify a node that has the pillar: "
+            "minion=ha-host1",
         )
     return digest(document), load(document)
 

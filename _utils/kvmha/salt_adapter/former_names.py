@@ -78,7 +78,7 @@ def functions(module: str, salt: dict[str, Any]) -> dict[str, Callable[..., Any]
     for former, present in PRESENT.items():
         if former.startswith(f"{module}."):
             function = (_refuse if former in _REFUSED else _call)(former, present, salt)
-            function.__doc__ = f"Former name of ``{present}``."
+            function.__doc__ = f"Deprecated alias of ``{present}``."
             function.__module__ = salt["__name__"]  # Salt leaves out what a module has imported
             made[former.removeprefix(f"{module}.")] = function
     return made
@@ -88,7 +88,9 @@ def _call(former: str, present: str, salt: dict[str, Any]) -> Callable[..., Any]
     signature = _signature(ARGUMENTS[former])
 
     def call(*args: Any, **kwargs: Any) -> Any:
-        log.warning("%s is deprecated and ends with the next release: use %s", former, present)
+        log.warning(
+            "%s is deprecated and will be removed in the next release: use %s", former, present
+        )
         own = {key: value for key, value in kwargs.items() if not key.startswith("__")}
         arguments = signature.bind(*args, **own).arguments
         given = {name: value for name, value in arguments.items() if value is not None}
@@ -114,6 +116,6 @@ def _signature(arguments: str) -> inspect.Signature:
 def _refuse(former: str, present: str, _salt: dict[str, Any]) -> Callable[..., Any]:
     @user_errors
     def refuse(*_args: Any, **_kwargs: Any) -> None:
-        raise KvmhaError(f"{former} is called {present} now")
+        raise KvmhaError(f"{former} was renamed to {present}")
 
     return refuse

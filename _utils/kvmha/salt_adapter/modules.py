@@ -78,10 +78,10 @@ def own_path(opts: Mapping[str, Any], path: Name) -> Name:
     where Salt notes the program that read its configuration. Raises KvmhaError for such a call.
     """
     if path and not _is_asked_here(opts):
-        hint = f"use {salt_call()} there, or give an export the file's content as text="
+        hint = f"use {salt_call()} on that host, or pass the file's content to an export as text="
         if opts.get("__role") == "master":
             hint = "use salt-run on the master"
-        raise KvmhaError(f"{path}: files of a host are named on that host only", hint=hint)
+        raise KvmhaError(f"{path}: file paths are accepted only in local calls", hint=hint)
     return path
 
 
@@ -144,7 +144,7 @@ def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Cal
         except RecursionError:
             from salt.exceptions import CommandExecutionError  # noqa: PLC0415
 
-            raise CommandExecutionError("what was given is nested too deep") from None
+            raise CommandExecutionError("the input is nested too deeply") from None
 
     return call
 
@@ -167,7 +167,7 @@ def _refuse_foreign(
         return None
     named = inline_secrets.names_of(pillar.get("kvmha"))
     if problems := tuple(inline_secrets.find_in(spec, named)):
-        raise InvalidInput("a document that comes over the network", problems)
+        raise InvalidInput("a spec passed over the network", problems)
     return named
 
 
@@ -177,7 +177,9 @@ def _refuse_options(given: Iterable[Any]) -> None:
         for text in value if isinstance(value, list | tuple) else (value,):
             if isinstance(text, str) and text.startswith("-"):
                 hint = "names begin with a letter or a number, paths with /"
-                raise KvmhaError(f"{text!r} begins with a hyphen, as an option does", hint=hint)
+                raise KvmhaError(
+                    f"{text!r} begins with a hyphen, and could be read as an option", hint=hint
+                )
 
 
 def unless_as_found(part: str) -> Callable[[Callable[P, Any]], Callable[P, Any]]:
@@ -187,7 +189,9 @@ def unless_as_found(part: str) -> Callable[[Callable[P, Any]], Callable[P, Any]]
         @functools.wraps(function)
         def call(*args: Any, **kwargs: Any) -> Any:
             if part in load_own(function.__globals__["__pillar__"], kwargs.get("spec")).as_found:
-                return Plan(notes=(f"{part} is left as it was found: see as_found",)).to_dict()
+                return Plan(
+                    notes=(f"{part} is not managed, because it is listed in as_found",)
+                ).to_dict()
             return function(*args, **kwargs)
 
         return _with_arguments(call, inspect.signature(function))
@@ -304,8 +308,8 @@ def _converging(function: Callable[P, R]) -> Callable[P, R]:
             lines = "\n".join(f"  {change['address']}" for change in plan["changes"])
             raise Refused(
                 f"not confirmed: the plan is {plan['disruption']}:\n{lines}",
-                hint=f"look at it with test=True, then repeat the command with"
-                f" expect={plan['digest']}",
+                hint="review it with test=True, then repeat the command with "
+                f"expect={plan['digest']}",
             )
         return function(*args, **kwargs)
 
@@ -337,7 +341,7 @@ def _cluster_name(salt: Mapping[str, Any]) -> str:
     name = (document.get("cluster") or {}).get("name")
     if not name:
         raise KvmhaError(
-            "this minion's pillar names no cluster: nothing can be confirmed",
+            "cannot check confirm=, because this minion's pillar has no cluster name",
             hint="salt NODE saltutil.refresh_pillar; salt NODE pillar.get kvmha:cluster",
         )
     return str(name)

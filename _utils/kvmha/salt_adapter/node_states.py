@@ -7,7 +7,7 @@ from typing import Any
 
 from kvmha.core.plan import Plan
 
-_SILENT = "its minion does not answer (hint: is the host up, and salt-minion running?)"
+_SILENT = "its minion does not respond (hint: check that the host is up and salt-minion is running)"
 
 
 def joined(
@@ -58,7 +58,7 @@ def _results(sls: str, answer: Any) -> Mapping[str, Mapping[str, Any]]:
         try:
             return {str(tag): _result(sls, state) for tag, state in answer.items()}
         except (AttributeError, LookupError, TypeError, ValueError) as problem:
-            answer = f"its answer makes no sense: {problem}"
+            answer = f"invalid response: {problem}"
     error = "; ".join(map(str, answer)) if isinstance(answer, list) else str(answer)
     return {"error": {"__id__": sls, "result": False, "changes": {}, "comment": error}}
 

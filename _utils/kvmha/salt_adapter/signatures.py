@@ -34,6 +34,7 @@ def _loaded(opts: Mapping[str, Any], name: str) -> Any:
     except KeyError:
         command = fetch_modules(on_master=opts.get("__role") == "master")
         raise KvmhaError(
-            f"Salt does not find kvmha's executor {EXECUTOR}",
-            hint=f"link _executors below salt:// as README.md shows, then {command}",
+            f"Salt cannot find kvmha's executor {EXECUTOR}",
+            hint="make kvmha's _executors directory available as salt://_executors, then run "
+            f"{command}",
         ) from None

@@ -63,7 +63,7 @@ def own_function(salt: Mapping[str, Callable[..., Any]], name: str) -> Callable[
     """
     if name not in salt:
         module = name.partition(".")[0]
-        message = f"another module {module} on this minion hides that of kvmha"
+        message = f"another module named {module} on this minion hides kvmha's module"
         hint = f"on the master, rename the other _modules/{module}.py, and sync the modules again"
         raise KvmhaError(message, hint=hint)
     return salt[name]

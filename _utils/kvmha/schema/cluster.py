@@ -24,20 +24,20 @@ from kvmha.vms.schema import Libvirt, Vm
 
 # What kvmha can leave alone in an adopted cluster, and what one gets by giving it to kvmha.
 AS_FOUND = {
-    "packages": "have all that a KVM host needs",
+    "packages": "install all packages that a KVM host needs",
     "hosts": "let the nodes find each other without DNS",
     "firewall": "open the cluster's ports for its nodes",
     "corosync": "depend neither on DNS nor on the defaults of a corosync release",
-    "sbd": "keep a fenced node from joining before its fencing has ended",
-    "libvirt": "leave the VMs to the cluster alone",
-    "services": "start the cluster at boot, and nothing that gets in its way",
-    "fencing": "derive fencing resources and timeouts from the key fencing",
+    "sbd": "keep a fenced node from rejoining before fencing has completed",
+    "libvirt": "let only the cluster start and stop VMs",
+    "services": "start the cluster at boot, and disable conflicting services",
+    "fencing": "derive fencing resources and timeouts from the fencing section",
 }
 
 
 @vocabulary(frozen=True)
 class Cluster:
-    """``cluster``: the cluster as a whole."""
+    """``cluster``: the cluster's identity."""
 
     name: str = field("name", "Name of the cluster, at most 15 characters.", example="alpha")
     former_names: tuple[str, ...] = field(
@@ -62,7 +62,7 @@ class Node:
     name: str = field("name", "Host name, as `uname -n` prints it.", example="ha-host1")
     id: int = field(
         "integer",
-        "Number of the node. Never reuse the number of a node that was removed.",
+        "Node ID. Never reuse the ID of a removed node.",
         example=1,
         minimum=1,
         maximum=2**31 - 1,
@@ -75,12 +75,15 @@ class Node:
     )
     minion: str = field(
         "text",
-        "Id of the node's Salt minion. Default: the host name.",
+        "ID of the node's Salt minion. Default: the host name.",
         default="",
         example="ha-host1",
     )
     capacity: Capacity | None = field(
-        "object", "What it has for VMs, for `placement.strategy`.", of=Capacity, default=None
+        "object",
+        "Capacity that the node offers to VMs. Used by `placement.strategy`.",
+        of=Capacity,
+        default=None,
     )
 
     @property
@@ -95,7 +98,7 @@ class Time:
 
     servers: tuple[str, ...] = field(
         "text",
-        "NTP servers. Without any, the time service is left alone.",
+        "NTP servers. If the list is empty, the time service is not managed.",
         many=True,
         default=(),
         example=["ntp1.example.com"],
@@ -112,19 +115,19 @@ class Time:
 
 @vocabulary(frozen=True)
 class Consent:
-    """``consent``: permission for what is refused otherwise. Remove it after use."""
+    """``consent``: permission to overwrite or adopt disks with data. Remove it after use."""
 
     overwrite: tuple[str, ...] = field(
         "text",
-        "Data that may be destroyed. Copy the entry from the message of the refusal.",
+        "Disks whose data may be destroyed. Copy each entry from the error message.",
         many=True,
         default=(),
         example=["/dev/disk/by-id/scsi-sbd 4f7a91c2d0e1 ext4 'old'"],
     )
     adopt: tuple[str, ...] = field(
         "text",
-        "Disks that are this cluster's as they are, although nothing on them says so: each entry as"
-        " a refusal prints it.",
+        "Disks to keep and use, although they are not marked as belonging to this cluster. Copy "
+        "each entry from the error message.",
         many=True,
         default=(),
         example=["/dev/disk/by-id/scsi-store 4f7a91c2d0e1 ext4 'store'"],
@@ -133,7 +136,7 @@ class Consent:
 
 @vocabulary(frozen=True)
 class Validate:
-    """``validate``: test of a new cluster."""
+    """``validate``: failover test for a new cluster."""
 
     failover: bool = field(
         "boolean",
@@ -150,25 +153,30 @@ class Validate:
 class Deadlines:
     """``deadlines``: how long a deployment waits before it reports what is missing."""
 
-    answer: int = field("duration", "Answer of a Salt minion.", default=30_000, example="30s")
+    answer: int = field(
+        "duration", "Time for a Salt minion to respond.", default=30_000, example="30s"
+    )
     membership: int = field(
-        "duration", "All nodes to join the cluster.", default=180_000, example="3min"
+        "duration", "Time for all nodes to join the cluster.", default=180_000, example="3min"
     )
     resources: int = field(
-        "duration", "Filesystems and virtual machines to start.", default=600_000, example="10min"
+        "duration", "Time for filesystems and VMs to start.", default=600_000, example="10min"
     )
     heartbeat: int = field(
-        "duration", "Next sign of life of a guest.", default=60_000, example="1min"
+        "duration", "Time for a guest's next heartbeat to arrive.", default=60_000, example="1min"
     )
     packages: int = field(
         "duration", "Time for a package installation or update.", default=3_600_000, example="1h"
     )
     reboot: int = field(
-        "duration", "A host to answer again after a reboot.", default=1_200_000, example="20min"
+        "duration",
+        "Time for a host to respond again after a reboot.",
+        default=1_200_000,
+        example="20min",
     )
     failover: int = field(
         "duration",
-        "A virtual machine to run again after the loss of its host.",
+        "Time for a VM to run again after its host has failed.",
         default=600_000,
         example="10min",
     )
@@ -176,23 +184,30 @@ class Deadlines:
 
 @vocabulary(frozen=True)
 class ClusterSpec:
-    """The whole pillar document below ``kvmha``.
+    """The top-level keys under ``kvmha``.
 
-    Once it is checked, VMs with ``state: absent`` are no longer in ``vms``, but in ``former_vms``.
+    Once it is checked, VMs with ``state: absent`` are no longer in ``vms``, but in
+    ``former_vms``.
     """
 
-    cluster: Cluster = field("object", "The cluster as a whole.", of=Cluster)
+    cluster: Cluster = field("object", "The cluster's identity.", of=Cluster)
     nodes: tuple[Node, ...] = field("object", "The KVM hosts of the cluster.", many=True, of=Node)
     fencing: Fencing = field(
         "object",
-        "Fencing: how a failed node is switched off before its VMs start elsewhere.",
+        "Fencing: how a failed node is powered off before its VMs start elsewhere.",
         of=Fencing,
     )
     corosync: Corosync = field(
-        "object", "The membership, and all of corosync.conf.", of=Corosync, default=Corosync
+        "object",
+        "Cluster membership and all other corosync.conf options.",
+        of=Corosync,
+        default=Corosync,
     )
     qdevice: Qdevice = field(
-        "object", "The server of the quorum device, and its removal.", of=Qdevice, default=Qdevice
+        "object",
+        "Quorum device: manage its qnetd server, or remove the device.",
+        of=Qdevice,
+        default=Qdevice,
     )
     storage: Storage = field(
         "object", "Shared storage for the virtual machines.", of=Storage, default=Storage
@@ -202,43 +217,45 @@ class ClusterSpec:
     )
     vms: tuple[Vm, ...] = field("object", "Virtual machines.", many=True, of=Vm, default=())
     tiers: tuple[Tier, ...] = field(
-        "object", "Applications that several VMs run.", many=True, of=Tier, default=()
+        "object", "Applications that span several VMs.", many=True, of=Tier, default=()
     )
     placement: Placement = field(
         "object",
-        "Where VMs run with regard to each other and to what hosts have.",
+        "Placement of VMs, relative to each other and according to host properties.",
         of=Placement,
         default=Placement,
     )
     drills: tuple[Drill, ...] = field(
-        "object", "Drills of one's own.", many=True, of=Drill, default=()
+        "object", "Custom failure drills.", many=True, of=Drill, default=()
     )
     time: Time = field("object", "Time synchronisation.", of=Time, default=Time)
     firewalld: bool = field(
         "boolean",
-        "Open the cluster's ports in firewalld, where it runs.",
+        "Open the cluster's ports on hosts that run firewalld.",
         default=True,
         example=True,
     )
     monitoring: Monitoring = field(
-        "object", "What Prometheus is told.", of=Monitoring, default=Monitoring
+        "object", "Metrics for Prometheus.", of=Monitoring, default=Monitoring
     )
     cib: Cib = field(
         "object",
-        "Pacemaker's configuration beyond what has a word of its own.",
+        "Additional Pacemaker configuration that no other key covers.",
         of=Cib,
         default=Cib,
     )
     unmanaged: str = unmanaged()
     agents: str = agents()
     consent: Consent = field(
-        "object", "What would otherwise be refused.", of=Consent, default=Consent
+        "object", "Permission to overwrite or adopt disks with data.", of=Consent, default=Consent
     )
     allow: str | Mapping[str, tuple[str, ...]] = permission(
-        "The worst that a run may do to what runs; `none`: what harms nobody is done all the same."
-        " For some VMs or nodes alone: `{resource_restart: [db1]}`."
+        "Highest disruption level that a run may cause. With `none`, harmless changes are still "
+        "applied. To allow a level only for certain VMs or nodes: `{resource_restart: [db1]}`."
     )
-    validate: Validate = field("object", "Test of a new cluster.", of=Validate, default=Validate)
+    validate: Validate = field(
+        "object", "Failover test for a new cluster.", of=Validate, default=Validate
+    )
     deadlines: Deadlines = field(
         "object",
         "How long a deployment waits before it reports what is missing.",
@@ -247,7 +264,7 @@ class ClusterSpec:
     )
     as_found: tuple[str, ...] = field(
         "text",
-        "Parts of an adopted cluster to which kvmha adds nothing of its own.",
+        "Parts of an adopted cluster to which kvmha does not add its own settings.",
         many=True,
         default=(),
         choices=tuple(AS_FOUND),
@@ -255,7 +272,7 @@ class ClusterSpec:
     )
     backups: int = field(
         "integer",
-        "Number of backups of the configuration that the master keeps.",
+        "Number of configuration backups that the master keeps.",
         default=200,
         minimum=10,
         example=500,
@@ -280,8 +297,8 @@ class ClusterSpec:
             if node.minion_id == minion:
                 return node.name
         raise KvmhaError(
-            f"minion {minion} is none of the cluster's nodes",
-            hint="name it under nodes, or say nodes[].minion",
+            f"minion {minion} is not a node of the cluster",
+            hint="add it to nodes, or set nodes[].minion",
         )
 
     def members_of(self, tier: str) -> list[Vm]:

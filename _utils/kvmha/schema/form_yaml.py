@@ -33,9 +33,11 @@ class _Loader(yaml.SafeLoader):
         """Return the next node with all below it."""
         line = self.peek_event().start_mark.line + 1  # type: ignore[no-untyped-call]
         if self.check_event(yaml.AliasEvent):
-            raise _invalid(f"line {line}: a form takes no aliases (*NAME)", "write it out again")
+            raise _invalid(
+                f"line {line}: aliases (*NAME) are not allowed in a form", "repeat the value"
+            )
         if self._depth == _DEPTH:
-            hint = "close each bracket, and see the pillar reference for what belongs where"
+            hint = "close all brackets, and check the structure against the pillar reference"
             raise _invalid(f"line {line}: more than {_DEPTH} levels deep", hint)
         self._depth += 1
         node = super().compose_node(parent, index)
@@ -48,15 +50,15 @@ class _Loader(yaml.SafeLoader):
             return super().construct_object(node, deep=deep)
         except (AttributeError, KeyError, ValueError):
             line = node.start_mark.line + 1
-            raise _invalid(f"line {line}: no such number or date", "put it into quotes") from None
+            raise _invalid(f"line {line}: invalid number or date", "put it in quotes") from None
 
     def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:
         """Return the mapping that ``node`` stands for."""
         known = set()
         for key in (key for key, _ in node.value if isinstance(key, yaml.ScalarNode)):
             if key.value in known:
-                message = f"line {key.start_mark.line + 1}: {key.value} is there already"
-                raise _invalid(message, "put what is below both under one of them")
+                message = f"line {key.start_mark.line + 1}: {key.value} is a duplicate key"
+                raise _invalid(message, "merge the two into one key")
             known.add(key.value)
         return super().construct_mapping(node, deep=deep)
 
@@ -77,7 +79,7 @@ def merge(document: Mapping[str, Any]) -> Mapping[str, Any]:
     combined: Mapping[str, Any] = _merge_values(fields, _parse(str(text)))
     if "nodes" in fields and _members(combined) != _members(fields):
         hint = "use the form's own fields for the cluster's name and its nodes"
-        raise _invalid("names another cluster, or other nodes, than the form", hint)
+        raise _invalid("sets a cluster name or nodes that differ from the form", hint)
     return {**combined, KEY: ""}
 
 
@@ -88,7 +90,7 @@ def _parse(text: str) -> Mapping[str, Any]:
         mark = getattr(error, "problem_mark", None)
         where = f"line {mark.line + 1}: " if mark else ""
         why = getattr(error, "problem", None) or "has a character that YAML does not allow"
-        hint = "indent with blanks, as in a pillar"
+        hint = "indent with spaces, as in a pillar"
         if mark and any(map(_JINJA.search, text.splitlines()[mark.line : mark.line + 1])):
             hint = "write the value itself: a form is not rendered by Jinja"
         raise _invalid(f"is not YAML: {where}{why}", hint) from None
@@ -98,7 +100,7 @@ def _parse(text: str) -> Mapping[str, Any]:
         return {}
     if not isinstance(data, Mapping):
         hint = "for example: placement: {apart: [{vms: [db1, ap1]}]}"
-        raise _invalid("has no keys of the pillar", hint)
+        raise _invalid("contains no pillar keys", hint)
     return data
 
 

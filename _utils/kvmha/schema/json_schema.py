@@ -37,7 +37,7 @@ def json_schema(cls: type = ClusterSpec) -> Schema:
         "required": ["kvmha"],
         "$defs": {
             **{inner.__name__: _object(inner) for inner in classes_of(cls)},
-            _EMPTY: {"description": "Left empty: its default.", "enum": ["", None]},
+            _EMPTY: {"description": "An empty value selects the default.", "enum": ["", None]},
         },
     }
 

@@ -80,7 +80,7 @@ def described(value: Any, meta: Meta | None = None) -> str:
     if isinstance(value, bool) or (meta and meta.is_quotable):
         return f"{value!r}" if isinstance(value, (str, int, float)) else f"'{value}'"
     if isinstance(value, str):
-        return f"a text of {len(value)} characters"
+        return f"a string of {len(value)} characters"
     return "a number" if isinstance(value, (int, float)) else "a date"
 
 
@@ -94,8 +94,8 @@ def one_line(text: str) -> str:
         return text
     for char in text:
         if char != " " and unicodedata.category(char) in _HIDDEN:
-            hint = "type it on one line, with plain blanks"
-            raise Unreadable(f"holds {_character(char)}", hint, "HIDDEN_CHARACTER")
+            hint = "type it on one line, with ordinary spaces"
+            raise Unreadable(f"contains {_character(char)}", hint, "HIDDEN_CHARACTER")
     return text
 
 
@@ -110,10 +110,10 @@ def _no_choice(value: Any, meta: Meta) -> Unreadable:
     """Return the mistake of a value that is none of its field's words; quotes do not help it."""
     text = ("yes" if value else "no") if isinstance(value, bool) else str(value)
     listed, description = ", ".join(meta.choices), described(value, meta)
-    message = f"wanted one of {listed}, found {description}"
+    message = f"expected one of {listed}, found {description}"
     if isinstance(value, str):
-        message = f"{description} is none of {listed}"
-    hint = values.nearest(text, meta.choices) or "write one of them"
+        message = f"{description} is not one of {listed}"
+    hint = values.nearest(text, meta.choices) or "use one of these values"
     return Unreadable(message, hint, "NOT_A_CHOICE")
 
 
@@ -125,7 +125,7 @@ def _no_text(value: Any, meta: Meta, expected: str = "text") -> Unreadable:
     """
     if meta.choices:
         return _no_choice(value, meta)
-    message = f"wanted {expected}, found {described(value, meta)}"
+    message = f"expected {expected}, found {described(value, meta)}"
     if _is_compound(value) or meta.kind in ("address", "path", "device") or ":" in meta.xml:
         return Unreadable(message, example(meta))
     return Unreadable(message, _QUOTES, UNQUOTED)
@@ -147,12 +147,12 @@ def _read_word(value: Any, meta: Meta) -> str:
         value = int(value)
     lost = isinstance(value, float) and (abs(value) >= _EXACT or not math.isfinite(value))
     if lost or not isinstance(value, (str, int, float)):
-        raise _no_text(value, meta, "one value")
+        raise _no_text(value, meta, "a single value")
     text = _fit_for_xml(str(value))
     if not (meta.xml or meta.lines):
         text = one_line(text.strip())
     if ":" in meta.xml and text.count(":") not in (1, 2):
-        raise Unreadable("is no agent", example(meta), "BAD_AGENT")
+        raise Unreadable("is not a valid agent name", example(meta), "BAD_AGENT")
     return text
 
 
@@ -180,7 +180,7 @@ def _is_compound(value: Any) -> bool:
 
 def _fit_for_xml(text: str) -> str:
     if bad := _NOT_XML.search(text):
-        raise Unreadable(f"holds {bad[0]!r}, which XML cannot say", "take it out")
+        raise Unreadable(f"contains {bad[0]!r}, which XML does not allow", "remove it")
     return text
 
 
@@ -188,12 +188,12 @@ def _read_name(value: Any, meta: Meta) -> str:
     text = _read_text(value, meta)
     foreign = next((char for char in text if char.isalnum() and not char.isascii()), "")
     if foreign:
-        hint = "type it again with letters from a to z and digits"
-        raise Unreadable(f"{text!r} holds {_character(foreign)}", hint, "BAD_NAME")
+        hint = "retype it with ASCII letters and digits"
+        raise Unreadable(f"{text!r} contains {_character(foreign)}", hint, "BAD_NAME")
     if not _NAME.match(text):
         raise Unreadable(
             f"{text!r} cannot be part of an id in Pacemaker's configuration",
-            "letters, digits, '.', '-' and '_', first a letter or digit",
+            "use letters, digits, '.', '-' and '_', and start with a letter or digit",
             "BAD_NAME",
         )
     return text
@@ -202,7 +202,7 @@ def _read_name(value: Any, meta: Meta) -> str:
 def _read_integer(value: Any, meta: Meta) -> int:
     whole = not isinstance(value, bool) and isinstance(value, (int, float, str))
     if not whole or not _WHOLE.match(str(value).strip()):
-        raise Unreadable(f"wanted a whole number, found {described(value, meta)}", example(meta))
+        raise Unreadable(f"expected an integer, found {described(value, meta)}", example(meta))
     return _within(int(str(value).strip().partition(".")[0]), meta)
 
 
@@ -211,7 +211,7 @@ def _read_boolean(value: Any, meta: Meta) -> bool:
         return values.boolean(value)
     except ValueError:
         raise Unreadable(
-            f"wanted true or false, found {described(value, meta)}", "write true or false"
+            f"expected true or false, found {described(value, meta)}", "write true or false"
         ) from None
 
 
@@ -224,10 +224,10 @@ def _read_duration(value: Any, meta: Meta) -> int:
         hint = _with_unit(text.strip(), meta) or example(meta)
         raise Unreadable(f"{text!r} has no unit", hint, "BAD_DURATION") from None
     except ValueError:
-        message = f"wanted a duration, found {described(value, meta)}"
+        message = f"expected a duration, found {described(value, meta)}"
         raise Unreadable(message, example(meta), "BAD_DURATION") from None
     if ms <= 0 and meta.minimum != 0:
-        raise Unreadable(f"{value!r} is no time at all", example(meta), "OUT_OF_RANGE")
+        raise Unreadable(f"{value!r} is not a positive duration", example(meta), "OUT_OF_RANGE")
     return _within(ms, meta, values.duration)
 
 
@@ -252,10 +252,10 @@ def _read_size(value: Any, meta: Meta) -> int:
     try:
         size = values.size_bytes(value)
     except ValueError:
-        message = f"wanted a size with its unit, found {described(value, meta)}"
+        message = f"expected a size with a unit, found {described(value, meta)}"
         raise Unreadable(message, example(meta), "BAD_SIZE") from None
     if size <= 0:
-        raise Unreadable(f"{value!r} is no room at all", example(meta), "OUT_OF_RANGE")
+        raise Unreadable(f"{value!r} is not a positive size", example(meta), "OUT_OF_RANGE")
     return _within(size, meta)
 
 
@@ -264,16 +264,16 @@ def _read_address(value: Any, meta: Meta) -> str:
         return str(ipaddress.ip_address(_read_text(value, meta)))
     except ValueError:
         bare = str(value).partition("/")[0]
-        hint = f"without the prefix length: {bare}" if "/" in str(value) else example(meta)
-        raise Unreadable(f"{value!r} is no IP address", hint, "BAD_ADDRESS") from None
+        hint = f"omit the prefix length: {bare}" if "/" in str(value) else example(meta)
+        raise Unreadable(f"{value!r} is not an IP address", hint, "BAD_ADDRESS") from None
 
 
 def _read_path(value: Any, meta: Meta) -> str:
     text = _read_text(value, meta)
     if not text.startswith("/") or ".." in text.split("/") or re.search(r"[\s;]", text):
         raise Unreadable(
-            f"{text!r} is no absolute path",
-            f"begin with '/', without '..', blanks and ';'; {example(meta)}".rstrip("; "),
+            f"{text!r} is not an absolute path",
+            f"start with '/', and avoid '..', spaces and ';'; {example(meta)}".rstrip("; "),
             "BAD_PATH",
         )
     return re.sub(r"/(\.?/)+", "/", f"{text}/").rstrip("/") or "/"
@@ -281,20 +281,20 @@ def _read_path(value: Any, meta: Meta) -> str:
 
 def _read_scalars(value: Any, meta: Meta) -> dict[str, str | int | bool]:
     if not isinstance(value, Mapping):
-        raise Unreadable(f"wanted a mapping, found {described(value)}", example(meta))
+        raise Unreadable(f"expected a mapping, found {described(value)}", example(meta))
     scalars: dict[str, str | int | bool] = {}
     for key, item in value.items():
         if isinstance(item, float) and math.isfinite(item) and abs(item) < _EXACT:
             item = int(item) if item.is_integer() else str(item)  # noqa: PLW2901
         if not isinstance(item, (str, int)):
             hint = example(meta) if _is_compound(item) else _QUOTES
-            message = f"{key} has to be text, number or boolean, not {described(item)}"
+            message = f"{key} must be a string, number or boolean, not {described(item)}"
             raise Unreadable(message, hint)
         if not isinstance(key, (str, int)) or isinstance(key, bool):
-            raise Unreadable(f"the key {key} is no text", _QUOTES)
+            raise Unreadable(f"the key {key} is not a string", _QUOTES)
         if meta.xml.endswith(("@*", "*#")) and not _ATTRIBUTE.match(str(key)):
             part = "element" if meta.xml.endswith("#") else "attribute"
-            raise Unreadable(f"{key!r} is no name of an XML {part}", example(meta))
+            raise Unreadable(f"{key!r} is not a valid XML {part} name", example(meta))
         for text in (str(key), str(item)):
             _fit_for_place(text, meta)
         scalars[str(key)] = item
@@ -327,7 +327,7 @@ def _read_permission(value: Any, meta: Meta) -> str | dict[str, tuple[str, ...]]
         if level not in meta.choices:
             raise _no_choice(level, meta)
         if not is_list(names) or not all(isinstance(name, str) for name in names):
-            raise Unreadable(f"{level}: wanted a list of names", f"{level}: [db1]")
+            raise Unreadable(f"{level}: expected a list of names", f"{level}: [db1]")
     return {str(level): tuple(names) for level, names in value.items()}
 
 

@@ -16,7 +16,7 @@ def unmanaged() -> Any:
     """Return the field ``unmanaged``, which every document may have."""
     return field(
         "text",
-        "What to do with settings of corosync and Pacemaker that are not described here.",
+        "How to treat corosync and Pacemaker settings that are not in the pillar.",
         default="report",
         choices=("keep", "report", "remove"),
         example="report",
@@ -27,7 +27,7 @@ def agents() -> Any:
     """Return the field ``agents``, which every document may have."""
     return field(
         "text",
-        "What follows when agents that are installed would not take a parameter.",
+        "How to treat a parameter that the installed agent does not accept.",
         default="refuse",
         choices=("refuse", "report"),
         example="refuse",
@@ -36,10 +36,10 @@ def agents() -> Any:
 
 @vocabulary(frozen=True)
 class ClusterPart:
-    """The words of corosync and Pacemaker without a cluster of ours around them."""
+    """Settings for corosync and Pacemaker alone, without nodes, storage or VMs."""
 
     corosync: CorosyncPart = field(
-        "object", "corosync.conf, without defaults of ours.", of=CorosyncPart, default=CorosyncPart
+        "object", "corosync.conf, without kvmha's defaults.", of=CorosyncPart, default=CorosyncPart
     )
     cib: Cib = field("object", "Pacemaker's configuration.", of=Cib, default=Cib)
     unmanaged: str = unmanaged()

@@ -24,7 +24,7 @@ def hint(key: str, names: Sequence[str], place: str, root: type) -> tuple[str, s
     """
     normalized = key.lower().replace("-", "_")
     if normalized.startswith(_BESIDE):
-        return f"move it out of kvmha: {key} stands beside it, at the top of the pillar", ""
+        return f"move it out of kvmha: {key} is a top-level pillar key", ""
     close = difflib.get_close_matches(normalized, names, n=1, cutoff=_SLIP)
     if not close:
         if elsewhere := _nearest_place(normalized, place, root):
@@ -32,7 +32,7 @@ def hint(key: str, names: Sequence[str], place: str, root: type) -> tuple[str, s
         close = difflib.get_close_matches(normalized, names, n=1)
     if close:
         return f"did you mean {close[0]!r}?", close[0]
-    return f"known are {', '.join(names)}", ""
+    return f"valid keys: {', '.join(names)}", ""
 
 
 @functools.cache
@@ -68,8 +68,8 @@ def hint_for_items(value: Any, place: str, root: type) -> str:
 def _way_to(target: str, place: str) -> str:
     """Return where to write a key; ``consent`` alone would not say that this is the top."""
     if "." in target or not place:
-        return f"write it at {target}"
-    return f"write {target} directly below kvmha, beside {re.split(r'[.[]', place)[0]}"
+        return f"move it to {target}"
+    return f"put {target} directly under kvmha, next to {re.split('[.[]', place)[0]}"
 
 
 def _nearest_place(key: str, place: str, root: type) -> str:

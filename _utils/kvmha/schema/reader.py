@@ -65,12 +65,12 @@ class Reader:
     def object(self, cls: type, data: Any, place: str) -> Any:
         """Return ``data`` as a ``cls``."""
         if not isinstance(data, Mapping):
-            message = f"wanted a mapping, found {kinds.described(data)}"
+            message = f"expected a mapping, found {kinds.described(data)}"
             keys = ", ".join(name for name, _ in fields_of(cls))
             self._fail(place, data, message, f"its keys are {keys}", "WRONG_KIND")
             return self._blank(cls, place)
         if place.count(".") > _DEEPEST:
-            self._fail(place, None, "is nested too deep", "no cluster needs that", "TOO_DEEP")
+            self._fail(place, None, "is nested too deeply", "reduce the nesting", "TOO_DEEP")
             return self._blank(cls, place)
         values: dict[str, Any] = {}
         misspelt = self._unknown_keys(cls, data, place)
@@ -99,8 +99,8 @@ class Reader:
         key, of_kind = next((name, field) for name, field in fields_of(cls) if field.choices)
         kind = data.get(key) or cls.__dataclass_fields__[key].default  # type: ignore[attr-defined]
         if kind not in meta.only and kind in of_kind.choices:
-            hint = f"it belongs to the {key} {' or '.join(meta.only)}"
-            self._fail(place, None, f"does not go with the {key} {kind}", hint, "WRONG_FOR_KIND")
+            hint = f"it applies only to {key} {' or '.join(meta.only)}"
+            self._fail(place, None, f"is not valid for {key} {kind}", hint, "WRONG_FOR_KIND")
             self.unread.add(_pattern(f"{place.rpartition('.')[0]}.{key}"))
 
     def _read_field(self, value: Any, meta: Meta, place: str) -> Any:
@@ -109,7 +109,7 @@ class Reader:
         if not meta.many:
             return self._read_item(value, meta, place)
         if not kinds.is_list(value):
-            message = f"wanted a list, found {kinds.described(value, meta)}"
+            message = f"expected a list, found {kinds.described(value, meta)}"
             hint = "begin items with '- '"
             if meta.is_quotable and not isinstance(value, Mapping):
                 hint = f"write [{value}]"
@@ -140,7 +140,7 @@ class Reader:
         if inner is not None:
             return self.object(inner, value, place)
         if value is None or (value == "" and not meta.blank):
-            self._fail(place, value, "is empty", "fill it in or take it out", "MISSING")
+            self._fail(place, value, "is empty", "set a value or remove it", "MISSING")
         elif kinds.is_masked(value):
             self._fail(place, kinds.MASK, "", "", "")
         else:
@@ -162,7 +162,7 @@ class Reader:
             meant.add(name)
             shown = str(key) or "''"
             where = f"{place}.{shown}" if place else shown
-            self.problems.append(Problem(where, "is no known key", hint, "UNKNOWN_KEY"))
+            self.problems.append(Problem(where, "is not a known key", hint, "UNKNOWN_KEY"))
         return meant
 
     def _stand_in(self, meta: Meta, place: str, *, of_list: bool = True) -> Any:
@@ -245,12 +245,12 @@ def _field_hint(meta: Meta) -> str:
 def _left_empty(place: str, meta: Meta) -> Problem:
     """Return the warning for an empty key; some fields say in their text what ``none`` means."""
     if not meta.many:
-        hint = "indent its keys further than itself, or take it out"
-        return Problem(place, "is empty, and counts as left out", hint, "LEFT_EMPTY")
+        hint = "indent its keys under it, or remove it"
+        return Problem(place, "is empty, and is ignored", hint, "LEFT_EMPTY")
     meaning = meta.doc.partition("none: ")[2].rstrip(".")
     message = f"is empty, which means none{': ' * bool(meaning)}{meaning}"
     name = place.rpartition(".")[2]
-    steps = (f"write {name}: [] if that is meant, else fill it in", kinds.example(meta))
+    steps = (f"write {name}: [] if that is intended, otherwise add items", kinds.example(meta))
     return Problem(place, message, ", ".join(filter(None, steps)), "LEFT_EMPTY")
 
 
@@ -259,7 +259,7 @@ def masked_problem(places: list[str]) -> Problem:
     more = f", as are {len(places) - 1} more values" if len(places) > 1 else ""
     return Problem(
         places[0],
-        f"is masked by Salt{more}: pillar.get of Salt 3008 returns stars",
+        f"is masked by Salt{more}: pillar.get returns asterisks in Salt 3008",
         "read the spec from __pillar__['kvmha'], or in SLS from pillar['kvmha'] | json",
         "MASKED",
     )

@@ -35,7 +35,7 @@ def known(name: str, names: Iterable[str]) -> str:
     """Return a hint about ``name``, which is none of ``names``: the nearest, or all of them."""
     listed = list(names)
     close = difflib.get_close_matches(name, listed, n=1)
-    return f"did you mean {close[0]!r}?" if close else f"known are {', '.join(listed) or 'none'}"
+    return f"did you mean {close[0]!r}?" if close else f"known names: {', '.join(listed) or 'none'}"
 
 
 def sbd_devices(spec: ClusterSpec) -> Iterator[tuple[str, str]]:

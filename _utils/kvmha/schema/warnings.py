@@ -26,7 +26,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
 def _single_node(spec: ClusterSpec) -> Iterator[Problem]:
     if len(spec.nodes) == 1:
         message = "with one node, no VM survives the loss of its host"
-        yield Problem("nodes", message, "add a second one", "NODES_TOO_FEW")
+        yield Problem("nodes", message, "add a second node", "NODES_TOO_FEW")
 
 
 def _names(spec: ClusterSpec) -> Iterator[Problem]:
@@ -36,10 +36,10 @@ def _names(spec: ClusterSpec) -> Iterator[Problem]:
     """
     for place, path in devices(spec):
         if is_unstable(path):
-            message = f"{path} can be another disk on the next node or boot"
+            message = f"{path} may refer to a different disk on another node or after a reboot"
             yield Problem(place, message, "use its /dev/disk/by-id/ name", "DEVICE_UNSTABLE")
         elif _FRIENDLY.match(path):
-            message = f"{path} is counted by each node for itself: another disk on the next"
+            message = f"{path} is numbered per node, and may be a different disk on another node"
             hint = "give the disk a name in storage.multipath.aliases"
             yield Problem(place, message, hint, "DEVICE_COUNTED")
 
@@ -49,8 +49,8 @@ def _consent(spec: ClusterSpec) -> Iterator[Problem]:
     for key, entries in vars(spec.consent).items():
         for index, entry in enumerate(entries):
             if len(entry.split()) == 1:
-                message = f"{entry} is only a name, and the disk of that name may change"
-                hint = "run without it: the refusal prints what to write, with the disk's content"
+                message = f"{entry} has no effect: consent must also identify the disk's content"
+                hint = "remove the entry and run again: the error message shows the complete entry"
                 place = f"consent.{key}[{index}]"
                 yield Problem(place, message, hint, "CONSENT_WITHOUT_CONTENT")
 
@@ -60,8 +60,8 @@ def _paths(spec: ClusterSpec) -> Iterator[Problem]:
         return
     for index, target in enumerate(spec.storage.iscsi.targets):
         if len(target.portals) > 1:
-            message = f"{len(target.portals)} paths, and no multipath that makes one disk of them"
-            hint = "say something under storage.multipath, for example its aliases"
+            message = f"has {len(target.portals)} paths, but multipath is not configured"
+            hint = "configure storage.multipath, for example its aliases"
             place = f"storage.iscsi.targets[{index}].portals"
             yield Problem(place, message, hint, "PATHS_UNJOINED")
 
@@ -75,8 +75,11 @@ def _stops(spec: ClusterSpec) -> Iterator[Problem]:
     for index, vm in enumerate(spec.vms):
         asked = vm.monitor is not None and vm.monitor.guest_agent
         if asked and vm.stop_timeout < _STOP_WITH_AGENT and not vm.params.get("force_stop"):
-            message = f"{duration(vm.stop_timeout)} can be too short where the guest agent hangs"
-            hint = f"at least {duration(_STOP_WITH_AGENT)}: a stop that is late has the host fenced"
+            message = f"{duration(vm.stop_timeout)} may be too short if the guest agent hangs"
+            hint = (
+                f"set at least {duration(_STOP_WITH_AGENT)}: if the stop times out, the host is "
+                "fenced"
+            )
             yield Problem(f"vms[{index}].stop_timeout", message, hint, "STOP_SHORT_FOR_AGENT")
 
 
@@ -85,5 +88,5 @@ def _times(spec: ClusterSpec) -> Iterator[Problem]:
     for place, time, meta in of_kind(spec, "duration"):
         usual = usual_time(meta)
         if time >= _LONG * usual or time * _SHORT <= usual:
-            message = f"{duration(time)} is far from the {duration(usual)} that are usual here"
-            yield Problem(place, message, "look at its unit: ms, s, min or h", "TIME_UNUSUAL")
+            message = f"{duration(time)} is far from the typical value of {duration(usual)}"
+            yield Problem(place, message, "check the unit: ms, s, min or h", "TIME_UNUSUAL")

@@ -146,7 +146,7 @@ class Reader:
         if field.meta.many:
             return self.many(field, items)
         if len(items) > 1:
-            self.fail(children[1], "stands there twice")
+            self.fail(children[1], "occurs twice")
         return items[0] if items else None
 
     def _own(self, field: Field, element: Any, attributes: dict[str, str]) -> Any:

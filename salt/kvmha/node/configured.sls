@@ -1,40 +1,40 @@
 # Everything a node needs before the cluster starts on it. The first node also writes SBD's header.
 {%- set layout = salt["kvmha.layout"]() %}
 
-Nodes know each other by name:
+The hosts file lists all nodes:
   kvmha.names_managed: []
 
-The clock follows the time servers:
+Time servers are configured:
   kvmha.time_managed: []
 
-The firewall lets the nodes speak:
+The firewall allows cluster traffic:
   kvmha.firewall_managed: []
 
 {%- if layout.san %}
 
-Disks with several paths are one disk:
+Multipath is configured:
   multipath.managed: []
 
-The SAN's targets are logged in:
+iSCSI sessions are established:
   iscsi.logged_in: []
 
-The SAN's disks are there:
+SAN disks are present:
   kvmha.disks_present: []
 
 {%- endif %}
 
-LUNs that have grown are seen in their size:
+Resized LUNs are rescanned:
   libvirt_disk.rescanned: []
 
-corosync knows the cluster:
+corosync is configured:
   corosync.managed: []
 
-corosync shares the cluster's key:
+The corosync key is installed:
   corosync.authkey_managed: []
 
 {%- if layout.first and not layout.awaited %}
 
-SBD's disks carry its header:
+SBD disks are initialized:
   sbd.initialized: []
 
 {%- endif %}
@@ -44,28 +44,28 @@ SBD is ready to start with the cluster:
 
 {%- if layout.volume_groups %}
 
-LVM locks what the nodes share:
+LVM is configured for shared locking:
   clvm.configured: []
 
 {%- endif %}
 {%- if layout.ocfs2 == "o2cb" %}
 
-OCFS2's own cluster is described:
+The O2CB cluster is configured:
   o2cb.managed: []
 
-OCFS2's own cluster is online:
+The O2CB cluster is online:
   o2cb.online:
     - require:
-      - o2cb: OCFS2's own cluster is described
+      - o2cb: The O2CB cluster is configured
 
 {%- elif layout.ocfs2 %}
 
-OCFS2 talks to Pacemaker:
+OCFS2 uses the Pacemaker stack:
   ocfs2.stack_ready: []
 
 {%- endif %}
 
-libvirt leaves virtual machines to the cluster:
+libvirt is configured for the cluster:
   libvirt_domain.host_managed: []
 
 {%- for each in layout.libvirt %}
@@ -74,12 +74,12 @@ libvirt's {{ each.kind }} {{ each.name }} is {{ each.state }}:
   libvirt_domain.{{ each.kind }}_{{ each.state }}:
     - {{ each.kind }}: {{ each.name | json }}
     - require:
-      - libvirt_domain: libvirt leaves virtual machines to the cluster
+      - libvirt_domain: libvirt is configured for the cluster
 
 {%- endfor %}
 
-Nodes may send each other virtual machines:
+Live migration is configured:
   libvirt_migration.ready: []
 
-Prometheus finds the cluster's figures:
+Prometheus metrics are configured:
   kvmha_metrics.managed: []

@@ -1,3 +1,3 @@
 # On every node, for the VMs that run there.
-Disks of running VMs have their place and size:
+Disks of running VMs are up to date:
   libvirt_disk.current: []

@@ -2,7 +2,7 @@ Pacemaker fences nodes that fail:
   pacemaker.configured:
     - part: fencing
 
-Pacemaker and SBD know no former nodes:
+Former nodes are removed from Pacemaker and SBD:
   kvmha_maintenance.nodes_forgotten:
     - require:
       - pacemaker: Pacemaker fences nodes that fail

@@ -48,7 +48,7 @@ SBD's disks are prepared:
 {%- endif %}
 
 extend:
-  Disks of running VMs have their place and size:
+  Disks of running VMs are up to date:
     libvirt_disk:
       - require:
         - sls: kvmha.node.running
@@ -61,13 +61,13 @@ extend:
       - require:
         - sls: kvmha.node.configured
 {%- if layout.volume_groups %}
-  Volumes in use have their size:
+  Active volumes are refreshed:
     clvm:
       - require:
         - sls: kvmha.node.running
 {%- endif %}
 {%- if layout.moves == "ssh" %}
-  Nodes know each other's keys:
+  Migration keys are authorized:
     libvirt_migration:
       - require:
         - kvmha: All nodes have joined the new cluster
@@ -96,7 +96,7 @@ extend:
       - require:
         - sls: kvmha.node.fencing
 {%- if layout.lockspace %}
-  Leases of disks have their place:
+  The virtlockd lockspace exists:
     virtlockd:
       - require:
         - sls: kvmha.node.storage

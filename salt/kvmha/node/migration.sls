@@ -1,3 +1,3 @@
 # Once more when the public keys of all nodes are known.
-Nodes know each other's keys:
+Migration keys are authorized:
   libvirt_migration.ready: []

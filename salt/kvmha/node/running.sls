@@ -1,7 +1,7 @@
 The cluster runs on this node:
   kvmha.services_running: []
 
-corosync runs as its file says:
+corosync has loaded its configuration:
   corosync.reloaded:
     - require:
       - kvmha: The cluster runs on this node

@@ -21,7 +21,7 @@ Volume group {{ group }} is on its disks:
 {%- endfor %}
 {%- for volume in layout.volumes %}
 
-Volume {{ volume }} is there:
+Volume {{ volume }} exists:
   clvm.lv_present:
     - lv: {{ volume | json }}
     - require:

@@ -3,7 +3,7 @@
 
 {%- if layout.lockspace %}
 
-Leases of disks have their place:
+The virtlockd lockspace exists:
   virtlockd.lockspace_made:
     - require_in:
       - pacemaker: Pacemaker runs the virtual machines
@@ -34,7 +34,7 @@ VM {{ vm }} is out of the cluster:
 {%- endfor %}
 {%- for volume in layout.former_volumes %}
 
-Volume {{ volume }} is gone:
+Volume {{ volume }} is removed:
   clvm.lv_absent:
     - lv: {{ volume | json }}
     - require:

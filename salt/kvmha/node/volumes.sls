@@ -1,3 +1,3 @@
 # On every node: volumes that have grown are seen in their size by the nodes that use them.
-Volumes in use have their size:
+Active volumes are refreshed:
   clvm.sizes_current: []

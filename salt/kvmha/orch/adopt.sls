@@ -1,7 +1,7 @@
 # An existing libvirt VM is taken under the cluster: salt-run kvmha.adopt_vm.
 {%- set adopt = pillar.get("kvmha_adopt", {}) %}
 
-The VM {{ adopt.get("vm", "") }} is the cluster's:
+The VM {{ adopt.get("vm", "") }} is adopted:
   kvmha_adopt.adopted:
     - vm: {{ adopt.get("vm", "") | json }}
     - node: {{ adopt.get("node", "") | json }}

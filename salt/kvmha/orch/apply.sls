@@ -22,7 +22,7 @@ corosync has a key:
 "Stage: packages":
   kvmha.stage:
     - name: packages
-    - text: installing what is missing
+    - text: installing missing packages
     - require:
       - kvmha: corosync has a key
 
@@ -37,11 +37,11 @@ Packages are on all nodes:
 "Stage: configuration":
   kvmha.stage:
     - name: configuration
-    - text: names, time, disks of the SAN, corosync and its key, SBD, libvirt
+    - text: host names, time, SAN disks, corosync and its key, SBD, libvirt
     - require:
       - kvmha: Packages are on all nodes
 
-The nodes may ask their qnetd server:
+All nodes have a qdevice certificate:
   kvmha_maintenance.qdevice_certified:
     - require:
       - kvmha: "Stage: configuration"
@@ -49,7 +49,7 @@ The nodes may ask their qnetd server:
 Cluster-wide settings are changed on all nodes at once:
   kvmha_maintenance.changed_together:
     - require:
-      - kvmha_maintenance: The nodes may ask their qnetd server
+      - kvmha_maintenance: All nodes have a qdevice certificate
 
 All nodes are configured:
   kvmha.states_applied:
@@ -111,7 +111,7 @@ Pacemaker can fence:
     - require:
       - kvmha: "Stage: fencing"
 
-Fencing answers:
+Fencing is ready:
   kvmha.gate:
     - gate: fencing
     - require:
@@ -122,7 +122,7 @@ Fencing answers:
     - name: storage
     - text: the shared filesystems and their locks
     - require:
-      - kvmha: Fencing answers
+      - kvmha: Fencing is ready
 
 Shared filesystems are in the cluster:
   kvmha.states_applied:
@@ -133,7 +133,7 @@ Shared filesystems are in the cluster:
 
 {%- if layout.volume_groups %}
 
-Volumes have their size on every node:
+Volumes are refreshed on all nodes:
   kvmha.states_applied:
     - minions: {{ nodes }}
     - sls: kvmha.node.volumes
@@ -176,7 +176,7 @@ Nodes trust each other's keys:
 {%- endif %}
 {%- if layout.moves %}
 
-Virtual machines may come to every node:
+Virtual machines can migrate to every node:
   kvmha.migration_possible:
     - require:
 {%- if layout.moves == "ssh" %}
@@ -193,7 +193,7 @@ Virtual machines are in the cluster:
     - pillar: {{ allowed }}
     - require:
 {%- if layout.moves %}
-      - kvmha: Virtual machines may come to every node
+      - kvmha: Virtual machines can migrate to every node
 {%- else %}
       - kvmha: "Stage: vms"
 {%- endif %}
@@ -207,7 +207,7 @@ Disks of running VMs have moved and grown:
     - require:
       - kvmha: Virtual machines are in the cluster
 
-Each virtual machine runs once:
+Each virtual machine runs on one node:
   kvmha.gate:
     - gate: vms
     - require:
@@ -216,9 +216,9 @@ Each virtual machine runs once:
 "Stage: validation":
   kvmha.stage:
     - name: validation
-    - text: reading back what each node wrote, listening for heartbeats
+    - text: checking shared storage and guest heartbeats
     - require:
-      - kvmha: Each virtual machine runs once
+      - kvmha: Each virtual machine runs on one node
 
 The cluster is validated:
   kvmha.validated:
@@ -236,7 +236,7 @@ The result is backed up:
 "Stage: failover":
   kvmha.stage:
     - name: failover
-    - text: whether a virtual machine was seen to survive the loss of its host
+    - text: checking that a virtual machine survives the loss of its host
     - require:
       - kvmha_backup: The result is backed up
 

@@ -15,7 +15,7 @@ The pillar describes a cluster:
 "Stage: plan":
   kvmha.stage:
     - name: plan
-    - text: asking all nodes what is to be done
+    - text: collecting the changes from all nodes
     - require:
       - kvmha: The pillar describes a cluster
 

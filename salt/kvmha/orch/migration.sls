@@ -3,7 +3,7 @@
 The pillar describes a cluster:
   kvmha.spec_valid: []
 
-Virtual machines may come to every node:
+Virtual machines can migrate to every node:
   kvmha.migration_possible:
     - require:
       - kvmha: The pillar describes a cluster

@@ -160,7 +160,7 @@ def test_a_program_that_is_followed_fails_like_any_other():
     with pytest.raises(CommandFailed, match=r"exited with 3: no luck"):
         Runner().follow(["sh", "-c", "echo no luck >&2; exit 3"], print, timeout=5)
     began = time.monotonic()
-    with pytest.raises(CommandFailed, match="did not end in time"):
+    with pytest.raises(CommandFailed, match="timed out"):
         Runner().follow(["sleep", "60"], print, timeout=0.3)
     assert time.monotonic() - began < 10
     with pytest.raises(CommandFailed):

@@ -138,7 +138,7 @@ def test_a_world_that_moved_between_plan_and_apply_is_planned_again():
 
     ret = converge("it", plan=world.plan, apply=apply, test=False, allow="reload")
     assert ret["result"] is True
-    assert ret["comment"].startswith("Somebody changed something after the plan, so it was made")
+    assert ret["comment"].startswith("The configuration changed after planning, so the plan")
     moves = itertools.count(5)
     world = World()
     ret = converge("it", plan=world.plan, apply=apply, test=False, allow="reload")

@@ -17,14 +17,14 @@ def test_a_problem_says_place_message_hint_and_code():
 
 def test_invalid_input_lists_all_problems_in_order():
     error = InvalidInput("pillar kvmha", [Problem("b", "x"), Problem("a", "y")])
-    assert str(error) == "pillar kvmha has 2 mistakes:\n  b: x\n  a: y"
-    assert str(InvalidInput("it", [Problem("a", "y")])) == "it has 1 mistake:\n  a: y"
+    assert str(error) == "pillar kvmha has 2 errors:\n  b: x\n  a: y"
+    assert str(InvalidInput("it", [Problem("a", "y")])) == "it has 1 error:\n  a: y"
 
 
 def test_a_failed_command_quotes_the_tool():
     error = CommandFailed(["sbd", "-d", "/dev/x", "list"], 1, " no header \n", hint="initialise it")
     assert str(error) == ("'sbd -d /dev/x list' exited with 1: no header (hint: initialise it)")
-    assert "did not end in time" in str(CommandFailed(["sleep"], None, ""))
+    assert "timed out" in str(CommandFailed(["sleep"], None, ""))
 
 
 def test_a_users_error_reaches_salt_as_one_message_without_cause():

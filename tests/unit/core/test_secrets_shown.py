@@ -70,7 +70,7 @@ def test_a_password_within_a_parameter_is_warned_of(example, changed):
     share = {"id": "share", "agent": "ocf:heartbeat:Filesystem", "params": params}
     (warning,) = inline_secrets.warnings(load(changed(example("lab"), {"cib.resources": [share]})))
     assert warning.place.endswith(".options")
-    assert "say secret:NAME here" in warning.hint and "hunter2" not in str(warning)
+    assert "use secret:NAME here" in warning.hint and "hunter2" not in str(warning)
 
 
 @check_all(

@@ -29,7 +29,7 @@ def test_durations_are_read_with_their_unit(text, expected):
 
 @check_all("text", ["5", 5, "soon", "", "5 apples", "-5s", "s", "9" * 400 + "s"])
 def test_a_duration_without_unit_or_sense_is_refused(text):
-    with pytest.raises(ValueError, match=r"has no unit|is no duration"):
+    with pytest.raises(ValueError, match=r"has no unit|is not a duration"):
         milliseconds(text)
 
 
@@ -54,7 +54,7 @@ def test_sizes_are_binary(text, expected):
 
 @check_all("text", ["2048", 2048, "big", "", "-1GiB", "1GiBit", "9" * 400 + "G"])
 def test_a_size_without_unit_or_sense_is_refused(text):
-    with pytest.raises(ValueError, match="is no size"):
+    with pytest.raises(ValueError, match="is not a size"):
         size_bytes(text)
 
 

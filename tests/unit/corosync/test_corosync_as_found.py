@@ -58,7 +58,7 @@ def test_nothing_changes_until_the_pillar_is_edited(case, version):
 
 def test_all_nodes_have_to_be_named_and_to_agree():
     _, nodes = found("sle16_crm_knet", 3)
-    with pytest.raises(Refused, match="name the minions of all nodes"):
+    with pytest.raises(Refused, match="list the minions of all nodes"):
         adoption.document({"ha-host1": nodes["ha-host1"]})
     nodes["ha-host2"]["key"] = "0badcafe"
     with pytest.raises(Refused, match="differ in authkey"):

@@ -103,7 +103,7 @@ def test_a_bare_on_of_yaml_is_a_word(cluster):
 
 def test_no_time_at_all_can_be_said_where_corosync_takes_it(cluster):
     assert cluster(totem={"token_coefficient": "0ms"}).corosync.totem.token_coefficient == 0
-    with pytest.raises(InvalidInput, match="no time at all"):
+    with pytest.raises(InvalidInput, match="not a positive duration"):
         cluster(token="0ms")
 
 
@@ -191,7 +191,7 @@ def test_mistakes_in_a_part_are_told_at_once():
 
 
 def test_a_part_is_passed_without_the_key_kvmha():
-    with pytest.raises(InvalidInput, match="pass what stands below it"):
+    with pytest.raises(InvalidInput, match="pass only its contents"):
         load_part({"kvmha": {"corosync": {}}})
 
 

@@ -202,7 +202,7 @@ def summary(*plans: Plan) -> str:
 RESTART = Disruption.RESOURCE_RESTART
 MEMORY = Change(Action.UPDATE, "domain:web1:memory", "8GiB", "16GiB", RESTART)
 LATER = (
-    "restart pending: web1 takes its changes when it next starts;"
+    "restart pending: the changes to web1 take effect at its next start;"
     " to restart it: salt-run kvmha.restart_vm web1 confirm=web1"
 )
 

@@ -14,7 +14,10 @@ FOREIGN = """\
   <primitive id="apache" class="systemd" type="apache2"/>
 </group></resources>"""
 HOME = '<rsc_location id="home" rsc="vm-db1" node="ha-host1" score="5"/></constraints>'
-DELETE = "(hint: say it in the pillar, or delete all that is not there by unmanaged: remove)"
+DELETE = (
+    "(hint: add them to the pillar, or set unmanaged: remove"
+    " to delete everything that is not in it)"
+)
 
 
 def beside(before, after):
@@ -31,8 +34,8 @@ def test_a_line_for_each_kind_names_them_and_what_to_do(example, changed):
         "VMs: ap1 (hint: to remove one: vms: [{name: ap1, memory: 1GiB, state: absent}])",
         f"resources: web {DELETE}",
         f"constraints: home {DELETE}",
-        f"values of Pacemaker: property/batch-limit {DELETE}",
-        f"values of corosync.conf: totem.window_size {DELETE}",
+        f"Pacemaker settings: property/batch-limit {DELETE}",
+        f"corosync.conf settings: totem.window_size {DELETE}",
     ]
 
 
@@ -44,4 +47,4 @@ def test_nothing_is_told_where_the_pillar_says_keep_or_remove(example, changed):
 def test_the_summary_has_it():
     state = {"result": True, "name": "x", "changes": {}, "comment": "", "kept": ["VMs: ap1"]}
     text = report.text(report.of_run({"kvmha_|-x": state}, seconds=1))
-    assert "In the cluster, not in the pillar, and kept:\n  VMs: ap1\n" in text
+    assert "Not in the pillar, but kept in the cluster:\n  VMs: ap1\n" in text

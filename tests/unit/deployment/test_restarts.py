@@ -109,7 +109,7 @@ def test_preview_says_what_each_vm_does(example, changed):
     spec = load(changed(example("lab"), {"vms[0].migrate": True}))
     vm = spec.vms[0].name
     assert restarts.impact(spec, "ha-host1", [vm, "stranger"]) == (
-        f"ha-host1: its cluster services restart; moved live to another node: {vm}",
+        f"ha-host1: its cluster services restart; live-migrated to another node: {vm}",
     )
 
 
@@ -118,7 +118,7 @@ def test_no_node_restarts_where_the_others_would_lose_quorum(example, changed):
     assert not restarts.keeps_quorum(two, "ha-host1")
     planned = plans(two, ["ha-host1"], SBD_WATCHDOG_DEV="/dev/watchdog9")
     todo = restarts.of_cluster(two, planned, ALLOWED)
-    assert not todo and "no quorum" in todo.notes[0]
+    assert not todo and "would lose quorum" in todo.notes[0]
 
 
 def test_qdevice_waits_no_longer_than_the_watchdog_in_use():

@@ -35,4 +35,4 @@ def test_a_silent_node_fails_the_step_and_is_named_in_the_summary():
     results = {"kvmha_|-it": state | {"__id__": "Packages are on all nodes"}}
     first, second = report.of_run(results, seconds=1)["failures"]
     assert first == "ha-host1: a: no disk"
-    assert second.startswith("ha-host2: packages: its minion does not answer")
+    assert second.startswith("ha-host2: packages: its minion does not respond")

@@ -140,5 +140,7 @@ def test_first_signal_ends_and_later_ones_wait_for_healing(number):
             signal.sigtimedwait([], 1)
         os.kill(os.getpid(), number)
         signal.sigtimedwait([], 0)
-    assert messages == [f"{signal.Signals(number).name}: it is healing; after that it ends"]
+    assert messages == [
+        f"{signal.Signals(number).name}: healing is in progress; the command exits afterwards"
+    ]
     assert signal.getsignal(number) is before

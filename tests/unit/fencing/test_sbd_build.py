@@ -169,8 +169,8 @@ def test_all_foreign_disks_are_named_at_once(spec):
     }
     with pytest.raises(Refused) as refused:
         sbd.plan_devices(spec, observed)
-    assert "/dev/a carries ext4 'data' (uuid 1-2)" in str(refused.value)
-    assert "/dev/b carries gpt, LVM2_member (uuid x)" in str(refused.value)
+    assert "/dev/a contains ext4 'data' (uuid 1-2)" in str(refused.value)
+    assert "/dev/b contains gpt, LVM2_member (uuid x)" in str(refused.value)
 
 
 def test_consent_makes_it_data_loss(example, changed, device):

@@ -99,5 +99,5 @@ def test_a_cpu_that_is_left_to_qemu_has_no_mode(cpu, mode):
 
 
 def test_capabilities_that_are_no_xml_are_an_error_in_words():
-    with pytest.raises(KvmhaError, match="is no XML"):
+    with pytest.raises(KvmhaError, match="is not valid XML"):
         domain_needs.cpus("error: failed")

@@ -116,5 +116,5 @@ def test_drill_without_fencing_over_salt(run, nodes):
 
 
 def test_unknown_drill_is_told_with_those_there_are(run):
-    with pytest.raises(CommandExecutionError, match="drills are partition3"):
+    with pytest.raises(CommandExecutionError, match="available drills: partition3"):
         run("nothing", confirm="alpha")

@@ -94,7 +94,7 @@ def test_next_node_waits_for_the_one_before_and_the_next_run_continues(run, node
     with pytest.raises(KvmhaError, match=f"{names[1]} offline in Pacemaker"):
         run()
     assert nodes.done == names[:2] and nodes.wait == 70
-    with pytest.raises(KvmhaError, match="no node is restarted"):
+    with pytest.raises(KvmhaError, match="cannot restart a node"):
         run()
     nodes.away = ""
     run()

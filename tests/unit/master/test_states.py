@@ -158,8 +158,8 @@ def test_a_node_that_still_runs_and_cannot_be_asked_does_not_leave_the_pillar(de
     nodes.facts["ha-host1"]["node"] = to_dict(node)
     ret = deployed.planned("planned")
     assert ret["result"] is False
-    assert "ha-host4: still runs in the cluster, but is not in nodes any more" in ret["comment"]
-    assert "its minion cannot be asked" in ret["comment"]
+    assert "ha-host4: still runs in the cluster, but is no longer in nodes" in ret["comment"]
+    assert "its minion is unreachable" in ret["comment"]
 
 
 def test_what_is_done_once_is_done_by_the_node_that_is_able_to(deployed, nodes):
@@ -180,7 +180,7 @@ def test_a_run_tells_what_its_plan_did_not_have(deployed, nodes):
     done = {"result": True, "changes": {"x": "y"}, "plan": Plan((known, new)).to_dict()}
     nodes.sls = lambda _name, _asked: {"a_|-b_|-c_|-d": done}
     (note,) = deployed.states_applied("it", ["ha-host1"], "kvmha.node.configured")["plan"]["notes"]
-    assert note.startswith("somebody changed the cluster after it was planned")
+    assert note.startswith("the cluster changed after planning")
     assert note.endswith(f"ha-host1: {new.text()}")
 
 
@@ -238,7 +238,7 @@ def without_host3(deployed, nodes):
 
 
 def test_a_deployment_leaves_out_a_node_in_maintenance(without_host3):
-    assert "ha-host3 is left out" in without_host3.planned("planned")["comment"]
+    assert "ha-host3 is skipped" in without_host3.planned("planned")["comment"]
     ret = without_host3.states_applied("it", ["ha-host2", "ha-host3"], "kvmha.node.configured")
     assert ret["result"] and list(ret["changes"]["ret"]) == ["ha-host2"]
     assert without_host3.restarted("it")["result"] and without_host3.validated("it")["result"]
@@ -246,7 +246,7 @@ def test_a_deployment_leaves_out_a_node_in_maintenance(without_host3):
 
 def test_one_node_cannot_have_a_member_left_out(without_host3, nodes):
     nodes.healthy["ha-host2"]["members"].append("ha-host3")
-    assert "ha-host3: its minion does not answer" in without_host3.planned("planned")["comment"]
+    assert "ha-host3: its minion does not respond" in without_host3.planned("planned")["comment"]
 
 
 def test_what_all_nodes_must_agree_on_waits_for_the_end_of_a_maintenance(without_host3, nodes):
@@ -270,7 +270,7 @@ def test_the_id_of_a_former_node_is_refused_for_another(deployed):
     folder = Path(deployed.__opts__["conf_file"]).parent / "kvmha/alpha"
     (folder / "retired_ids.json").write_text(json.dumps({"2": "ha-host2", "3": "old", "7": "x"}))
     problems = deployed.planned("planned")["comment"].splitlines()[1:]
-    assert problems == ["  ha-host3: id 3 was that of old (hint: id: 8)"]
+    assert problems == ["  ha-host3: id 3 was used by old (hint: id: 8)"]
 
 
 def test_states_are_applied_on_the_nodes(states):
@@ -330,7 +330,7 @@ def test_a_gate_that_there_is_not_fails_in_words(states):
 def test_a_step_of_the_master_fails_in_words_on_a_node(states, monkeypatch):
     monkeypatch.setitem(states.__opts__, "__role", "minion")
     for ret in (states.stage("it"), states.restarted(name="it")):
-        assert ret["result"] is False and ret["comment"].startswith("this is for the master")
+        assert ret["result"] is False and ret["comment"].startswith("this runs only on the master")
 
 
 def test_a_node_that_is_away_is_named(states, nodes):

@@ -102,7 +102,7 @@ def test_a_run_that_was_cut_short_is_continued(master, nodes, last):
 
 
 def test_nothing_is_done_without_the_vms_name(master, nodes):
-    with pytest.raises(Refused, match="say confirm=old1"):
+    with pytest.raises(Refused, match="add confirm=old1"):
         adopt.apply(master, "old1", live=True)
     assert nodes.done == []
 
@@ -117,7 +117,7 @@ def test_the_state_shows_the_steps_and_takes_them(master, nodes):
     assert preview["result"] is None and len(preview["changes"]) == 4
     module.__opts__ = master.opts
     refused = module.adopted("old1", live=True)
-    assert refused["result"] is False and "say confirm=old1" in refused["comment"]
+    assert refused["result"] is False and "add confirm=old1" in refused["comment"]
     assert nodes.done == []
     done = module.adopted("old1", live=True, confirm="old1")
     assert done["result"] is True, done["comment"]

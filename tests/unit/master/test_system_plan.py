@@ -65,7 +65,7 @@ def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
     nodes.away.add("ha-host3")
     nodes.planned["ocfs2.plan"] = {"error": "refused: it carries ext4", "is_refused": True}
     problems = plan()["problems"]
-    assert any("ha-host3: its minion does not answer" in line for line in problems)
+    assert any("ha-host3: its minion does not respond" in line for line in problems)
     assert "ha-host1: refused: it carries ext4" in problems
 
 
@@ -87,11 +87,11 @@ def test_no_answer_of_a_node_ends_in_a_traceback_or_begins_a_line(plan, nodes, k
 
 def test_a_vm_that_cannot_be_planned_blocks_nothing_and_is_promised_no_start(plan, nodes):
     starting = Plan(placement={"vm-web1": ((), ("ha-host2",))}).to_dict()
-    broken = {"error": "web1.xml is no XML", "is_refused": False}
+    broken = {"error": "web1.xml is not valid XML", "is_refused": False}
     nodes.planned = {"libvirt_domain.plan": broken, "pacemaker.plan": starting}
     data = plan()
     assert data["result"] and not data["starts"]
-    assert data["health"] == ["ha-host1: web1.xml is no XML"]
+    assert data["health"] == ["ha-host1: web1.xml is not valid XML"]
 
 
 def test_a_stop_needs_permission_for_all_and_covers_what_is_written_meanwhile(plan, nodes):
@@ -115,7 +115,7 @@ def test_a_stop_that_was_cut_short_is_all_that_is_planned(plan, tmp_path, record
     files.write(tmp_path / "kvmha/alpha/stop.json", record)
     assert not plan()["result"]
     (line,) = plan(allow="cluster_stop")["changed"]
-    assert "go on with the stop" in line
+    assert "resume the stop" in line
 
 
 def test_it_is_not_continued_for_other_nodes(plan, tmp_path):

@@ -59,7 +59,7 @@ def test_a_cluster_that_was_renamed_or_removed_is_none_of_several(know, document
 
 @pytest.mark.parametrize("minion", ["../a1", "a/1", "..", "a1\n", "a\\1"])
 def test_the_name_of_a_node_leads_to_no_other_file(minion, document):
-    with pytest.raises(KvmhaError, match="is no id of a minion"):
+    with pytest.raises(KvmhaError, match="is not a minion ID"):
         document({}, minion)
 
 

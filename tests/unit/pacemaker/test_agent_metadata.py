@@ -74,8 +74,8 @@ def test_an_agent_that_says_little_is_still_one():
     [
         ("", "no <resource-agent>"),
         ("Usage: agent {start|stop}", "no <resource-agent>"),
-        ("<resource-agent name='a'><parameters></resource-agent>", "is no XML"),
-        ("<resource-agent name='a'>&undefined;</resource-agent>", "is no XML"),
+        ("<resource-agent name='a'><parameters></resource-agent>", "is not valid XML"),
+        ("<resource-agent name='a'>&undefined;</resource-agent>", "is not valid XML"),
     ],
 )
 def test_what_is_no_metadata_is_refused(text, why):
@@ -108,5 +108,5 @@ def test_no_file_of_the_host_gets_into_metadata():
         '<!DOCTYPE a [<!ENTITY x SYSTEM "file:///etc/hostname">]>'
         "<resource-agent name='&x;'></resource-agent>"
     )
-    with pytest.raises(KvmhaError, match="is no XML"):
+    with pytest.raises(KvmhaError, match="is not valid XML"):
         agent_metadata.parse(evil)

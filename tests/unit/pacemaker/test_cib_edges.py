@@ -91,7 +91,7 @@ def test_roles_are_called_as_the_schema_and_the_release_know_them(schema, releas
 
 def test_an_id_said_twice_is_named():
     (problem,) = refused({"resources": [WEB], "tags": [{"id": "web", "objects": ["a"]}]})
-    assert problem.startswith("cib:tag/web: stands there twice") and "CIB_ID_TWICE" in problem
+    assert problem.startswith("cib:tag/web: occurs twice") and "CIB_ID_TWICE" in problem
 
 
 def test_an_id_of_something_else_in_the_cluster_is_named():
@@ -107,10 +107,10 @@ def test_an_id_of_something_else_in_the_cluster_is_named():
     [
         ({**WEB, "description": "a\x00b"}, "cib.resources[0].description: holds"),
         ({**WEB, "params": {"a": "\ud800"}}, "cib.resources[0].params: holds"),
-        ({**WEB, "agent": "apache"}, "cib.resources[0].agent: is no agent"),
-        ({**WEB, "more": {"a b": 1}}, "cib.resources[0].more: 'a b' is no name of an XML"),
-        ({**WEB, "params": {True: 1}}, "cib.resources[0].params: the key True is no text"),
-        ({**WEB, "": 1}, "cib.resources[0].'': is no known key"),
+        ({**WEB, "agent": "apache"}, "cib.resources[0].agent: is not a valid agent name"),
+        ({**WEB, "more": {"a b": 1}}, "cib.resources[0].more: 'a b' is not a valid XML"),
+        ({**WEB, "params": {True: 1}}, "cib.resources[0].params: the key True is not a string"),
+        ({**WEB, "": 1}, "cib.resources[0].'': is not a known key"),
     ],
 )
 def test_what_xml_cannot_say_is_refused_at_its_place(value, message):
@@ -121,7 +121,7 @@ def test_nesting_without_end_is_refused():
     resource = WEB
     for number in range(200):
         resource = {"id": f"g{number}", "kind": "group", "members": [resource]}
-    assert "is nested too deep" in refused({"resources": [resource]})[0]
+    assert "is nested too deeply" in refused({"resources": [resource]})[0]
     groups = "".join(f'<group id="g{number}">' for number in range(200)), "</group>" * 200
     text = cib.EMPTY.replace("<resources/>", "<resources>{}{}</resources>".format(*groups))
     with pytest.raises(KvmhaError, match="more than 50 elements are in each other"):

@@ -1,4 +1,4 @@
-"""Pacemaker's own options: what is right, what is wrong, what is none of its business."""
+"""Pacemaker's own options: what is right, what is wrong, what is not one of its business."""
 
 from __future__ import annotations
 
@@ -62,15 +62,20 @@ def test_a_real_cluster_has_no_problems():
     [
         (PROPERTIES, "stonith-enable", "true", f"did you mean 'stonith-enabled'?) [{UNKNOWN}]"),
         (PROPERTIES, "fencing-enable", "true", "did you mean 'fencing-enabled'?"),
-        (PROPERTIES, "hana_x_glob_vers", "1", f"is no cluster property of Pacemaker [{UNKNOWN}]"),
+        (
+            PROPERTIES,
+            "hana_x_glob_vers",
+            "1",
+            f"is not a valid cluster property of Pacemaker [{UNKNOWN}]",
+        ),
         (PROPERTIES, "no-quorum-policy", "freez", "did you mean 'freeze'?) [NOT_A_CHOICE]"),
-        (PROPERTIES, "fencing-enabled", "maybe", "is no boolean"),
-        (PROPERTIES, "stonith-timeout", "-1", "is no duration (hint: for example 60s)"),
-        (PROPERTIES, "load-threshold", "80", "is no percentage"),
-        (META_ATTRIBUTES, "target-role", "Running", "is none of Stopped, Started"),
+        (PROPERTIES, "fencing-enabled", "maybe", "is not a valid boolean"),
+        (PROPERTIES, "stonith-timeout", "-1", "is not a valid duration (hint: for example 60s)"),
+        (PROPERTIES, "load-threshold", "80", "is not a valid percentage"),
+        (META_ATTRIBUTES, "target-role", "Running", "is not one of Stopped, Started"),
         (META_ATTRIBUTES, "target_role", "Started", "did you mean 'target-role'?"),
-        (META_ATTRIBUTES, "remote-port", "70000", "is no port number"),
-        (META_ATTRIBUTES, "master-max", "one", "is no whole number"),
+        (META_ATTRIBUTES, "remote-port", "70000", "is not a valid port number"),
+        (META_ATTRIBUTES, "master-max", "one", "is not a valid integer"),
         (FENCING_DEVICE, "pcmk_delay", "5s", f"[{UNKNOWN}]"),
     ],
 )

@@ -21,7 +21,7 @@ def test_own_pillar_a_document_or_its_digest(example):
 
 def test_a_form_that_was_saved_on_the_page_of_a_host_is_told_as_such(example):
     form = example("lab") | {"yaml": ""}
-    with pytest.raises(PillarDiffers, match="page Formulas of each host"):
+    with pytest.raises(PillarDiffers, match="each host's Formulas page"):
         own_document({"kvmha": form | {"vms": []}}, digest(form))
 
 

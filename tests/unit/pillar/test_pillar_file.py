@@ -31,7 +31,7 @@ kvmha:
 def test_a_key_that_lost_its_indentation_is_told():
     root = yaml.compose("kvmha:\n  nodes: []\nother: 1\nvms: []\n", yaml.SafeLoader)
     (problem,) = pillar_file.misplaced(root, ("nodes", "vms"))
-    assert str(problem).startswith("4:1: vms: stands beside kvmha, and is not read")
+    assert str(problem).startswith("4:1: vms: is at the same level as kvmha, so kvmha ignores it")
 
 
 def position(place, text=TEXT):
@@ -96,7 +96,7 @@ def test_keys_that_stand_twice_are_found_at_any_depth():
     lines = repeated(text)
     assert [line.partition(" ")[0] for line in lines] == ["6:1:", "4:3:", "3:24:"]
     assert [line.split(" ")[1] for line in lines] == ["other:", "nodes:", "nodes[0].id:"]
-    assert "is there already, on line 2" in lines[1]
+    assert "is already defined on line 2" in lines[1]
 
 
 def test_a_key_that_overrides_a_merged_one_stands_there_once():
@@ -114,11 +114,11 @@ def test_a_number_and_its_text_are_two_keys():
 @check_all(
     ("text", "beginning"),
     [
-        ("a: 1\n  b: {{ x }}\n", "2:6: file: has Jinja in it"),
-        ("{% set x = 1 %}\nkvmha: {}\n", "1:1: file: has Jinja in it"),
-        ("#!jinja|yaml\n\n {# c #}", "3:2: file: has Jinja in it"),
-        ("#!py\ndef run(): ...\n", "1:1: file: is written for the renderer py"),
-        ("#!jinja|yaml|gpg\na: 1\n", "1:1: file: is written for the renderer jinja|yaml|gpg"),
+        ("a: 1\n  b: {{ x }}\n", "2:6: file: contains Jinja"),
+        ("{% set x = 1 %}\nkvmha: {}\n", "1:1: file: contains Jinja"),
+        ("#!jinja|yaml\n\n {# c #}", "3:2: file: contains Jinja"),
+        ("#!py\ndef run(): ...\n", "1:1: file: uses the renderer py"),
+        ("#!jinja|yaml|gpg\na: 1\n", "1:1: file: uses the renderer jinja|yaml|gpg"),
     ],
 )
 def test_what_salt_has_to_render_is_said(text, beginning):
@@ -137,13 +137,13 @@ def test_plain_yaml_needs_no_rendering(text):
 @check_all(
     ("text", "beginning"),
     [
-        ("a: 1\nb: [1, 2\nc: 3\n", "3:2: file: is no YAML: while parsing a flow sequence; "),
-        ("a:\n\t- 1\n", "2:1: file: is no YAML: while scanning for the next token; "),
-        ("a: b: c\n", "1:5: file: is no YAML: mapping values are not allowed here"),
-        ("a: *gone\n", "1:4: file: is no YAML: found undefined alias"),
+        ("a: 1\nb: [1, 2\nc: 3\n", "3:2: file: is not valid YAML: while parsing a flow sequence; "),
+        ("a:\n\t- 1\n", "2:1: file: is not valid YAML: while scanning for the next token; "),
+        ("a: b: c\n", "1:5: file: is not valid YAML: mapping values are not allowed here"),
+        ("a: *gone\n", "1:4: file: is not valid YAML: found undefined alias"),
         (
             "a:\n b: \x01\n",
-            "2:5: file: is no YAML: unacceptable character #x0001: special characters",
+            "2:5: file: is not valid YAML: unacceptable character #x0001: special characters",
         ),
     ],
 )
@@ -157,7 +157,9 @@ def test_broken_yaml_is_told_with_its_line(text, beginning):
 
 @check_all("text", ["", "a: 1\n", "- kvmha\n", "kvmha\n"])
 def test_a_file_without_the_key_is_said(text):
-    assert "has no key kvmha" in str(pillar_file.without_key(yaml.compose(text, yaml.SafeLoader)))
+    assert "has no top-level key kvmha" in str(
+        pillar_file.without_key(yaml.compose(text, yaml.SafeLoader))
+    )
 
 
 def test_a_number_that_is_read_as_another_is_told():
@@ -167,7 +169,7 @@ def test_a_number_that_is_read_as_another_is_told():
     located = pillar_file.reread_numbers(yaml.compose(text, yaml.SafeLoader))
     assert [(number.problem.place, number.problem.message) for number in located] == [
         ("id", "is read without its leading zero"),
-        ("mac", "is read as a number to base 60"),
+        ("mac", "is read as a base-60 number"),
         ("kvmha_secrets.pin", "is read without its leading zero"),
     ]
 

@@ -78,15 +78,15 @@ def test_ten_mistakes_give_ten_messages_each_with_place_and_hint():
 SHAPES = {
     "unknown key": (
         {"corosync.tokn": "5s"},
-        "corosync.tokn: is no known key (hint: did you mean 'token'?) [UNKNOWN_KEY]",
+        "corosync.tokn: is not a known key (hint: did you mean 'token'?) [UNKNOWN_KEY]",
     ),
     "unknown key like nothing": (
         {"cluster.colour": "red"},
-        "cluster.colour: is no known key (hint: known are name, former_names) [UNKNOWN_KEY]",
+        "cluster.colour: is not a known key (hint: valid keys: name, former_names) [UNKNOWN_KEY]",
     ),
     "misspelt required key is one mistake": (
         {"nodes[0]": {"name": "a", "id": 1, "link": ["192.168.56.101"]}},
-        "nodes[0].link: is no known key (hint: did you mean 'links'?) [UNKNOWN_KEY]",
+        "nodes[0].link: is not a known key (hint: did you mean 'links'?) [UNKNOWN_KEY]",
     ),
     "missing": (
         {"nodes[0].id": None},
@@ -105,25 +105,25 @@ SHAPES = {
     ),
     "blank in a list": (
         {"fencing.sbd.devices": ["/dev/disk/by-id/a", "", "/dev/disk/by-id/c"]},
-        "fencing.sbd.devices[1]: is empty (hint: fill it in or take it out) [MISSING]",
+        "fencing.sbd.devices[1]: is empty (hint: set a value or remove it) [MISSING]",
     ),
     "text for a list": (
         {"nodes[0].links": "192.168.56.101"},
-        "nodes[0].links: wanted a list, found '192.168.56.101' "
+        "nodes[0].links: expected a list, found '192.168.56.101' "
         "(hint: write [192.168.56.101]) [WRONG_KIND]",
     ),
     "mapping for a list": (
         {"fencing.sbd.devices": {"a": "/dev/b"}},
-        "fencing.sbd.devices: wanted a list, found a mapping "
+        "fencing.sbd.devices: expected a list, found a mapping "
         "(hint: begin items with '- ') [WRONG_KIND]",
     ),
     "nothing but braces for a list": (
         {"vms": {}},
-        "vms: wanted a list, found a mapping (hint: begin items with '- ') [WRONG_KIND]",
+        "vms: expected a list, found a mapping (hint: begin items with '- ') [WRONG_KIND]",
     ),
     "text for a mapping": (
         {"cluster": "alpha"},
-        "cluster: wanted a mapping, found a text of 5 characters "
+        "cluster: expected a mapping, found a string of 5 characters "
         "(hint: its keys are name, former_names) [WRONG_KIND]",
     ),
     "number for text": (
@@ -133,11 +133,11 @@ SHAPES = {
     ),
     "fraction for a number": (
         {"nodes[0].id": 1.5},
-        "nodes[0].id: wanted a whole number, found 1.5 (hint: for example 1) [WRONG_KIND]",
+        "nodes[0].id: expected an integer, found 1.5 (hint: for example 1) [WRONG_KIND]",
     ),
     "boolean for a number": (
         {"nodes[0].id": True},
-        "nodes[0].id: wanted a whole number, found True (hint: for example 1) [WRONG_KIND]",
+        "nodes[0].id: expected an integer, found True (hint: for example 1) [WRONG_KIND]",
     ),
     "number too small": (
         {"nodes[0].id": 0},
@@ -145,7 +145,7 @@ SHAPES = {
     ),
     "choice": (
         {"corosync.transport": "Knet"},
-        "corosync.transport: 'Knet' is none of auto, knet, udpu, udp "
+        "corosync.transport: 'Knet' is not one of auto, knet, udpu, udp "
         "(hint: did you mean 'knet'?) [NOT_A_CHOICE]",
     ),
     "duration without unit": (
@@ -154,45 +154,46 @@ SHAPES = {
     ),
     "duration that is none": (
         {"corosync.token": "soon"},
-        "corosync.token: wanted a duration, found 'soon' (hint: for example 5s) [BAD_DURATION]",
+        "corosync.token: expected a duration, found 'soon' (hint: for example 5s) [BAD_DURATION]",
     ),
     "duration of nothing": (
         {"corosync.token": "0s"},
-        "corosync.token: '0s' is no time at all (hint: for example 5s) [OUT_OF_RANGE]",
+        "corosync.token: '0s' is not a positive duration (hint: for example 5s) [OUT_OF_RANGE]",
     ),
     "size without unit": (
         {"vms": [{"name": "a", "memory": 2048}], "storage": {"filesystems": []}},
-        "vms[0].memory: wanted a size with its unit, found 2048 "
+        "vms[0].memory: expected a size with a unit, found 2048 "
         "(hint: for example 2GiB) [BAD_SIZE]",
     ),
     "address with prefix": (
         {"nodes[0].links": ["192.168.56.101/24"]},
-        "nodes[0].links[0]: '192.168.56.101/24' is no IP address "
-        "(hint: without the prefix length: 192.168.56.101) [BAD_ADDRESS]",
+        "nodes[0].links[0]: '192.168.56.101/24' is not an IP address "
+        "(hint: omit the prefix length: 192.168.56.101) [BAD_ADDRESS]",
     ),
     "host name for an address": (
         {"nodes[0].links": ["ha-host1"]},
-        "nodes[0].links[0]: 'ha-host1' is no IP address "
+        "nodes[0].links[0]: 'ha-host1' is not an IP address "
         "(hint: for example 192.168.56.101) [BAD_ADDRESS]",
     ),
     "relative device": (
         {"fencing.sbd.devices": ["disk/by-id/x"]},
-        "fencing.sbd.devices[0]: 'disk/by-id/x' is no absolute path (hint: begin with '/', "
-        "without '..', blanks and ';'; for example /dev/disk/by-id/scsi-sbd) [BAD_PATH]",
+        "fencing.sbd.devices[0]: 'disk/by-id/x' is not an absolute path (hint: start with '/', "
+        "and avoid '..', spaces and ';'; for example /dev/disk/by-id/scsi-sbd) [BAD_PATH]",
     ),
     "name with a blank": (
         {"nodes[0].name": "ha host1"},
         "nodes[0].name: 'ha host1' cannot be part of an id in Pacemaker's configuration "
-        "(hint: letters, digits, '.', '-' and '_', first a letter or digit) [BAD_NAME]",
+        "(hint: use letters, digits, '.', '-' and '_', and start with a letter or digit)"
+        " [BAD_NAME]",
     ),
     "boolean that is none": (
         {"validate.failover": "perhaps"},
-        "validate.failover: wanted true or false, found 'perhaps' "
+        "validate.failover: expected true or false, found 'perhaps' "
         "(hint: write true or false) [WRONG_KIND]",
     ),
     "list among scalars": (
         {"libvirt.qemu_conf": {"user": ["root"]}},
-        "libvirt.qemu_conf: user has to be text, number or boolean, not a list "
+        "libvirt.qemu_conf: user must be a string, number or boolean, not a list "
         "(hint: for example {'security_driver': 'none'}) [WRONG_KIND]",
     ),
 }
@@ -296,7 +297,8 @@ def test_loading_leaves_its_input_as_it_was(example):
 @check_all("data", [{}, None, ""])
 def test_no_pillar_is_one_mistake(data):
     assert problems(data) == [
-        "kvmha: is empty or missing (hint: give this minion pillar kvmha (pillar/examples), "
+        "kvmha: is empty or missing (hint: assign the pillar kvmha to this minion "
+        "(see pillar/examples), "
         "then run saltutil.refresh_pillar) [MISSING]"
     ]
 
@@ -319,7 +321,7 @@ def test_masked_scalars_are_not_taken_for_text(minimal):
 
 
 def test_the_key_kvmha_itself_is_one_mistake(minimal):
-    assert "pass what stands below it" in problems({"kvmha": minimal})[0]
+    assert "pass only its contents" in problems({"kvmha": minimal})[0]
 
 
 def test_paths_and_addresses_are_kept_in_one_spelling(minimal, changed):

@@ -52,7 +52,9 @@ def test_what_has_one_meaning_is_taken(annotation, value, meaning):
     ],
 )
 def test_what_has_none_is_refused_and_not_quoted(annotation, value):
-    with pytest.raises(KvmhaError, match=r"^(each of )?value has to be [a-z ]+( \(hint: .+\))?$"):
+    with pytest.raises(
+        KvmhaError, match=r"^(each item of )?value must be [a-z ]+( \(hint: .+\))?$"
+    ):
         read(annotation, value)
 
 

@@ -46,7 +46,7 @@ def test_a_key_of_corosync_in_the_wrong_section_leads_to_its_own(example, change
         ]
         assert len(unknown) == len(foreign)
         for problem in unknown:
-            target = problem.hint.removeprefix("write it at ")
+            target = problem.hint.removeprefix("move it to ")
             if target not in own[problem.place.rpartition(".")[2]] and "did you mean" not in target:
                 wrong.append(str(problem))
     assert not wrong, "\n".join(wrong)
@@ -58,20 +58,20 @@ def test_a_key_of_corosync_in_the_wrong_section_leads_to_its_own(example, change
         (
             "corosync.totem.knet_ping_interval",
             "180ms",
-            "write it at corosync.interfaces[].knet_ping_interval",
+            "move it to corosync.interfaces[].knet_ping_interval",
         ),
-        ("cluster.token", "5s", "write it at corosync.token"),
-        ("vms[0].consent", {}, "write consent directly below kvmha, beside vms"),
+        ("cluster.token", "5s", "move it to corosync.token"),
+        ("vms[0].consent", {}, "put consent directly under kvmha, next to vms"),
         (
             "kvmha_secrets",
             {"ipmi1": "x"},
-            "move it out of kvmha: kvmha_secrets stands beside it, at the top of the pillar",
+            "move it out of kvmha: kvmha_secrets is a top-level pillar key",
         ),
-        ("vms[0].domain.memory", "2GiB", "write it at vms[].memory"),
-        ("fencing.watchdog_timeout", "15s", "write it at fencing.sbd.watchdog_timeout"),
+        ("vms[0].domain.memory", "2GiB", "move it to vms[].memory"),
+        ("fencing.watchdog_timeout", "15s", "move it to fencing.sbd.watchdog_timeout"),
         ("nodes[0].link", "192.168.56.101", "did you mean 'links'?"),
         ("corosync.tokn", "5s", "did you mean 'token'?"),
-        ("cluster.colour", "red", "known are name, former_names"),
+        ("cluster.colour", "red", "valid keys: name, former_names"),
     ],
 )
 def test_an_unknown_key_leads_to_the_one_that_was_meant(place, value, hint, example, changed):
@@ -94,10 +94,10 @@ def test_an_empty_key_is_told_with_what_it_means(example, changed):
     disks, corosync = sorted(left_empty(data), key=lambda problem: problem.place, reverse=True)
     assert str(disks) == (
         "fencing.sbd.devices: is empty, which means none: SBD uses only the watchdog (hint:"
-        " write devices: [] if that is meant, else fill it in,"
+        " write devices: [] if that is intended, otherwise add items,"
         " for example /dev/disk/by-id/scsi-sbd) [LEFT_EMPTY]"
     )
-    assert str(corosync).startswith("corosync: is empty, and counts as left out")
+    assert str(corosync).startswith("corosync: is empty, and is ignored")
     assert not left_empty(changed(data, {"fencing.sbd.devices": [], "corosync": None}))
 
 

@@ -89,7 +89,7 @@ def test_a_time_without_unit_is_offered_with_the_one_that_was_meant():
     ("place", "value", "message"),
     [
         ("nodes[0].name", False, "put it in quotes, exactly as it is written"),
-        ("unmanaged", False, "wanted one of keep, report, remove, found False"),
+        ("unmanaged", False, "expected one of keep, report, remove, found False"),
         ("corosync.token", "0.000000001", "for example 5s"),
         ("vms[0].monitor_interval", 600, "write 600ms or 600s"),
         ("cluster.name", "alpha\u00a0two", "U+00A0 NO-BREAK SPACE"),

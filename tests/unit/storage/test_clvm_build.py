@@ -81,7 +81,7 @@ def test_a_right_group_is_adopted_as_it_is(spec):
     ids=["filesystem", "unknown", "another_group"],
 )
 def test_content_takes_consent(spec, example, changed, content):
-    with pytest.raises(Refused, match=f"{ONE} carries .*consent: {{overwrite"):
+    with pytest.raises(Refused, match=f"{ONE} contains .*consent: {{overwrite"):
         plan(spec, first=content)
     agreed = consenting(example, changed, ONE)
     todo = plan(agreed, first=content)
@@ -189,7 +189,7 @@ def test_a_volume_goes_only_with_consent_by_its_path(spec, example, changed):
     agreed = load(changed(example("shared_lvm"), {"consent": {"overwrite": [entry]}}))
     todo = clvm.plan_removal(agreed, old, leaving)
     assert todo.disruption is Disruption.DATA_LOSS
-    with pytest.raises(Refused, match="/dev/vg-vms/old1 carries a logical volume"):
+    with pytest.raises(Refused, match="/dev/vg-vms/old1 contains a logical volume"):
         clvm.plan_removal(consenting(example, changed), old, leaving)
     assert not clvm.plan_removal(consenting(example, changed), old, None)
 

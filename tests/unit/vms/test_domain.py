@@ -85,7 +85,7 @@ def test_sizes_are_equal_in_any_unit():
 
 
 def test_text_that_is_no_domain_is_refused_with_its_place():
-    with pytest.raises(KvmhaError, match=r"/srv/web1.xml is no XML: .*mismatch"):
+    with pytest.raises(KvmhaError, match=r"/srv/web1.xml is not valid XML: .*mismatch"):
         domain.parse("<domain><name></domain>", where="/srv/web1.xml")
     with pytest.raises(KvmhaError, match="a <network>, not a <domain>"):
         domain.parse("<network/>")

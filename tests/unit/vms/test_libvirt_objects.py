@@ -126,7 +126,7 @@ def test_a_volume_of_an_inactive_pool_is_not_taken_for_gone(example):
 
 @pytest.mark.parametrize("text", ["", "<network>", "<domain><name>x</name></domain>"])
 def test_what_is_no_such_xml_is_an_error(text):
-    with pytest.raises(KvmhaError, match=r"no XML|found <domain>"):
+    with pytest.raises(KvmhaError, match=r"not valid XML|found <domain>"):
         libvirt_xml.read(text)
 
 

@@ -9,7 +9,7 @@ resources:
   - params: {device: /dev/a, hostlist: a b, pcmk_host_list: b}
   - params: {bypass: maybe}
 problems:
-  - "vms[2].bypass: is no boolean (hint: for example true or false) [WRONG_KIND]"
+  - "vms[2].bypass: is not a valid boolean (hint: for example true or false) [WRONG_KIND]"
   - "vms[2]: the parameter 'hostlist', which external/disk requires, is missing (hint: add hostlist) [MISSING]"
 notes:
   - "vms[0]: the timeout of monitor, 15s, is less than the 20 that external/disk advises"

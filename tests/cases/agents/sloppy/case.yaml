@@ -24,4 +24,4 @@ resources:
     ops: [[start, {timeout: 1s}], [stop, {timeout: 1s}], [monitor, {timeout: 1s}], [stop, {}]]
   - params: {twice: two, flag: ""}
 problems:
-  - "vms[1].twice: is no whole number (hint: for example 5) [WRONG_KIND]"
+  - "vms[1].twice: is not a valid integer (hint: for example 5) [WRONG_KIND]"

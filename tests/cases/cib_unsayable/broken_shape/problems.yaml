@@ -1,5 +1,5 @@
 - 'cib:resources/primitive: has no id [CIB_UNSAYABLE]'
-- 'cib:resources/primitive[web]/instance_attributes[i]/rule[r2]: stands there twice [CIB_UNSAYABLE]'
-- 'cib:resources/primitive[web]/operations[two]: stands there twice [CIB_UNSAYABLE]'
+- 'cib:resources/primitive[web]/instance_attributes[i]/rule[r2]: occurs twice [CIB_UNSAYABLE]'
+- 'cib:resources/primitive[web]/operations[two]: occurs twice [CIB_UNSAYABLE]'
 - 'cib:constraints/rsc_location: has no id [CIB_UNSAYABLE]'
-- 'cib:constraints: stands there twice [CIB_UNSAYABLE]'
+- 'cib:constraints: occurs twice [CIB_UNSAYABLE]'

@@ -7,5 +7,5 @@ ha-host3:
   domains: {}
   heartbeats: {}
   errors:
-    pacemaker: "'crm_mon --one-shot --inactive --output-as=xml' did not end in time: stopped after 5 s"
+    pacemaker: "'crm_mon --one-shot --inactive --output-as=xml' timed out: stopped after 5 s"
     libvirt: "virsh: cannot connect to the daemon"
