@@ -1,10 +1,10 @@
-"""Sign what a function answers with the minion's own key, so that the master knows who answered.
+"""Sign a function's result with the minion's key, so that the master can verify the sender.
 
-The questions of kvmha name this executor. Salt's master passes on any event that a minion sends,
-an answer in the name of another minion included. The key is the one that the master has accepted.
+kvmha requests this executor in its calls. The Salt master forwards any event from a minion,
+including a response in another minion's name. The signature uses the minion's accepted Salt key.
 
-Plain Python without the kvmha library, in the syntax of Python 3.6: it signs the answers of
-``cannot_run_kvmha``, too.
+This module uses Python 3.6 syntax and does not import the kvmha library, because it also signs
+the results of ``cannot_run_kvmha``.
 """
 
 import base64

@@ -1,8 +1,8 @@
-"""Say what to do where Salt's Python cannot run kvmha, in place of all its functions and states.
+"""Replace kvmha's functions and states with instructions if Salt's Python cannot run them.
 
-Salt leaves out a module that it cannot load, and tells users that a function "is not available".
-Where kvmha runs, this file does nothing. It has to load on every Python that Salt runs on: its
-syntax is that of Python 3.6, which SLES 15 has. ``_states`` and ``_runners`` have it by a link.
+Salt skips a module that it cannot load, and only reports that a function "is not available".
+This module is inactive where kvmha works. It uses Python 3.6 syntax, so that it loads on SLES
+15. ``_states`` and ``_runners`` contain links to it.
 """
 
 import re

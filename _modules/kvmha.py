@@ -1,7 +1,7 @@
-"""One node of the cluster: its platform, packages, names and services.
+"""Manage a node's packages, host names, time service, firewall and cluster services.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
+``spec`` (dict) replaces the contents of the pillar key ``kvmha``. Default: the minion's pillar.
+``expect`` (str) is the digest of a reviewed plan: the call fails if the plan has changed.
 """
 
 import time
@@ -41,7 +41,7 @@ def __virtual__():
 
 @user_errors
 def platform() -> str:
-    """Return the name of this minion's platform, an error if it is none that is supported.
+    """Return the name of this minion's platform, or fail if it is unsupported.
 
     Changes nothing.
 
@@ -56,15 +56,12 @@ def platform() -> str:
 
 @user_errors
 def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what an SLS must know to be written for this node.
+    """Return the data that the SLS files need to render for this node. Changes nothing.
 
-    ``first`` tells whether this is the first node of the list: the one that does what is done
-    once for the cluster. ``awaited`` are disks that a preview cannot look at, since no login
-    comes before. The rest is what ``kvmha.salt_adapter.sls`` says, all of it empty when ``spec``
-    has mistakes, or this minion is none of its nodes: the installation of packages says so. A
-    node is ``held`` while its cluster services are masked.
-
-    Changes nothing.
+    ``first`` is true on the first listed node, which runs the cluster-level steps. ``awaited``
+    lists disks that a preview cannot inspect before the SAN login. ``held`` is true while the
+    cluster services are masked. For the other keys, see ``kvmha.salt_adapter.sls``. They are
+    empty if ``spec`` is invalid or this minion is not a node; the package state reports why.
 
     CLI Example:
 
@@ -86,7 +83,7 @@ def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def disks_missing(spec: dict[str, Any] | None = None) -> list[str]:
-    """Return the pillar's disks that cannot be used on this node, each with why.
+    """Return the disks in the pillar that this node cannot use, with the reasons.
 
     Changes nothing.
 
@@ -101,9 +98,9 @@ def disks_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
 @user_errors
 def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
-    """Return what a new cluster lacks to have all of its nodes, as seen from this one.
+    """Return the reasons why a new cluster's membership is incomplete, as this node sees it.
 
-    Empty for a cluster that has resources: it is in use, and nodes may be away. Changes nothing.
+    The result is empty once the cluster has resources. Changes nothing.
 
     CLI Example:
 
@@ -122,10 +119,9 @@ def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
 @user_errors
 @unless_as_found("packages")
 def packages_plan(spec: dict[str, Any] | None = None, available: bool = False) -> dict[str, Any]:
-    """Return which packages of this platform's list are missing. Changes nothing.
+    """Return the plan to install this platform's missing packages. Changes nothing.
 
-    With ``available``, and in test mode, it is an error when no repository has them, as it is for
-    the installation.
+    With ``available=True`` or in test mode, fails if no repository provides a package.
 
     CLI Example:
 
@@ -145,10 +141,9 @@ def packages_plan(spec: dict[str, Any] | None = None, available: bool = False) -
 
 @user_errors
 def packages_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Install what is missing; on Debian no service starts by that.
+    """Install the missing packages. On Debian, their services are not started.
 
-    ``expect`` is the digest of the plan that was shown. What a killed run left half installed
-    is finished first. Takes minutes on a slow disk.
+    Completes an interrupted installation first. This can take minutes on a slow disk.
 
     CLI Example:
 
@@ -171,7 +166,7 @@ def packages_apply(spec: dict[str, Any] | None = None, expect: str | None = None
 @user_errors
 @unless_as_found("hosts")
 def names_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes ``/etc/hosts`` know all nodes. Changes nothing.
+    """Return the plan to list all nodes in ``/etc/hosts``. Changes nothing.
 
     CLI Example:
 
@@ -184,9 +179,9 @@ def names_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def names_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Write the nodes' names and addresses of link 0 into our block of ``/etc/hosts``.
+    """Write the nodes' names and link 0 addresses to kvmha's block in ``/etc/hosts``.
 
-    Safe at any time; the rest of the file is kept.
+    This is safe at any time. The rest of the file is kept.
 
     CLI Example:
 
@@ -200,7 +195,7 @@ def names_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -
 
 @user_errors
 def time_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes chrony follow ``time.servers``. Changes nothing.
+    """Return the plan to configure ``time.servers`` in chrony. Changes nothing.
 
     CLI Example:
 
@@ -213,7 +208,7 @@ def time_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def time_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Name ``time.servers`` to chrony and have it run. Restarts chrony if they changed.
+    """Configure ``time.servers`` and start chrony, or restart it if the servers changed.
 
     CLI Example:
 
@@ -234,7 +229,7 @@ def time_apply(spec: dict[str, Any] | None = None, expect: str | None = None) ->
 @user_errors
 @unless_as_found("firewall")
 def firewall_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what opens firewalld for the nodes; nothing where it does not run. Changes nothing.
+    """Return the plan to allow cluster traffic, if firewalld is running. Changes nothing.
 
     CLI Example:
 
@@ -247,10 +242,10 @@ def firewall_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def firewall_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Let through firewalld what the nodes say to each other: its policy ``kvmha``.
+    """Allow cluster traffic with the firewalld policy ``kvmha``.
 
-    Holds in every zone, for the nodes' addresses alone. firewalld is reloaded, which keeps
-    connections; zones and rules of others stay.
+    The policy applies in every zone, only to the nodes' addresses. firewalld is reloaded without
+    dropping connections. Other zones and rules are kept.
 
     CLI Example:
 
@@ -265,7 +260,7 @@ def firewall_apply(spec: dict[str, Any] | None = None, expect: str | None = None
 
 @user_errors
 def services_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return which services must be enabled, started or kept from starting. Changes nothing.
+    """Return the plan to enable, start or disable services. Changes nothing.
 
     CLI Example:
 
@@ -278,12 +273,11 @@ def services_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def services_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Enable sbd, corosync, Pacemaker and libvirt, and start what of them may be started.
+    """Enable corosync, Pacemaker and libvirt, and start the cluster on this node.
 
-    sbd only where the pillar has it, and corosync-qdevice where it has a qdevice. Starts the
-    cluster on this node; stops nothing of it. ``dlm``, ``libvirt-guests`` and, with volume
-    groups, lvmlockd are taken out of systemd's hands, since Pacemaker does their work. Where DLM
-    would not find Pacemaker's library (Debian 13), it gets a link to it.
+    Includes sbd and corosync-qdevice if the pillar uses them. Never stops the cluster. Keeps
+    systemd from starting ``dlm``, ``libvirt-guests`` and, with volume groups, lvmlockd, because
+    Pacemaker takes over. Creates a link if DLM would not find Pacemaker's library (Debian 13).
 
     CLI Example:
 
@@ -302,9 +296,9 @@ def services_apply(spec: dict[str, Any] | None = None, expect: str | None = None
 
 @user_errors
 def restart_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the settings that this node's cluster services read when they start, and not before.
+    """Return the settings that await a restart of this node's cluster services.
 
-    Each with the value in use and the pillar's; none where all are in use. Changes nothing.
+    Shows the active and the desired value of each. Changes nothing.
 
     CLI Example:
 
@@ -317,11 +311,10 @@ def restart_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def restart_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Restart Pacemaker, corosync and sbd on this node where ``restart_plan`` names a setting.
+    """Restart Pacemaker, corosync and sbd on this node if ``restart_plan`` lists a setting.
 
-    Its VMs move to other nodes first. Returns when the node is online again and the cluster has
-    settled. ``expect`` is the digest of the plan that was shown. One node at a time:
-    ``salt-run kvmha.deploy allow=cluster_stop`` sees to that.
+    VMs move to other nodes first. Returns when the node is online and the cluster has settled.
+    Restart only one node at a time, as ``salt-run kvmha.deploy allow=cluster_stop`` does.
 
     CLI Example:
 

@@ -1,8 +1,8 @@
-"""A node's part in ``salt-run kvmha.backup``, ``kvmha.restore`` and ``kvmha.drift``.
+"""Provide the node functions for ``salt-run kvmha.backup``, ``restore`` and ``drift``.
 
-Contents travel sealed between this minion and its master: no caller, and no job cache, sees them.
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
+Data is encrypted between the minion and its master, so callers and the job cache cannot read it.
+``spec`` (dict) replaces the contents of the pillar key ``kvmha``. Default: the minion's pillar.
+``expect`` (str) is the digest of a reviewed plan: the call fails if the plan has changed.
 """
 
 from typing import Any
@@ -27,7 +27,7 @@ def __virtual__():
 
 @user_errors
 def collect(spec: dict[str, Any] | None = None) -> dict[str, str]:
-    """Return what describes the cluster on this node, ``sealed`` for the master. Changes nothing.
+    """Return this node's cluster configuration, ``sealed`` for the master. Changes nothing.
 
     CLI Example:
 
@@ -41,7 +41,7 @@ def collect(spec: dict[str, Any] | None = None) -> dict[str, str]:
 
 @user_errors
 def restore_plan(sealed: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what it takes to restore the objects that the master has ``sealed``. Changes nothing.
+    """Return the plan to restore the objects that the master has ``sealed``. Changes nothing.
 
     CLI Example:
 
@@ -58,7 +58,7 @@ def restore_plan(sealed: str, spec: dict[str, Any] | None = None) -> dict[str, A
 def restore_apply(
     sealed: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``restore_plan`` says, and wait until the cluster has followed.
+    """Apply ``restore_plan``, and wait until the cluster has settled.
 
     CLI Example:
 
@@ -73,9 +73,10 @@ def restore_apply(
 
 @user_errors
 def history(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return when (seconds since the epoch) and by whom ``addresses`` of a plan were last changed.
+    """Return when and by whom each of a plan's ``addresses`` (list) was last changed.
 
-    Those without a trace are left out. Changes nothing.
+    Times are in seconds since the epoch. Addresses without a record are omitted. Changes
+    nothing.
 
     CLI Example:
 

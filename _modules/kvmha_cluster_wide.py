@@ -1,7 +1,6 @@
-"""A node's part in changes that all nodes take at the same moment; a deployment calls these.
+"""Apply changes that all nodes must make together. A deployment calls these functions.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
+``spec`` (dict) replaces the contents of the pillar key ``kvmha``. Default: the minion's pillar.
 """
 
 from typing import Any
@@ -26,7 +25,7 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the changes that no node can make alone, as this one sees them. Changes nothing.
+    """Return the pending cluster-wide changes, as this node sees them. Changes nothing.
 
     CLI Example:
 
@@ -40,9 +39,10 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 @user_errors
 @disruptive("runs one step of a corosync key change; steps in the wrong order split the cluster")
 def key(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
-    """Take a ``step``: ``write`` on all nodes, then ``reload`` on one, then ``end`` on all.
+    """Run one step of a corosync key change.
 
-    Returns the fingerprint of the ``key`` that this node has on its disk.
+    ``step`` (str) is ``write`` on all nodes, then ``reload`` on one, then ``end`` on all.
+    Returns the fingerprint of the ``key`` stored on this node.
 
     CLI Example:
 
@@ -65,7 +65,7 @@ def key(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
 @user_errors
 @disruptive("changes DLM's protocol, OCFS2's slots and the cluster's name in the CIB")
 def storage(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Make the changes of ``plan`` at ``addresses``; refused while any resource is active.
+    """Apply the storage changes at ``addresses`` (list) of ``plan``. No resource may be active.
 
     CLI Example:
 
@@ -80,7 +80,7 @@ def storage(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[st
 @user_errors
 @disruptive("rewrites SBD's headers, and the cluster's name on its filesystems")
 def disks(addresses: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Make the changes of ``plan`` at ``addresses``. All nodes must have stopped.
+    """Apply the on-disk changes at ``addresses`` (list) of ``plan``. All nodes must be stopped.
 
     CLI Example:
 

@@ -1,7 +1,7 @@
-"""A node's part in planned work: ``salt-run kvmha.restart_vm`` and its kin call these functions.
+"""Provide the node functions for maintenance runners such as ``salt-run kvmha.restart_vm``.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
+``spec`` (dict) replaces the contents of the pillar key ``kvmha``. Default: the minion's pillar.
+``expect`` (str) is the digest of a reviewed plan: the call fails if the plan has changed.
 """
 
 import platform
@@ -31,10 +31,10 @@ def __virtual__():
 
 @user_errors
 def restart_vm_plan(vm: str, to: str = "", spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what a restart of ``vm`` interrupts; ``to`` is the node to start on. Changes nothing.
+    """Return the plan and impact of restarting ``vm``. Changes nothing.
 
-    It is an error when the pillar has changes for the VM that are not deployed: the restart would
-    not bring them.
+    ``to`` (str) is the node to start on. Fails if the pillar has undeployed changes for the VM,
+    because the restart would not apply them.
 
     CLI Example:
 
@@ -49,7 +49,7 @@ def restart_vm_plan(vm: str, to: str = "", spec: dict[str, Any] | None = None) -
 def restart_vm_apply(
     vm: str, to: str = "", spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Have Pacemaker shut ``vm`` down and start it again; ``expect`` is the digest of the plan.
+    """Shut down ``vm`` through Pacemaker and start it again, on the node ``to`` if specified.
 
     CLI Example:
 
@@ -69,10 +69,10 @@ def restart_vm_apply(
 def standby_plan(
     hosts: list[str], reason: str, spec: dict[str, Any] | None = None
 ) -> dict[str, Any]:
-    """Return what moves when ``hosts`` go into standby, or leave it. Changes nothing.
+    """Return the plan to put ``hosts`` (list) into standby, or to end it. Changes nothing.
 
-    ``reason`` is ``maintenance`` or ``patch``, empty to end the standby. It is an error when a VM
-    would find no other place.
+    ``reason`` (str) is ``maintenance`` or ``patch``, or empty to end the standby. Fails if a VM
+    could not run on any other node.
 
     CLI Example:
 
@@ -88,7 +88,7 @@ def standby_plan(
 def standby_apply(
     hosts: list[str], reason: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``standby_plan`` says, and wait until all has moved.
+    """Apply ``standby_plan``, and wait until all resources have moved.
 
     CLI Example:
 
@@ -101,7 +101,7 @@ def standby_apply(
 
 @user_errors
 def turns(hosts: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return ``plans``: what moves when each of ``hosts`` in turn is taken out. Changes nothing.
+    """Return the ``plans`` to take each of ``hosts`` out of service in turn. Changes nothing.
 
     CLI Example:
 
@@ -115,7 +115,7 @@ def turns(hosts: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any
 
 @user_errors
 def stop_all_plan(stopped: bool = True, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what it takes to have all resources ``stopped``, or started again. Changes nothing.
+    """Return the plan to stop all resources; ``stopped=False`` starts them. Changes nothing.
 
     CLI Example:
 
@@ -131,7 +131,7 @@ def stop_all_plan(stopped: bool = True, spec: dict[str, Any] | None = None) -> d
 def stop_all_apply(
     stopped: bool = True, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``stop_all_plan`` says, and wait for it.
+    """Apply ``stop_all_plan``, and wait for it to complete.
 
     CLI Example:
 
@@ -145,7 +145,7 @@ def stop_all_apply(
 @user_errors
 @disruptive("stops Pacemaker on this node")
 def stop_pacemaker(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Stop Pacemaker here, and let corosync run; refused while resources are active here.
+    """Stop Pacemaker but not corosync. Refused while resources are active on this node.
 
     CLI Example:
 
@@ -160,7 +160,7 @@ def stop_pacemaker(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 @user_errors
 @disruptive("stops the cluster services on this node, and keeps them from starting")
 def hold(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Stop and mask Pacemaker and corosync; refused while resources are active here.
+    """Stop and mask Pacemaker and corosync. Refused while resources are active on this node.
 
     CLI Example:
 
@@ -175,10 +175,10 @@ def hold(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 @user_errors
 @disruptive("starts the cluster services on this node, which may fence nodes that they do not see")
 def start(spec: dict[str, Any] | None = None, delay: bool = True) -> dict[str, Any]:
-    """Unmask and start the cluster services; return when this node is online.
+    """Unmask and start the cluster services, and wait until this node is online.
 
-    Without ``delay`` SBD does not first wait for a fencing of this node to end. That is safe only
-    when all nodes were stopped cleanly.
+    ``delay=False`` skips SBD's start delay, which lets a pending fencing of this node complete.
+    That is safe only if all nodes were stopped cleanly.
 
     CLI Example:
 
@@ -195,7 +195,7 @@ def start(spec: dict[str, Any] | None = None, delay: bool = True) -> dict[str, A
 
 @user_errors
 def updates_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the updates that the repositories offer, and whether a reboot is due. Changes nothing.
+    """Return the available package updates, and whether a reboot is due. Changes nothing.
 
     CLI Example:
 
@@ -247,7 +247,7 @@ def reboot(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def activity() -> dict[str, Any]:
-    """Return the id of this ``boot``, and the states and maintenance at work here: ``busy``.
+    """Return the ``boot`` ID, and the running state and maintenance jobs as ``busy``.
 
     Changes nothing.
 
@@ -262,7 +262,7 @@ def activity() -> dict[str, Any]:
 
 @user_errors
 def leave_plan(cluster: str) -> dict[str, Any]:
-    """Return what takes this host out of ``cluster`` for good. Changes nothing; needs no pillar.
+    """Return the plan to remove this host from ``cluster``. Changes nothing; needs no pillar.
 
     CLI Example:
 
@@ -275,7 +275,7 @@ def leave_plan(cluster: str) -> dict[str, Any]:
 
 @user_errors
 def leave_apply(cluster: str, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``leave_plan`` says; refused while resources are active here.
+    """Apply ``leave_plan``. Refused while resources are active on this node.
 
     CLI Example:
 
@@ -289,7 +289,7 @@ def leave_apply(cluster: str, expect: str | None = None) -> dict[str, Any]:
 
 @user_errors
 def forget_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what Pacemaker and SBD still have of nodes that left the pillar. Changes nothing.
+    """Return the plan to remove former nodes from Pacemaker and SBD. Changes nothing.
 
     CLI Example:
 
@@ -302,7 +302,7 @@ def forget_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def forget_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``forget_plan`` says; refused unless those nodes are known to be down.
+    """Apply ``forget_plan``. Refused unless the former nodes are known to be down.
 
     CLI Example:
 

@@ -1,6 +1,6 @@
-"""What SLS files and programs ask the master of a cluster; people use ``salt-run kvmha``.
+"""Provide cluster data to SLS files and programs on the master.
 
-Runs in a process of the master, never on a node.
+These functions do not run on nodes. For interactive use, see the ``kvmha`` runner.
 """
 
 from typing import Any
@@ -25,11 +25,10 @@ def __virtual__():
 
 @user_errors
 def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what the orchestration's SLS must know: ids of minions, and what there is to do.
+    """Return the minion IDs and features that the orchestration needs to render.
 
-    ``valid`` is False when ``spec`` has mistakes; ``spec_valid`` then names them.
-
-    Changes nothing.
+    ``valid`` is False if ``spec`` has errors; the state ``spec_valid`` reports them. Changes
+    nothing.
 
     CLI Example:
 
@@ -55,12 +54,10 @@ def observe(
     light: bool = False,
     drift: bool | str = False,
 ) -> dict[str, Any]:
-    """Return the cluster as its nodes see it now, as plain data of ``Snapshot``.
+    """Return a snapshot of the cluster as its nodes see it. Changes nothing.
 
-    ``light`` and ``drift`` are as in ``kvmha_observe.node``. A node without a sign of life is given
-    up ``silent`` seconds after the others have answered.
-
-    Changes nothing.
+    ``light`` and ``drift`` work as in ``kvmha_observe.node``. An unresponsive node is skipped
+    ``silent`` seconds (default: 5) after the others have responded.
 
     CLI Example:
 

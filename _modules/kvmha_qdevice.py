@@ -1,4 +1,4 @@
-"""Certificates of a qdevice, on nodes and on their qnetd server; a deployment calls these."""
+"""Manage qdevice certificates on the nodes and the qnetd server during a deployment."""
 
 from typing import Any
 
@@ -34,7 +34,7 @@ def certificate() -> dict[str, str]:
 @user_errors
 @disruptive("creates a new key for this node's qdevice")
 def request(spec: dict[str, Any] | None = None) -> dict[str, str]:
-    """Return the ``request`` for a certificate; its key is not used before ``install``.
+    """Return a certificate ``request``. Its key is not used until ``install`` is called.
 
     CLI Example:
 
@@ -48,7 +48,7 @@ def request(spec: dict[str, Any] | None = None) -> dict[str, str]:
 @user_errors
 @disruptive("replaces the certificate of this node's qdevice, and restarts the qdevice")
 def install(signed: dict[str, str]) -> dict[str, str]:
-    """Use what ``sign`` has returned for this node's ``request``.
+    """Install the certificate ``signed`` (dict), as returned by ``sign`` for this node.
 
     CLI Example:
 
@@ -62,9 +62,9 @@ def install(signed: dict[str, str]) -> dict[str, str]:
 
 @user_errors
 def authority(cluster: str) -> dict[str, str]:
-    """Return the ``authority`` of this qnetd server; empty unless qnetd runs. Changes nothing.
+    """Return this server's certificate ``authority``, if qnetd is running. Changes nothing.
 
-    It is an error unless this minion's pillar lists ``cluster`` under ``kvmha_qnetd``.
+    Fails unless this minion's pillar lists ``cluster`` under ``kvmha_qnetd``.
 
     CLI Example:
 
@@ -79,7 +79,7 @@ def authority(cluster: str) -> dict[str, str]:
 @user_errors
 @disruptive("installs and starts corosync-qnetd, and lets nodes of {cluster} use it")
 def sign(cluster: str, requests: dict[str, str] | None = None) -> dict[str, dict[str, str]]:
-    """Have qnetd run here; return ``authority`` and ``certificate`` for each of ``requests``.
+    """Start qnetd, and return ``authority`` and ``certificate`` for each of ``requests``.
 
     CLI Example:
 

@@ -1,20 +1,21 @@
-"""Give keys kept on the master to the nodes of their cluster and to nobody else.
+"""Distribute the keys stored on the master to the nodes of their cluster only.
 
-corosync's becomes the pillar key ``kvmha_authkey`` (base64); the nodes' public ssh keys, for
-VMs that move live, become ``kvmha_ssh``; passwords that people typed into a file ``passwords``
-beside them become ``kvmha_secrets``. What the pillar brings itself wins. To switch it on, in
-the master's configuration:
+This external pillar provides ``kvmha_authkey`` (the corosync key, in base64), ``kvmha_ssh`` (the
+nodes' public SSH keys, for live migration) and ``kvmha_secrets`` (the entries of the file
+``passwords`` next to the keys). Values in the regular pillar take precedence. Enable it in the
+master's configuration:
 
 .. code-block:: yaml
 
     ext_pillar:
       - kvmha: {}
 
-Who is a node is told by ``kvmha/CLUSTER/members.json`` beside the master's configuration, which
-``salt-run kvmha.deploy`` writes. A minion's grains and pillar decide nothing: it can send both.
+The nodes are listed in ``kvmha/CLUSTER/members.json`` next to the master's configuration.
+``salt-run kvmha.deploy`` writes this file. Grains and pillar are not trusted for this, because a
+minion can send both.
 
-Where another external pillar brings what people filled into forms, as on SUSE Multi-Linux Manager,
-name that one, and no deployment from the master is needed:
+If another external pillar provides form data, as on SUSE Multi-Linux Manager, specify it as
+``forms``. No deployment from the master is needed then:
 
 .. code-block:: yaml
 
@@ -22,12 +23,12 @@ name that one, and no deployment from the master is needed:
       - suma_minion: True
       - kvmha: {forms: suma_minion}
 
-A minion then becomes a node of the cluster that its form names. The first one makes the key. Others
-get it when the forms of most nodes name them: another cluster of the same name does not, nor does
-one with a host that was a node before.
+A minion then becomes a node of the cluster in its form. The key is created for the first node.
+Other minions receive it if the forms of most nodes list them. A different cluster with the same
+name does not receive it, even if it includes a former node.
 
-Plain Python without the kvmha library: a master that runs while the library is upgraded would
-keep the old one. Python 3.6 has to do, which a server on SLES 15 has: its nodes have a newer one.
+This module does not import the kvmha library, because a running master would keep the old
+version after an upgrade. It must run on Python 3.6, as on a SLES 15 server.
 """
 
 import base64
@@ -65,10 +66,10 @@ def __virtual__() -> str:
 def ext_pillar(
     minion_id: str, pillar: "dict[str, Any]", *_args: Any, forms: str = "", **_kwargs: Any
 ) -> dict:
-    """Return the keys of the cluster that ``minion_id`` is a node of, else nothing.
+    """Return the keys of the cluster that ``minion_id`` belongs to, if any.
 
-    ``forms`` is the external pillar that brings forms. A node that gets no key all the same is told
-    why: ``kvmha_refused``. Nodes with different forms are told of each other: ``kvmha_differs``.
+    ``forms`` is the external pillar that provides form data. If a node is denied the key,
+    ``kvmha_refused`` gives the reason. ``kvmha_differs`` lists nodes with a different form.
     """
     root = Path(__opts__["conf_file"]).parent / "kvmha"
     cluster, _ = _cluster(pillar)

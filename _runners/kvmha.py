@@ -1,8 +1,8 @@
-"""The main job with a summary at its end, and what the master tells of the cluster.
+"""Plan, deploy and inspect a cluster from the Salt master.
 
-Where the master's own pillar has no ``kvmha``, as on SUSE Multi-Linux Manager, the document is that
-of the one cluster that the master knows. ``minion`` names a node of another one; ``pillar`` brings
-a document.
+If the master's own pillar has no ``kvmha``, as on SUSE Multi-Linux Manager, these functions use
+the pillar of the only cluster that the master knows. Select another cluster with ``minion``, or
+pass the data as ``pillar``.
 """
 
 import contextlib
@@ -46,12 +46,15 @@ def deploy(
     allow: str | dict[str, Any] = "",
     minion: str = "",
 ) -> dict[str, Any]:
-    """Bring bare nodes to a validated cluster; the same as ``state.orchestrate kvmha``.
+    """Deploy and validate the cluster, like ``state.orchestrate kvmha``.
 
-    Tells on standard error what it is at, and a summary at the end; returns the report (see
-    ``kvmha.deployment.report``), to people only what the summary does not say. The exit
-    status is 1 when anything failed. ``test`` only shows the ``plan``. ``allow`` permits this run
-    what the pillar's ``allow`` permits each.
+    Prints progress and a summary to standard error. Returns the report; on the command line,
+    only the parts that the summary omits. Exits with 1 on failure.
+
+    :param bool test: Only show the plan. Default: False.
+    :param dict pillar: Pillar data for this run.
+    :param allow: Disruption to permit in this run, in the format of the pillar key ``allow``.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -77,11 +80,14 @@ def deploy(
 def plan(
     allow: str | dict[str, Any] = "", pillar: dict[str, Any] | None = None, minion: str = ""
 ) -> dict[str, Any]:
-    """Show what a deployment would change, in its order, and whom that interrupts.
+    """Show the changes that a deployment would make, in order, and their impact.
 
-    Changes nothing. Shows a text; with ``--out=json`` and the like, and over the API, the data of
-    it (``kvmha.deployment.preview``). ``allow`` is as in ``deploy``. The exit status is 1 where the
-    deployment would be refused.
+    Changes nothing. Returns text, or structured data with ``--out=json`` and over salt-api.
+    Exits with 1 if the deployment would be refused.
+
+    :param allow: Permitted disruption, as in ``kvmha.deploy``.
+    :param dict pillar: Pillar data for this run.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -120,10 +126,13 @@ def _orchestrate(sls: str, pillar: dict[str, Any], minion: str, **options: Any) 
 
 @typed
 def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, Any]:
-    """Show for each VM that moves live which node it may come to, and why not. Changes nothing.
+    """Show which nodes each VM can live-migrate to. Changes nothing.
 
-    Returns ``matrix``, the lines of it, reasons included. The exit status is 1 when a node would
-    break a VM.
+    Returns the lines of the ``matrix``, with the reason for each unsuitable node. Exits with 1
+    if a migration would break a VM.
+
+    :param dict pillar: Pillar data for this run.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -145,11 +154,14 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
 def adopt(
     minions: str | list[str], path: str = "", confirm: str = "", test: bool = False
 ) -> dict[str, Any]:
-    """Describe a cluster that was built without kvmha as a pillar, and list what should be better.
+    """Generate a pillar from a cluster built without kvmha, and recommend improvements.
 
-    ``minions`` are those of all its nodes; nothing is changed on them. ``test=True`` shows the
-    pillar. With ``confirm=CLUSTERNAME`` the master keeps the cluster's key, and writes the pillar
-    to the new file ``path``.
+    The nodes are not modified. When confirmed, the master stores the cluster's key.
+
+    :param minions: Minion IDs of all nodes, as a list or separated by commas.
+    :param str path: New file to write the pillar to.
+    :param str confirm: The cluster's name. Required to make changes.
+    :param bool test: Only show the pillar. Default: False.
 
     CLI Example:
 
@@ -172,12 +184,17 @@ def adopt_vm(
     minion: str = "",
     **more: Any,
 ) -> dict[str, Any]:
-    """Take the libvirt VM ``name`` under the cluster, without copying its disks.
+    """Put an existing libvirt VM under cluster control, without copying its disks.
 
-    ``from=NODE`` names the node that has it, where several do. It is shut down, within its
-    ``stop_timeout`` and never by force, and started by the cluster; with ``live`` it runs on.
-    ``test=True`` shows the steps, and its item for the pillar; ``confirm=NAME`` takes them.
-    Everything that is in the way is told before anything is touched.
+    All obstacles are reported first. The VM is shut down within its ``stop_timeout``, never by
+    force, and the cluster starts it. If several nodes have the VM, select one with
+    ``from=NODE``.
+
+    :param str name: Name of the libvirt domain.
+    :param bool live: Keep the VM running. Default: False.
+    :param str confirm: The VM's name. Required to make changes.
+    :param bool test: Only show the steps and the VM's pillar entry. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -203,12 +220,15 @@ def status(
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Show the cluster as each of its nodes sees it, and what is wrong with it. Changes nothing.
+    """Show the state and problems of the cluster, as each node sees them. Changes nothing.
 
-    Shows a text; with ``--out=json`` and the like, and over the API, the data of it
-    (``kvmha.health.status``). A node that gives no sign of life for ``silent`` seconds is shown
-    as such. ``drift=False`` does not compare with the pillar, ``drift=all`` compares VMs too.
-    The exit status is 1 when anything is wrong.
+    Returns text, or structured data with ``--out=json`` and over salt-api. Exits with 1 if there
+    are problems.
+
+    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param drift: Compare with the pillar; ``all`` also compares VMs. Default: True.
+    :param dict pillar: Pillar data for this run.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -231,13 +251,16 @@ def support(
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Tell all that somebody needs who helps with this cluster; nothing of it is changed.
+    """Collect diagnostic information for a support request, without modifying the cluster.
 
-    That is: versions and platform of each node, the pillar without its secrets, what follows from
-    it, the plan of a deployment, and the status. ``path`` is a file for it, for ``salt-run`` alone,
-    not for salt-api. ``anonymous`` replaces names of hosts and VMs, addresses and disks. A node
-    that gives no sign of life for ``silent`` seconds is told as such. The exit status is that of
-    the telling: 0 for a cluster with problems, too.
+    Includes each node's versions and platform, the pillar without secrets, derived values, the
+    plan and the status. Problems of the cluster do not affect the exit status.
+
+    :param str path: File to write the report to. Not available over salt-api.
+    :param bool anonymous: Replace host names, VM names, addresses and disks. Default: False.
+    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param dict pillar: Pillar data for this run.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -275,9 +298,14 @@ def explain(
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Say why ``vm`` runs where it does, or does not run, by the scheduler's scores.
+    """Explain from the scheduler's scores where a VM runs, or why it is stopped.
 
-    ``vm`` may be any resource. The exit status is 1 when nobody can say. Changes nothing.
+    Changes nothing. Exits with 1 if no node can provide an explanation.
+
+    :param str vm: Name of a VM or of any other resource.
+    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param dict pillar: Pillar data for this run.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -300,12 +328,17 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any] | str:
-    """Follow the cluster, and a drill in progress, in the terminal until Ctrl-C. Changes nothing.
+    """Follow the cluster and any running drill until Ctrl-C is pressed. Changes nothing.
 
-    Looks every ``interval`` seconds, ``count`` times or without end. On a terminal one screen is
-    kept up to date (the library rich is needed there); elsewhere each event is a line. With
-    ``light`` no shared disk is read, so that some heartbeats are not seen. Returns nothing but
-    what went wrong.
+    On a terminal, one screen is kept up to date; this requires the Python package rich.
+    Otherwise each event is printed as a line. Returns only errors.
+
+    :param float interval: Seconds between updates. Default: 5.
+    :param int count: Number of updates. Default: 0, unlimited.
+    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param bool light: Do not read shared disks, and so miss some heartbeats. Default: False.
+    :param dict pillar: Pillar data for this run.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 

@@ -1,6 +1,7 @@
-"""Backups of a cluster's configuration, and drift. ``minion`` names a node among several clusters.
+"""Back up, compare and restore a cluster's configuration, and detect drift.
 
-A ``date`` is in UTC, such as ``2026-12-24`` or ``2026-12-24T22:00``: the last backup up to then.
+Dates are in UTC, such as ``2026-12-24`` or ``2026-12-24T22:00``. A date selects the last backup
+up to that time.
 """
 
 from typing import Any
@@ -19,10 +20,13 @@ def __virtual__():
 
 @typed
 def backup(reason: str = "on request", minion: str = "") -> dict[str, Any]:
-    """Save the cluster's configuration on the master; ``kvmha.backups`` shows the ``reason``.
+    """Save the cluster's configuration on the master. VM disks are not included.
 
-    Returns the name of the ``backup``: that of the last one, if nothing has changed since. The exit
-    status is 1 when something could not be read. Disks of VMs are no part of it.
+    Returns the name of the ``backup``, or of the previous one if nothing has changed. Exits with
+    1 if something could not be read.
+
+    :param str reason: Comment that ``kvmha.backups`` shows. Default: ``on request``.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -40,6 +44,8 @@ def backup(reason: str = "on request", minion: str = "") -> dict[str, Any]:
 def backups(minion: str = "") -> dict[str, Any]:
     """List the backups with their times and reasons, oldest first. Changes nothing.
 
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
     CLI Example:
 
     .. code-block:: bash
@@ -51,7 +57,11 @@ def backups(minion: str = "") -> dict[str, Any]:
 
 @typed
 def diff(old: str, new: str = "", minion: str = "") -> dict[str, Any]:
-    """Show what was changed between the dates ``old`` and ``new``; default: now. Changes nothing.
+    """Show the configuration changes between two dates. Changes nothing.
+
+    :param str old: Date of the earlier backup, in UTC.
+    :param str new: Date of the later backup. Default: the current configuration.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -71,11 +81,15 @@ def restore(  # noqa: PLR0917 - Salt fills arguments by their names
     test: bool = False,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Bring the cluster's configuration back to the backup of ``date``.
+    """Restore the cluster's configuration from a backup.
 
-    ``only`` is one object (``cib``, ``cib/vm-web1``, ``domain/web1``, ``corosync.conf/ha-host1``)
-    or all of a kind (``domain``). ``test=True`` shows the changes and whom they interrupt,
-    ``confirm=CLUSTERNAME`` makes them. ``allow`` is as in ``kvmha.deploy``.
+    :param str date: Date of the backup, in UTC.
+    :param str only: One object (``cib``, ``cib/vm-web1``, ``domain/web1``,
+        ``corosync.conf/ha-host1``) or one type of object (``domain``). Default: all.
+    :param str confirm: The cluster's name. Required to make changes.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -89,9 +103,13 @@ def restore(  # noqa: PLR0917 - Salt fills arguments by their names
 
 @typed
 def unpack(date: str, path: str, minion: str = "") -> dict[str, Any]:
-    """Write the backup of ``date`` into the new folder ``path``, with keys and passwords in clear.
+    """Extract a backup, including keys and passwords in plain text.
 
-    For ``salt-run`` alone, not for salt-api.
+    Not available over salt-api.
+
+    :param str date: Date of the backup, in UTC.
+    :param str path: New directory to write to.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -104,10 +122,13 @@ def unpack(date: str, path: str, minion: str = "") -> dict[str, Any]:
 
 @typed
 def drift(minion: str = "") -> dict[str, Any]:
-    """Show how the cluster differs from the pillar, since when, and by whom. Changes nothing.
+    """Show how the cluster differs from the pillar, since when, and who changed it.
 
-    Files and running services are compared. When the result is not that of the last call, it is
-    sent as the event ``kvmha/drift/CLUSTERNAME``. The exit status is 1 unless all is the same.
+    Changes nothing. Compares files and running services. If the result differs from the previous
+    call, sends it as the event ``kvmha/drift/CLUSTERNAME``. Exits with 1 unless everything
+    matches.
+
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 

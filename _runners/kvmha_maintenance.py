@@ -1,4 +1,4 @@
-"""Planned work on a running cluster. ``minion`` names a node where the master has several."""
+"""Perform planned maintenance on a running cluster."""
 
 from collections.abc import Callable
 from typing import Any
@@ -26,12 +26,17 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     test: bool = False,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Shut the VM ``name`` down and start it again, so that it takes its pending changes.
+    """Shut down a VM and start it again, so that its pending changes take effect.
 
-    ``test=True`` shows what is interrupted. ``confirm`` is the VM's name, followed by those of the
-    VMs that stop with it: ``db1,ap1``. ``to`` is the node to start on; default: where it runs.
-    With ``window`` (``22:00-02:00``, the master's local time) the command waits until the restart
-    fits into it. The exit status is 1 when it is refused, or the VM does not run afterwards.
+    Exits with 1 if the restart is refused, or if the VM is not running afterwards.
+
+    :param str name: Name of the VM.
+    :param str confirm: The VM's name, followed by the VMs that stop with it: ``db1,ap1``.
+    :param str to: Node to start the VM on. Default: its current node.
+    :param str window: Wait until the restart fits into this period of the master's local time,
+        such as ``22:00-02:00``. Default: restart now.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -53,11 +58,17 @@ def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
     test: bool = False,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Take ``node`` out of service, so that it may be switched off; ``end`` brings it back.
+    """Take a node out of service so that it can be powered off, or bring it back.
 
-    Its VMs move, it leaves the shared storage, and its cluster services stop until the end.
-    ``test=True`` shows that, ``confirm=NODE`` does it. VMs that cannot migrate live need ``allow``,
-    as in ``kvmha.deploy``. The same command continues a run that was killed.
+    Moves its VMs away, releases the shared storage and stops its cluster services. VMs that
+    cannot migrate live need ``allow``. Repeat the command to resume an interrupted run.
+
+    :param str node: Name of the node.
+    :param str confirm: The node's name. Required to make changes.
+    :param bool end: Return the node to service. Default: False.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -77,12 +88,16 @@ def patch(
     test: bool = False,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Update the packages of all hosts in turn, each in maintenance, with a reboot where needed.
+    """Update the packages on one host at a time, in maintenance, and reboot if needed.
 
-    ``test=True`` shows the updates, ``confirm=CLUSTERNAME`` installs them. No further host is begun
-    that would not be back at ``until`` (``05:00``, the master's local time), by the longest turn so
-    far. ``allow`` is as in ``kvmha.maintenance``. Stops at the first problem; the same command
-    continues.
+    Stops at the first problem. Repeat the command to continue.
+
+    :param str confirm: The cluster's name. Required to make changes.
+    :param str until: Deadline in the master's local time, such as ``05:00``. Further hosts are
+        skipped if the longest update so far would overrun it. Default: no deadline.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -99,9 +114,11 @@ def patch(
 
 @typed
 def stop(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
-    """Shut down all VMs in the order of their tiers, and stop the cluster until ``kvmha.start``.
+    """Shut down all VMs in tier order, and stop the cluster until ``kvmha.start``.
 
-    ``test=True`` shows what stops, ``confirm=CLUSTERNAME`` does it.
+    :param str confirm: The cluster's name. Required to make changes.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -114,9 +131,11 @@ def stop(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, A
 
 @typed
 def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
-    """Start the cluster on all nodes, then its storage and VMs; wait until they run.
+    """Start the cluster on all nodes, and wait until its storage and VMs are running.
 
-    ``test=True`` shows what starts, ``confirm=CLUSTERNAME`` does it.
+    :param str confirm: The cluster's name. Required to make changes.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -131,11 +150,15 @@ def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, 
 def rotate_key(
     confirm: str = "", live: bool = False, test: bool = False, minion: str = ""
 ) -> dict[str, Any]:
-    """Make a new random key for corosync, which the next deployment brings in by a stop.
+    """Create a new corosync key, which the next deployment activates with a cluster stop.
 
-    With ``live`` the nodes switch to it now, without an outage (corosync 3.1). Rarely, corosync
-    loses a node in that switch, which is then fenced. ``test=True`` checks that it can be done,
-    ``confirm=CLUSTERNAME`` does it. The same command continues a run that was killed.
+    Repeat the command to resume an interrupted run.
+
+    :param str confirm: The cluster's name. Required to make changes.
+    :param bool live: Switch to the key now, without downtime (corosync 3.1). In rare cases
+        corosync loses a node during the switch, and that node is fenced. Default: False.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 
@@ -154,10 +177,15 @@ def delete_disks(
     test: bool = False,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Delete the folder of the VM ``name``, which has left the cluster, with its disk files.
+    """Delete the directory and disk files of a VM that was removed from the cluster.
 
-    ``test=True`` lists the files. It takes ``confirm=NAME`` and ``allow='{data_loss: [NAME]}'``.
-    Volumes and devices stay. No backup of kvmha has the contents of disks.
+    Volumes and devices are kept. kvmha's backups do not include disk contents.
+
+    :param str name: Name of the VM.
+    :param str confirm: The VM's name. Required to delete.
+    :param allow: Must permit the data loss: ``'{data_loss: [NAME]}'``.
+    :param bool test: Only list the files. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
 

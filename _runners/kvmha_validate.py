@@ -1,4 +1,4 @@
-"""The pillar checked, and its JSON Schema, without touching a node."""
+"""Validate pillar files and export their JSON Schema, without contacting a node."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -20,15 +20,15 @@ def __virtual__():
 
 
 def validate_pillar(*paths: str) -> dict[str, Any]:
-    """Return all mistakes of pillar files, each with its line, without asking a node.
+    """Check pillar files and return all errors, without contacting a node.
 
-    ``paths`` are SLS or YAML files of the master with the key ``kvmha``, exports among them. Files
-    with Jinja are refused: what they say depends on the minion, and their lines are not those that
-    Salt reads. The problems read ``FILE:LINE:COLUMN: PLACE: ...``. The exit status is 1 when there
-    are any. ``warnings`` are of what is valid and probably not meant, such as ``/dev/sdb``. What
-    the nodes' platforms lack is a problem too, where the master still knows their grains.
-
+    Errors have the form ``FILE:LINE:COLUMN: PLACE: ...`` and make the command exit with 1.
+    ``warnings`` lists values that are valid but probably unintended, such as ``/dev/sdb``. If
+    the master has cached the nodes' grains, features that their platform lacks are errors too.
     Changes nothing.
+
+    :param str paths: SLS or YAML files on the master with the key ``kvmha``, including exports.
+        Files with Jinja are rejected, because their content depends on the minion.
 
     CLI Example:
 
@@ -50,9 +50,9 @@ def validate_pillar(*paths: str) -> dict[str, Any]:
 
 @typed
 def schema(path: str = "") -> dict[str, Any]:
-    """Return the JSON Schema of a pillar file, for editors; write it to ``path`` when named.
+    """Return the JSON Schema of a pillar file, for use in editors.
 
-    ``path`` is for ``salt-run`` alone, not for salt-api.
+    :param str path: File to write the schema to. Not available over salt-api.
 
     CLI Example:
 

@@ -1,4 +1,8 @@
-"""States of a node as such, and the steps and gates of the orchestration on the master."""
+"""Configure the basics of a node, and run the orchestration's steps on the master.
+
+``spec`` (dict) replaces the contents of the pillar key ``kvmha``. Default: the minion's pillar.
+``allow`` (str) is the highest disruption level that a state may cause.
+"""
 
 from collections.abc import Callable
 from typing import Any
@@ -27,7 +31,7 @@ def __virtual__():
 def packages_installed(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that all packages of the cluster are installed; none starts a service by that.
+    """Ensure that the cluster's packages are installed, without starting their services.
 
     .. code-block:: yaml
 
@@ -40,7 +44,7 @@ def packages_installed(
 def names_managed(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that ``/etc/hosts`` knows every node by its address on link 0.
+    """Ensure that ``/etc/hosts`` lists every node with its address on link 0.
 
     .. code-block:: yaml
 
@@ -53,7 +57,7 @@ def names_managed(
 def time_managed(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that chrony follows ``time.servers``; without servers, it is left alone.
+    """Ensure that chrony uses ``time.servers``. Does nothing if the list is empty.
 
     .. code-block:: yaml
 
@@ -66,7 +70,7 @@ def time_managed(
 def firewall_managed(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that firewalld, where it runs, lets through what the nodes say to each other.
+    """Ensure that firewalld, if it is running, allows cluster traffic between the nodes.
 
     .. code-block:: yaml
 
@@ -79,7 +83,7 @@ def firewall_managed(
 def services_running(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that the cluster and libvirt run on this node and start with it.
+    """Ensure that the cluster services and libvirt are running and enabled on this node.
 
     .. code-block:: yaml
 
@@ -91,9 +95,9 @@ def services_running(
 
 @user_errors
 def stage(name: str, text: str = "") -> dict[str, Any]:
-    """Say that the stage ``name`` of an orchestration begins; changes nothing. On the master.
+    """Announce the orchestration stage ``name``. Runs on the master.
 
-    ``text`` is what it does, for whoever watches.
+    ``text`` (str) describes the stage in the progress output.
 
     .. code-block:: yaml
 
@@ -113,10 +117,10 @@ def states_applied(
     sls: str = "",
     pillar: dict[str, Any] | None = None,
 ) -> dict[str, Any]:
-    """Run the states of ``sls`` on ``minions``, for a step of the orchestration. On the master.
+    """Apply ``sls`` to ``minions`` as an orchestration step. Runs on the master.
 
-    As ``salt.state``, but no other minion can answer in their place. Without ``minions`` one node
-    does it for the cluster: the first one that may run resources.
+    Works like ``salt.state``, but verifies which minion responded. Without ``minions``, the
+    first node that may run resources applies the states for the whole cluster.
 
     .. code-block:: yaml
 
@@ -129,7 +133,7 @@ def states_applied(
 
 
 def spec_valid(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Ensure that the pillar describes a cluster; name all mistakes at once. On the master.
+    """Ensure that the pillar is valid, and report all errors at once. Runs on the master.
 
     .. code-block:: yaml
 
@@ -142,7 +146,7 @@ def spec_valid(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 
 def disks_present(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Wait until all disks of the pillar are on this node: udev and multipath take a moment.
+    """Wait until udev and multipath provide all disks in the pillar on this node.
 
     .. code-block:: yaml
 
@@ -161,9 +165,9 @@ def disks_present(name: str, spec: dict[str, Any] | None = None) -> dict[str, An
 def members_present(
     name: str, spec: dict[str, Any] | None = None, timeout: float = 0
 ) -> dict[str, Any]:
-    """Wait until all nodes have joined a new cluster; one that is in use may lack some.
+    """Wait until all nodes have joined a new cluster. A cluster in use may lack nodes.
 
-    Before that nothing can be fenced, formatted or started. ``timeout`` is in seconds.
+    Nothing can be fenced, formatted or started before that. ``timeout`` is in seconds.
 
     .. code-block:: yaml
 
@@ -183,11 +187,11 @@ def members_present(
 
 @user_errors
 def planned(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Ensure that a deployment may do all that it has to; plan it as a whole. On the master.
+    """Plan the whole deployment, and ensure that it is permitted. Runs on the master.
 
-    Fails, with everything at once, where hosts are not ready or something needs permission. Its
-    changes are what is to be done; there are none where the cluster is as the pillar says, and
-    well. Changes nothing itself, but has the nodes fetch our modules.
+    Fails with all reasons if hosts are not ready or a change needs permission. Reports the
+    planned changes; there are none if the cluster is healthy and matches the pillar. Changes
+    nothing itself, but syncs kvmha's modules to the nodes.
 
     .. code-block:: yaml
 
@@ -201,7 +205,7 @@ def planned(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def authkey_made(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that corosync has a key, in pillar or in a file on the master. On the master.
+    """Ensure that a corosync key exists in the pillar or in a file. Runs on the master.
 
     .. code-block:: yaml
 
@@ -215,7 +219,7 @@ def authkey_made(
 def migration_keys_known(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that the master has the public ssh keys of all nodes, to hand on. On the master.
+    """Collect the public SSH keys of all nodes for distribution. Runs on the master.
 
     .. code-block:: yaml
 
@@ -226,10 +230,10 @@ def migration_keys_known(
 
 
 def migration_possible(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Ensure that each VM that moves live could come to each node; show both. On the master.
+    """Ensure that every node can receive each live-migrating VM. Runs on the master.
 
-    Looks once. A node that would break a VM fails this with the reason, so that nothing is
-    tried. In test mode what is missing is no failure.
+    Checks once and shows the matrix, without migrating. Fails with the reason if a node would
+    break a VM. In test mode, missing prerequisites are not a failure.
 
     .. code-block:: yaml
 
@@ -251,10 +255,10 @@ def migration_possible(name: str, spec: dict[str, Any] | None = None) -> dict[st
 
 @user_errors
 def gate(name: str, gate: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Wait until the gate ``gate`` is open; fail with what keeps it closed. On the master.
+    """Wait until the health check ``gate`` passes, or report why not. Runs on the master.
 
-    It fails at once where Pacemaker has given up what the gate waits for. In test mode it looks
-    once, and a closed gate is no failure.
+    Fails immediately if Pacemaker has given up on an awaited resource. In test mode it checks
+    once, and an unmet condition is not a failure.
 
     .. code-block:: yaml
 
@@ -269,10 +273,10 @@ def gate(name: str, gate: str, spec: dict[str, Any] | None = None) -> dict[str, 
 def restarted(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that each node's cluster services run with the pillar's settings. On the master.
+    """Ensure that the running cluster services use the pillar's settings. Runs on the master.
 
-    Restarts them one node after the other, where the run or the pillar allows *cluster_stop*; VMs
-    move away first. Without that permission the comment names the nodes and the command.
+    If *cluster_stop* is allowed, restarts the services one node at a time, after moving the VMs
+    away. Otherwise the comment lists the nodes and the command to run.
 
     .. code-block:: yaml
 
@@ -284,10 +288,9 @@ def restarted(
 
 @user_errors
 def validated(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Ensure that the cluster does all it promises; fail with what it does not. On the master.
+    """Validate the deployed cluster, and report each failed check. Runs on the master.
 
-    Writes a small file on every shared filesystem, except in test mode, where what the nodes
-    see is judged without that.
+    Writes a small test file to every shared filesystem, except in test mode.
 
     .. code-block:: yaml
 
@@ -308,10 +311,10 @@ def validated(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def failover_proven(
     name: str, spec: dict[str, Any] | None = None, allow: str = "resource_restart"
 ) -> dict[str, Any]:
-    """Ensure that a VM was seen to survive the loss of its host. On the master.
+    """Ensure that a VM has passed a failover test. Runs on the master.
 
-    Fences the host of a cluster that this run has made of new hosts, no other; tells of an old
-    proof, and how to ask for a new one. The proof is kept beside the VM.
+    Fences a host only if this run built the cluster from new hosts. Reports an outdated result,
+    with the command that repeats the test. The result is stored with the VM.
 
     .. code-block:: yaml
 

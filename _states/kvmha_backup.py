@@ -1,4 +1,4 @@
-"""The backups that a deployment takes."""
+"""Back up the cluster's configuration during a deployment."""
 
 from typing import Any
 
@@ -17,10 +17,10 @@ def __virtual__():
 
 @user_errors
 def taken(name: str, deployed: bool = False) -> dict[str, Any]:
-    """Ensure that the master has a backup of the cluster as it is now. On the master.
+    """Ensure that a backup of the current configuration exists. Runs on the master.
 
-    ``deployed`` says that the cluster is as the pillar describes it: later changes are drift.
-    Does nothing in test mode.
+    ``deployed`` (bool, default False) records that the cluster matches the pillar, so later
+    changes count as drift. Does nothing in test mode.
 
     .. code-block:: yaml
 

@@ -1,4 +1,4 @@
-"""States for a cluster in use: nodes that leave, its qdevice, what all nodes change at once."""
+"""Remove nodes, set up the qdevice and apply cluster-wide changes in a running cluster."""
 
 from typing import Any
 
@@ -21,9 +21,9 @@ def __virtual__():
 def nodes_retired(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that former nodes run nothing and cannot join again. On the master.
+    """Ensure that former nodes are stopped and cannot rejoin. Runs on the master.
 
-    One that still runs needs *cluster_stop*; its VMs move away first.
+    A node that is still running needs *cluster_stop*. Its VMs are moved away first.
 
     .. code-block:: yaml
 
@@ -37,7 +37,7 @@ def nodes_retired(
 def nodes_forgotten(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that Pacemaker and SBD's disks have nothing of former nodes, which must be down.
+    """Ensure that former nodes are removed from Pacemaker and SBD. They must be down.
 
     .. code-block:: yaml
 
@@ -51,7 +51,7 @@ def nodes_forgotten(
 def qdevice_certified(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that qnetd runs on ``qdevice.minion``, and has certified each node. On the master.
+    """Set up qnetd on ``qdevice.minion`` and a certificate for each node. Runs on the master.
 
     .. code-block:: yaml
 
@@ -64,7 +64,7 @@ def qdevice_certified(
 
 @user_errors
 def changed_together(name: str, allow: str = "reload") -> dict[str, Any]:
-    """Make the changes that no node can make alone, as ``kvmha.planned`` found them. On the master.
+    """Apply the cluster-wide changes that ``kvmha.planned`` found. Runs on the master.
 
     .. code-block:: yaml
 

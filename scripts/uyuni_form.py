@@ -55,9 +55,9 @@ _MORE = {
     "$rows": 12,
     "$cols": 80,
     "$default": "",
-    "$help": "Settings that this form has no field for, as the pillar reference lists them. They"
-    " add to the fields above and replace those that have the same key. For example"
-    " placement: {apart: [{vms: [db1, ap1]}]}.",
+    "$help": "Settings that have no field in this form; see the pillar reference. They are merged "
+    "with the fields above, and override fields with the same key. For example placement: "
+    "{apart: [{vms: [db1, ap1]}]}.",
 }
 
 _NAME = r"[A-Za-z0-9_][\w.\-]*"
