@@ -27,7 +27,7 @@ def managed(
 
     .. code-block:: yaml
 
-        corosync knows the cluster:
+        corosync is configured:
           corosync.managed: []
     """
     return converged(__salt__, __opts__, name, "corosync.plan", spec, path=path, allow=allow)
@@ -56,7 +56,7 @@ def reloaded(
 
     .. code-block:: yaml
 
-        corosync runs as its file says:
+        corosync has loaded its configuration:
           corosync.reloaded: []
     """
     return converged(__salt__, __opts__, name, "corosync.running_plan", spec, allow=allow)

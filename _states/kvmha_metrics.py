@@ -20,7 +20,7 @@ def managed(name, spec=None, allow="reload"):
 
     .. code-block:: yaml
 
-        Prometheus finds the cluster's figures:
+        Prometheus metrics are configured:
           kvmha_metrics.managed: []
     """
     return converged(__salt__, __opts__, name, "kvmha_metrics.plan", spec, allow=allow)

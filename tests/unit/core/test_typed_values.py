@@ -85,7 +85,7 @@ def test_every_text_is_the_same_as_itself_and_has_one_canonical_form(kind, text)
 
 @check_all("text", ["P", "PT", "P1Y", "PT5", "-5s", "", "1h30m"])
 def test_what_is_no_duration(text):
-    with pytest.raises(ValueError, match="is not a valid duration"):
+    with pytest.raises(ValueError, match="is not a duration"):
         milliseconds(text)
 
 

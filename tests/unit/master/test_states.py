@@ -287,7 +287,7 @@ def test_a_node_that_talks_nonsense_does_not_hide_what_the_others_did(states, no
     ret = states.states_applied("it", ["ha-host1", "ha-host2"], "kvmha.node.packages")
     assert ret["comment"] == "failed on ha-host1"
     failure = ret["changes"]["ret"]["ha-host1"]["error"]["comment"]
-    assert failure.startswith("its answer makes no sense")
+    assert failure.startswith("invalid response")
     assert "ha-host2" in ret["changes"]["ret"]
 
 
@@ -297,7 +297,7 @@ def test_a_gate_and_the_plan_tell_who_talks_nonsense(states, nodes):
     nodes.away.add("ha-host3")
     states.__opts__["test"] = True
     for ret in (states.gate("it", "quorate"), states.planned("it")):
-        assert re.search("ha-host1: .*its answer makes no sense", ret["comment"])
+        assert re.search("ha-host1: .*invalid response", ret["comment"])
         assert re.search("ha-host3: .*no.* answer", ret["comment"])
     assert "ha-host2: calls itself another" in ret["comment"]
 

@@ -187,4 +187,4 @@ def test_a_password_that_yaml_takes_for_its_own_word_is_not_quoted(sign):
 def test_a_compiled_pillar_shows_what_lost_its_indentation():
     compiled = {"kvmha": {}, "kvmha_secrets": {}, "vms": [], "schedule": {}}
     (problem,) = pillar_file.beside(compiled, ("nodes", "vms"))
-    assert problem.place == "vms" and "beside kvmha" in problem.message
+    assert problem.place == "vms" and "same level as kvmha" in problem.message

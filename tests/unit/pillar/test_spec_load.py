@@ -72,7 +72,7 @@ def test_ten_mistakes_give_ten_messages_each_with_place_and_hint():
         ("vms[0].filesystem", "FILESYSTEM_UNKNOWN"),
     ]
     assert all(problem.hint for problem in listed)
-    assert str(caught.value).startswith("pillar kvmha has 10 mistakes:")
+    assert str(caught.value).startswith("pillar kvmha has 10 errors:")
 
 
 SHAPES = {
@@ -90,8 +90,8 @@ SHAPES = {
     ),
     "missing": (
         {"nodes[0].id": None},
-        "nodes[0].id: is missing (hint: Number of the node. Never reuse the number of a node "
-        "that was removed, for example 1) [MISSING]",
+        "nodes[0].id: is missing (hint: Node ID. Never reuse the ID of a removed node, "
+        "for example 1) [MISSING]",
     ),
     "empty required list": (
         {"nodes[1].links": []},
@@ -128,7 +128,7 @@ SHAPES = {
     ),
     "number for text": (
         {"cluster.name": 7},
-        "cluster.name: wanted text, found 7 "
+        "cluster.name: expected text, found 7 "
         "(hint: put it in quotes, exactly as it is written in the pillar) [UNQUOTED]",
     ),
     "fraction for a number": (
