@@ -89,7 +89,7 @@ def refuse_shared(runner: Runner, spec: ClusterSpec, vm: str, path: str) -> None
         used = {Path(name).resolve() for name in (*_sources(text), *_backing_files(runner, text))}
         if Path(path).resolve() in used:
             hint = f"give {home.name} its own copy first"
-            raise Refused(f"{path} cannot move: {home.name} uses it too", hint=hint)
+            raise Refused(f"cannot move {path}: {home.name} uses it too", hint=hint)
 
 
 def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path]) -> None:

@@ -40,7 +40,7 @@ def processors_fit_into_their_number(spec: ClusterSpec) -> Iterator[Problem]:
             continue
         if str(current) not in map(str, range(1, vm.vcpus + 1)):
             message = f"must be a number from 1 to {vm.vcpus} (the VM's vcpus)"
-            hint = "set vcpus to the maximum, and vcpu.current to the number enabled at startup"
+            hint = "set vcpus to the maximum, and this key to the number enabled at startup"
             yield Problem(f"{place}.vcpu.current", message, hint, "DOMAIN_VCPUS")
 
 

@@ -63,7 +63,7 @@ class Pool(Removable):
         example="192.168.56.1",
     )
     volumes: tuple[PoolVolume, ...] = field(
-        "object", "Volumes of the pool. Unlisted volumes are left unchanged.", many=True, of=PoolVolume,
+        "object", "Volumes of the pool. Unlisted volumes are kept.", many=True, of=PoolVolume,
         default=(),
     )  # fmt: skip
     state: str = state("`absent` removes the pool if it is unused. Its data is kept.")
