@@ -1,4 +1,4 @@
-# Name minions by their ids: grains are what a minion says of itself, and '*' gives passwords to all.
+# Target minions by id: a minion can set its own grains, and '*' gives the passwords to all minions.
 # If you have a top file already, add the two targets below its `base:`.
 base:
   'ha-host1,ha-host2,ha-host3':   # the cluster's nodes, as in examples/three_node.sls

@@ -15,8 +15,8 @@ kvmha:
   tiers:
     - {name: db}
     - name: ap
-      after: db                                   # one db VM that answers suffices
-      vip: {address: 192.168.56.200/24, nic: br0}   # on a host with an ap VM that answers
+      after: db                                   # one responding db VM is enough
+      vip: {address: 192.168.56.200/24, nic: br0}   # on a host with a responding ap VM
   vms:
     - name: db1
       tier: db
@@ -24,7 +24,7 @@ kvmha:
       vcpus: 4
       disks: [{file: system.qcow2, format: qcow2, size: 20GiB, source: "salt://images/sles.qcow2"}]
       interfaces: [{bridge: br0}]
-      start_timeout: 5min                         # until its port takes connections
+      start_timeout: 5min                         # until its port accepts connections
       monitor: {tcp: {host: 192.168.56.21, port: 5432}}
     - name: db2
       tier: db

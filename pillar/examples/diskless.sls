@@ -1,5 +1,5 @@
-# Three hosts without a disk to spare for SBD: the watchdog alone fences.
-# A node that loses quorum is reset by its watchdog; the others wait for that long, then recover.
+# Three hosts with diskless SBD: fencing relies on the watchdog alone.
+# The watchdog resets a node that loses quorum. The others wait for that, then recover its resources.
 kvmha:
   cluster: {name: gamma}
   nodes:
@@ -8,6 +8,6 @@ kvmha:
     - {name: kvm-c, id: 3, links: [192.168.20.13]}
   fencing:
     sbd:
-      devices: []                # none: diskless
+      devices: []                # an empty list selects diskless SBD
       watchdog_timeout: 15s
-      watchdog_module: iTCO_wdt  # a hardware watchdog: softdog trusts the kernel it watches
+      watchdog_module: iTCO_wdt  # use a hardware watchdog: softdog depends on a working kernel

@@ -15,7 +15,7 @@ kvmha:
         type: gfs2
         device: /dev/disk/by-id/dm-uuid-mpath-36001405aa11bb22cc33dd44ee55ff664
         mount: /srv/vmstore
-        max_nodes: 5           # a journal for each; more are added when this grows
+        max_nodes: 5           # one journal per node; raising this adds journals
   vms:
     - name: web1
       memory: 4GiB

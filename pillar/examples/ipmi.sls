@@ -1,5 +1,5 @@
-# Three hosts whose boards can cut their power, and SBD for when a board does not answer.
-# The boards' passwords stand apart in pillar, and reach no plan and no log:
+# Three hosts with IPMI fencing, and SBD as a fallback if a BMC does not respond.
+# The BMC passwords go under a separate pillar key, and never appear in plans or logs:
 #
 #   kvmha_secrets: {ipmi.a: secret, ipmi.b: secret, ipmi.c: secret}
 kvmha:
@@ -16,7 +16,7 @@ kvmha:
         - /dev/disk/by-id/scsi-3600a098038314f6a4d5d4e4f2d313053
       watchdog_timeout: 15s
       watchdog_module: iTCO_wdt
-      delay_max: 0s              # three nodes: no race to decide
+      delay_max: 0s              # three nodes have no fence race
     devices:
       - name: ipmi-a
         agent: fence_ipmilan

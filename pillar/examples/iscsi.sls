@@ -1,5 +1,5 @@
-# Three nodes whose VM storage comes by iSCSI, with CHAP both ways, over two paths.
-# `python -m lab up --iscsi --pillar pillar/examples/iscsi.sls` has this very target.
+# Three nodes with VM storage on iSCSI, with mutual CHAP and two paths.
+# `python -m lab up --iscsi --pillar pillar/examples/iscsi.sls` provides this target.
 kvmha:
   cluster: {name: alpha}
   nodes:

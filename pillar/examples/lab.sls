@@ -19,7 +19,7 @@ kvmha:
         mount: /srv/vmstore
         max_nodes: 4
   libvirt:
-    # QEMU emulates here, as root and without confinement: there is no KVM below the lab.
+    # The lab has no KVM, so QEMU uses emulation. It runs as root and unconfined.
     qemu_conf: {user: root, group: root, security_driver: none, remember_owner: 0, stdio_handler: file}
   vms:
     - name: web1

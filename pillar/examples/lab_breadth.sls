@@ -1,5 +1,5 @@
-# The long run's cluster in the lab: every choice that can stand beside the others, at once.
-# Boot it with board controllers: python -m lab up --bmc --pillar pillar/examples/lab_breadth.sls
+# The lab cluster for the long tests: combines all compatible features.
+# Boot it with BMCs: python -m lab up --bmc --pillar pillar/examples/lab_breadth.sls
 kvmha:
   cluster: {name: breadth}
   nodes:
@@ -39,7 +39,7 @@ kvmha:
         device: /dev/disk/by-id/scsi-lab-gfs
         mount: /srv/gfsdata
         max_nodes: 4
-    lvm: {filter: ["r|^/dev/ubd|"]}   # the disks below the lab's names for them
+    lvm: {filter: ["r|^/dev/ubd|"]}   # hide the devices underneath the lab's disks
     volume_groups:
       - name: vg-vms
         devices: [/dev/disk/by-id/scsi-lab-lvm]
@@ -48,7 +48,7 @@ kvmha:
           - {name: lv1, size: 64MiB}
           - {name: images, size: 64MiB, access: shared}
   libvirt:
-    # QEMU emulates here, as root and without confinement: there is no KVM below the lab.
+    # The lab has no KVM, so QEMU uses emulation. It runs as root and unconfined.
     qemu_conf: {user: root, group: root, security_driver: none, remember_owner: 0, stdio_handler: file}
     migration: {transport: ssh, link: 0, limit: 1}
     locking: virtlockd
@@ -73,7 +73,7 @@ kvmha:
     - {<<: *guest, name: db2}
     - {<<: *guest, name: ap1, tier: ap, priority: 5}
     - {<<: *guest, name: ap2, tier: ap, priority: 5, watchdog: {action: poweroff}}
-    - name: mover                    # moves live
+    - name: mover                    # uses live migration
       type: qemu
       memory: 32MiB
       heartbeat: serial
@@ -83,7 +83,7 @@ kvmha:
       monitor_timeout: 4min
       disks:
         - {file: disk0.raw, size: 1MiB, source: "salt://kvmha-lab/heartbeat.img", bus: ide}
-    - name: raw1                     # on a disk of the SAN, with a seed
+    - name: raw1                     # on a SAN disk, with a cloud-init seed
       type: qemu
       memory: 32MiB
       heartbeat: serial
@@ -93,13 +93,13 @@ kvmha:
           source: "salt://kvmha-lab/heartbeat.img"
           bus: ide
       seed: {user_data: "#cloud-config\n", meta_data: "instance-id: raw1-1\n"}
-    - name: lv1                      # on a volume that is active where it runs
+    - name: lv1                      # on a logical volume that is active on the VM's host
       type: qemu
       memory: 32MiB
       heartbeat: serial
       disks:
         - {volume: vg-vms/lv1, size: 64MiB, source: "salt://kvmha-lab/heartbeat.img", bus: ide}
-    - name: live1                    # takes processors and disks while it runs
+    - name: live1                    # for CPU and disk hotplug
       type: qemu
       memory: 32MiB
       vcpus: 2
@@ -110,4 +110,4 @@ kvmha:
         vcpu: {current: 1}
         devices: {controllers: [{type: scsi, index: 0, model: virtio-scsi}]}
   cib:
-    properties: {load-threshold: 1000%}   # a busy machine is no reason to start one VM at a time
+    properties: {load-threshold: 1000%}   # start VMs in parallel even under high load

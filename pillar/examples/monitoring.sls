@@ -1,4 +1,4 @@
-# Figures for Prometheus: ours as a textfile of node_exporter, and ha_cluster_exporter's.
+# Prometheus metrics from kvmha (a node_exporter textfile) and from ha_cluster_exporter.
 kvmha:
   cluster: {name: epsilon}
   nodes:
@@ -19,5 +19,5 @@ kvmha:
   monitoring:
     metrics: true
     interval: 30s
-    path: /var/lib/node_exporter/kvmha.prom     # unsaid: where the platform's package looks
-    exporter: true                              # SUSE has it; elsewhere that is said, no more
+    path: /var/lib/node_exporter/kvmha.prom     # default: the platform's textfile directory
+    exporter: true                              # SUSE only; other platforms show a note

@@ -1,5 +1,5 @@
-# OCFS2 on its classic cluster stack, as old sites have it, mounted by Pacemaker without DLM.
-# Every node finds out by itself who lives: over the disk, and over the network.
+# OCFS2 with the classic o2cb cluster stack, mounted by Pacemaker without DLM.
+# o2cb tracks membership itself, with disk and network heartbeats.
 kvmha:
   cluster: {name: epsilon}     # letters and digits only
   nodes:
@@ -13,7 +13,7 @@ kvmha:
   storage:
     ocfs2:
       stack: o2cb
-      heartbeat_threshold: 61  # 120 s without a beat on the disk: multipath may need that long
+      heartbeat_threshold: 61  # 120 s disk heartbeat timeout, to allow for multipath failover
       idle_timeout: 60s        # bonded networks
       keepalive_delay: 2s
       reconnect_delay: 2s

@@ -1,6 +1,6 @@
-# Two hosts without SBD: one switched power strip for both, and a delay for either.
-# Its community stands apart in pillar, as `kvmha_secrets: {pdu: secret}`.
-# A strip that loses its own power takes the host and the means to fence it: use two (or a UPS).
+# Two hosts without SBD: one switched PDU fences both, with a delay.
+# The SNMP community goes under a separate pillar key: `kvmha_secrets: {pdu: secret}`.
+# If the PDU loses power, its hosts fail and cannot be fenced. Use two PDUs or a UPS.
 kvmha:
   cluster: {name: zeta}
   nodes:
@@ -13,6 +13,6 @@ kvmha:
         params: {ip: 10.50.0.9}
         secrets: {community: pdu}
         ports: {kvm-a: 7, kvm-b: 8}
-        delay: 5s                # beside the random one of up to 30s that two nodes get
+        delay: 5s                # fixed delay; two nodes also get a random one (default: up to 30s)
         delay_max: 20s
     priority_delay: 60s

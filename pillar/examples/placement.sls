@@ -1,4 +1,4 @@
-# Hosts whose memory and processors are counted; VMs that belong together, or apart.
+# VM placement by host capacity, with affinity and anti-affinity rules.
 kvmha:
   cluster: {name: epsilon}
   nodes:
@@ -13,15 +13,15 @@ kvmha:
         device: /dev/disk/by-id/dm-uuid-mpath-36001405aa11bb22cc33dd44ee55ff664
         mount: /srv/vmstore
   placement:
-    strategy: balanced                            # counted, and every host used alike
+    strategy: balanced                            # spread VMs evenly by capacity
     together:
-      - {vms: [erp, erp-cache]}                   # on one host, as far as there is room
+      - {vms: [erp, erp-cache]}                   # on the same host where possible
     apart:
-      - {vms: [dns1, dns2], strict: true}         # never on one host: rather only one of them
+      - {vms: [dns1, dns2], strict: true}         # always apart, even if one must stay stopped
       - {vms: [erp, build]}
   vms:
     - {name: erp, memory: 32GiB, vcpus: 8, priority: 100, prefer: [ha-host1], avoid: [ha-host3]}
     - {name: erp-cache, memory: 8GiB, vcpus: 2, priority: 100}
     - {name: dns1, memory: 1GiB, priority: 50}
     - {name: dns2, memory: 1GiB, priority: 50}
-    - {name: build, memory: 16GiB, vcpus: 8, priority: 1}     # the first to stay down
+    - {name: build, memory: 16GiB, vcpus: 8, priority: 1}     # lowest priority: stopped first

@@ -1,5 +1,5 @@
-# Two SLES hosts and a SAN divided by LVM: VMs get logical volumes instead of files.
-# Every change of a volume group is locked across the nodes, by lvmlockd over DLM.
+# Two SLES hosts with shared LVM on a SAN: VMs use logical volumes instead of files.
+# lvmlockd and DLM lock volume group changes across the nodes.
 kvmha:
   cluster: {name: delta}
   nodes:
@@ -19,8 +19,8 @@ kvmha:
         access: exclusive      # each volume is active on one node at a time
         volumes:
           - {name: db1, size: 200GiB}
-          - {name: images, size: 50GiB, access: shared}    # this one on all nodes at once
-          # To remove one: `state: absent`, and consent below, as the refusal prints it.
+          - {name: images, size: 50GiB, access: shared}    # active on all nodes
+          # To remove a volume, set `state: absent` and copy the consent from the refusal message.
           - {name: old1, size: 20GiB, state: absent}
   consent:
     overwrite: ["/dev/vg-vms/old1 5ea1c0de4f7a a logical volume of 20480 MiB"]

@@ -1,4 +1,4 @@
-# XFS and ext4 on disks that one node mounts at a time: a database's files beside the shared store.
+# XFS and ext4, mounted on one node at a time, alongside a cluster filesystem.
 kvmha:
   cluster: {name: zeta}
   nodes:
@@ -11,7 +11,7 @@ kvmha:
       watchdog_module: softdog
   storage:
     filesystems:
-      - name: vmstore          # the first: where VMs live that do not say otherwise
+      - name: vmstore          # the first filesystem is the default for VMs
         device: /dev/disk/by-id/dm-uuid-mpath-36001405aa11bb22cc33dd44ee55ff664
         mount: /srv/vmstore
       - name: dbfiles
@@ -27,4 +27,4 @@ kvmha:
     - name: web1
       memory: 4GiB
       disks: [{file: disk0.raw, size: 20GiB}]
-      migrate: true            # a VM on dbfiles could not: it stops, and starts where that goes
+      migrate: true            # not possible on dbfiles: such VMs restart with their filesystem

@@ -9,7 +9,7 @@ kvmha:
     token: 5s
   fencing:
     sbd:
-      # Three small LUNs, of three storage systems if there are three.
+      # Three small LUNs, ideally on three separate storage systems.
       devices:
         - /dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff661
         - /dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff662
@@ -34,7 +34,7 @@ kvmha:
         - {file: data.raw, size: 200GiB}
       interfaces: [{bridge: br0, mac: "52:54:00:56:00:01"}]
       prefer: [ha-host1]
-      stop_timeout: 10min      # a stop that takes longer has its host fenced
+      stop_timeout: 10min      # if a stop takes longer, the host is fenced
     - name: ap1
       filesystem: vmstore
       memory: 8GiB

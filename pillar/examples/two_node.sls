@@ -1,12 +1,12 @@
 # Two SLES hosts on a SAN, two networks, one virtual machine.
-# Two nodes get `two_node`, a random fencing delay and a priority-fencing-delay by themselves.
+# Two nodes automatically get `two_node`, a random fencing delay and a priority-fencing-delay.
 kvmha:
   cluster: {name: beta}
   nodes:
     - name: kvm-a
       id: 1
-      links: [192.168.10.11, 10.10.10.11]   # link 0: the LAN; link 1: a cable of its own
-      minion: kvm-a.example.com             # where the minion's id is not the node's name
+      links: [192.168.10.11, 10.10.10.11]   # link 0: the LAN; link 1: a dedicated cable
+      minion: kvm-a.example.com             # needed if the minion id differs from the node name
     - name: kvm-b
       id: 2
       links: [192.168.10.12, 10.10.10.12]

@@ -1,5 +1,5 @@
-# Two hosts and a third vote: a qdevice, which asks a qnetd server that is no node of the cluster.
-# With it two nodes have a majority, so SBD can do without a disk.
+# Two hosts with a qdevice, which gets a third vote from a qnetd server outside the cluster.
+# The third vote makes a majority possible, so SBD can run diskless.
 kvmha:
   cluster: {name: delta}
   nodes:
@@ -11,10 +11,10 @@ kvmha:
         model: net
         votes: 1
         sync_timeout: 30s
-        # `on` and `required` want certificates on the nodes: docs/how-to/fencing.md.
+        # `on` and `required` need certificates on the nodes: see docs/how-to/fencing.md.
         net: {host: qnetd.example.org, algorithm: ffsplit, tls: "off"}
   fencing:
     sbd:
       devices: []
-      watchdog_timeout: 35s      # longer than sync_timeout: quorum may take that long to be told
+      watchdog_timeout: 35s      # must exceed sync_timeout, the time a quorum decision may take
       watchdog_module: iTCO_wdt
