@@ -1,7 +1,7 @@
-"""corosync on this node: its configuration, its key, and what it says of the cluster.
+"""Manage corosync on this node: configuration, key and status.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used. Nothing here starts or stops corosync.
+The parameter ``spec`` (dict) replaces the contents of the pillar key ``kvmha``; by default the
+minion's pillar is used. No function starts or stops corosync.
 """
 
 from pathlib import Path
@@ -29,14 +29,17 @@ def __virtual__():
 
 @user_errors
 def export(path: str | None = None, text: str = "") -> dict[str, Any]:
-    """Return the pillar document that describes what stands in ``corosync.conf``. Changes nothing.
+    """Return ``corosync.conf`` as pillar data. Changes nothing.
 
-    Needs no cluster, no pillar and no running corosync. ``text`` is the content of another file
-    than this node's own, ``path`` its name, for ``salt-call`` alone. The result is a spec by
-    itself, to ``plan`` and ``apply``: with the file it was taken from the plan is empty, without
-    one it makes an equal one, but for comments. What has no word in the vocabulary stands under
-    ``more``. An error names the lines of what cannot be said: ``totem.key``, which is a secret and
-    never shown, and two values of one key that both count.
+    Needs no pillar and no running corosync. The result is a valid ``spec`` for ``plan`` and
+    ``apply``: it plans no changes against the same file, and recreates a missing file without
+    the comments. Options that have no pillar key appear under ``more``. The secret ``totem.key``
+    and keys with two effective values are reported as errors, with line numbers.
+
+    path (str)
+        File to export instead of this node's own. Only with ``salt-call``.
+    text (str)
+        File contents to export instead.
 
     CLI Example:
 
@@ -50,13 +53,16 @@ def export(path: str | None = None, text: str = "") -> dict[str, Any]:
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None, path: str | None = None) -> dict[str, Any]:
-    """Return what would change in this node's ``corosync.conf``. Changes nothing.
+    """Return the planned changes to this node's ``corosync.conf``. Changes nothing.
 
-    ``spec`` is the document below the pillar key ``kvmha``, by default the minion's own, or an
-    export. A disruption of ``reload`` is taken over by the running corosync, ``cluster_stop`` only
-    when corosync starts again on all nodes. ``path`` is another file, a change of which disturbs
-    nothing; ``salt-call`` alone takes it. Notes name what stands in the file and not in the
-    pillar, unless ``unmanaged`` says otherwise.
+    Changes with the impact ``reload`` take effect while corosync runs; ``cluster_stop`` requires
+    a restart on all nodes. With ``unmanaged: report``, notes list the options that are in the
+    file but not in the pillar.
+
+    spec (dict)
+        Cluster configuration, or an export. Default: the pillar key ``kvmha``.
+    path (str)
+        Another file to compare; its changes have no impact. Only with ``salt-call``.
 
     CLI Example:
 
@@ -72,12 +78,17 @@ def plan(spec: dict[str, Any] | None = None, path: str | None = None) -> dict[st
 def apply(
     spec: dict[str, Any] | None = None, expect: str | None = None, path: str | None = None
 ) -> dict[str, Any]:
-    """Write this node's ``corosync.conf``; reload it where corosync can take it over running.
+    """Write this node's ``corosync.conf``, and reload corosync if the changes allow it.
 
-    Safe at any time: corosync is never restarted. ``expect`` is the digest of the plan that
-    was shown; another plan is an error. So is a file that ``corosync -t`` does not accept:
-    nothing is written then. With another ``path``, for ``salt-call`` alone, that file is written,
-    and corosync is neither asked nor reloaded.
+    Never restarts corosync. If ``corosync -t`` rejects the configuration, nothing is written.
+    Returns the applied plan.
+
+    spec (dict)
+        Cluster configuration, or an export. Default: the pillar key ``kvmha``.
+    expect (str)
+        Digest of a reviewed plan. The call fails if the current plan differs.
+    path (str)
+        Another file to write, without a check or reload by corosync. Only with ``salt-call``.
 
     CLI Example:
 
@@ -91,9 +102,12 @@ def apply(
 
 @user_errors
 def running_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return where the running corosync has other votes, nodes or timeouts than its file.
+    """Compare the votes, nodes and timeouts of the running corosync with its file.
 
-    Changes nothing.
+    Returns the differences as a plan. Changes nothing.
+
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
 
     CLI Example:
 
@@ -106,7 +120,14 @@ def running_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def running_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Undo what ``running_plan`` shows, by a reload on all nodes.
+    """Reload corosync on all nodes to fix the differences that ``running_plan`` shows.
+
+    Returns the applied plan.
+
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
+    expect (str)
+        Digest of a reviewed plan. The call fails if the current plan differs.
 
     CLI Example:
 
@@ -122,7 +143,10 @@ def running_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
 
 @user_errors
 def rotation(spec: dict[str, Any] | None = None) -> dict[str, bool]:
-    """Return whether this corosync can take a new key ``live``. Changes nothing.
+    """Return, under ``live``, whether corosync can change its key at runtime. Changes nothing.
+
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
 
     CLI Example:
 
@@ -136,9 +160,13 @@ def rotation(spec: dict[str, Any] | None = None) -> dict[str, bool]:
 
 @user_errors
 def authkey_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return whether this node's ``authkey`` would change, by fingerprints. Changes nothing.
+    """Return the planned change to this node's ``authkey``. Changes nothing.
 
-    The key is the base64 text under the pillar key ``kvmha_authkey``.
+    The desired key is the base64 value of the pillar key ``kvmha_authkey``. Only fingerprints
+    are shown.
+
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
 
     CLI Example:
 
@@ -151,11 +179,15 @@ def authkey_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def authkey_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Write this node's ``authkey``, readable by root alone.
+    """Write this node's ``authkey``, readable only by root, and return the applied plan.
 
-    A running corosync goes on with the key it has read, so a changed key needs the cluster
-    stopped. ``expect`` is the digest of the plan that was shown. An error without the pillar
-    key ``kvmha_authkey``.
+    A running corosync keeps using its old key, so a new key requires a cluster stop. Fails if
+    the pillar has no ``kvmha_authkey``.
+
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
+    expect (str)
+        Digest of a reviewed plan. The call fails if the current plan differs.
 
     CLI Example:
 
@@ -168,10 +200,15 @@ def authkey_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
 
 @user_errors
 def authkey_proof(challenge: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
-    """Return under ``proof`` that this node has its cluster's ``authkey``; empty without a key.
+    """Prove that this node has the cluster's ``authkey``. Changes nothing.
 
-    The proof is a keyed digest of ``challenge``, a text that was never used before. The master
-    asks for it before a cluster's key is given to further nodes. Changes nothing.
+    Returns a keyed digest under ``proof``, which is empty if the node has no key. The master
+    requests this proof before it gives the key to more nodes.
+
+    challenge (str)
+        Text to digest. Never reuse it.
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
 
     CLI Example:
 
@@ -185,7 +222,7 @@ def authkey_proof(challenge: str, spec: dict[str, Any] | None = None) -> dict[st
 
 @user_errors
 def status() -> dict[str, Any]:
-    """Return what corosync here says: running, quorate, votes, members, links, conf_sha256.
+    """Return the local corosync status: running, quorate, votes, members, links, conf_sha256.
 
     Changes nothing.
 
@@ -224,7 +261,7 @@ def _member(spec: dict[str, Any] | None) -> ClusterSpec:
     minions = [node.minion_id for node in cluster.nodes]
     if __opts__["id"] not in minions:
         raise KvmhaError(
-            f"minion {__opts__['id']} is no node of cluster {cluster.cluster.name}",
-            hint=f"its nodes' minions are {', '.join(minions)}: see nodes[].minion",
+            f"minion {__opts__['id']} is not a node of cluster {cluster.cluster.name}",
+            hint=f"check nodes[].minion; the cluster's minions are {', '.join(minions)}",
         )
     return cluster

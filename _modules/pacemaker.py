@@ -1,8 +1,9 @@
-"""Pacemaker: the cluster's CIB, its state, and fencing.
+"""Manage Pacemaker: the CIB, the cluster status and fencing.
 
-The CIB is the cluster's, not a node's: any node that runs Pacemaker can change it, and it is
-safe when several do so at once. Every function takes ``spec``, the document below the pillar
-key ``kvmha``; without it the minion's own pillar is used.
+The CIB is cluster-wide. Any node that runs Pacemaker can change it, and concurrent changes are
+safe. The parameter ``spec`` (dict) replaces the contents of the pillar key ``kvmha``; by default
+the minion's pillar is used. ``plan`` and ``apply`` also accept an export.
+``cib_file`` (str) is a file to use instead of the live CIB, and works only with ``salt-call``.
 """
 
 from dataclasses import replace
@@ -47,15 +48,20 @@ def plan(
     losses: bool = True,
     shorten_wait: bool = False,
 ) -> dict[str, Any]:
-    """Return what would change in the CIB, and what the cluster would then do. Changes nothing.
+    """Return the planned CIB changes and the resulting cluster actions. Changes nothing.
 
-    ``part`` is how far the CIB is built: ``fencing``, ``locking``, ``filesystems`` or ``vms``,
-    each with all before it; with ``fencing``, notes tell how its timeouts come about. ``spec`` may
-    be what ``export`` returned. ``cib_file`` is a file to use in place of the running cluster's
-    CIB, for ``salt-call`` alone. Where Pacemaker does not run, the plan is made from an empty CIB.
-    Where the pillar counts what hosts have (``placement.strategy``), notes say what would not run
-    without one of the nodes; ``losses=False`` spares that, a program for each node.
-    ``shorten_wait`` is as in ``apply``.
+    If Pacemaker is not running, the plan starts from an empty CIB. With ``salt-call``,
+    ``cib_file`` (str) replaces the live CIB. ``spec`` (dict) replaces the pillar.
+
+    part (str)
+        Last stage to include: ``fencing``, ``locking``, ``filesystems`` or ``vms``. Each
+        includes the earlier stages. Default: ``vms``. With ``fencing``, notes explain the
+        timeouts.
+    losses (bool)
+        Report the VMs that could not run after the loss of a node, if ``placement.strategy``
+        uses capacity. Runs one simulation per node. Default: ``True``.
+    shorten_wait (bool)
+        See ``apply``. Default: ``False``.
 
     CLI Example:
 
@@ -75,10 +81,10 @@ def plan(
 
 @user_errors
 def unmanaged(spec: dict[str, Any] | None = None) -> list[str]:
-    """Return what is in the CIB, not in the pillar, and kept. Changes nothing.
+    """List the CIB objects that are kept although they are not in the pillar. Changes nothing.
 
-    Each is an address such as ``cib:primitive/vm-old1``, without what goes with it: constraints
-    that are about nothing else. With ``unmanaged: keep`` in the pillar nothing is told.
+    Returns addresses such as ``cib:primitive/vm-old1``. Constraints that refer only to these
+    objects are omitted. With ``unmanaged: keep``, the list is empty.
 
     CLI Example:
 
@@ -92,11 +98,10 @@ def unmanaged(spec: dict[str, Any] | None = None) -> list[str]:
 
 @user_errors
 def capacity(cib_file: str | None = None) -> dict[str, list[str]]:
-    """Return, for each node that is up, the VMs that would not run if it were lost.
+    """List, for each online node, the VMs that could not run without it. Changes nothing.
 
-    Pacemaker's scheduler answers (``crm_simulate``), about the cluster as it is now: all lists
-    empty means that the loss of any one node can be borne. Memory and processors count where
-    ``placement.strategy`` says so. Changes nothing.
+    Runs ``crm_simulate`` on the current state. If all lists are empty, the cluster tolerates the
+    loss of any one node. Memory and CPUs count if ``placement.strategy`` uses capacity.
 
     CLI Example:
 
@@ -117,19 +122,26 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     settle: str | int = 0,
     shorten_wait: bool = False,
 ) -> dict[str, Any]:
-    """Bring the CIB to what ``spec`` says, with one patch; what is not ours there is kept.
+    """Update the CIB with one atomic patch, keeping unmanaged objects by default.
 
-    ``expect`` is the digest of the plan that was shown; another plan is an error. What the
-    cluster then does is in the plan's notes: resources may start, stop or move. ``allow`` is
-    the worst disruption that may be caused (none, reload, resource_restart, cluster_stop,
-    data_loss); a plan above it is refused. Without ``allow`` a plan that interrupts something needs
-    ``expect``. ``settle`` is how long to wait until the cluster has
-    done it all (``5min``, or seconds); 0 waits for nothing. Beside the plan there is ``left``:
-    what still differs.
+    Resources may start, stop or move; the plan's notes list these actions. Returns the plan,
+    with any remaining differences under ``left``.
 
-    ``shorten_wait`` also shortens ``stonith-watchdog-timeout``. Use it when the cluster was started
-    again on every node since the pillar's watchdog got shorter: before, Pacemaker would end on
-    the others.
+    part (str)
+        Last stage to include: ``fencing``, ``locking``, ``filesystems`` or ``vms``. Each
+        includes the earlier stages. Default: ``vms``.
+    expect (str)
+        Digest of a reviewed plan. The call fails if the current plan differs.
+    allow (str or dict)
+        Highest permitted impact: ``none``, ``reload``, ``resource_restart``, ``cluster_stop`` or
+        ``data_loss``. Without ``allow``, a disruptive plan requires ``expect``.
+    settle (str or int)
+        How long to wait for the cluster to finish its actions: seconds, or a duration such as
+        ``5min``. Default: 0 (do not wait).
+    shorten_wait (bool)
+        Also lower ``stonith-watchdog-timeout``. Use this only after the cluster has restarted on
+        every node with the shorter watchdog timeout; otherwise Pacemaker exits on the other
+        nodes. Default: ``False``.
 
     CLI Example:
 
@@ -153,10 +165,12 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
 
 @user_errors
 def vm_absent_plan(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what it takes for the cluster to forget ``vm``, which the pillar calls absent.
+    """Return the plan for removing a VM from the cluster. Changes nothing.
 
-    An error names it when there is no trace of it: neither a resource nor a folder. Changes
-    nothing.
+    Fails if the VM has neither a resource nor a directory.
+
+    vm (str)
+        Name of a VM that has ``state: absent`` in the pillar.
 
     CLI Example:
 
@@ -171,9 +185,14 @@ def vm_absent_plan(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any
 def vm_absent_apply(
     vm: str, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Have the cluster stop ``vm``, in its own time, and forget it. Its disks and XML stay.
+    """Shut down a VM and remove it from the cluster, keeping its disks and XML.
 
-    ``expect`` is the digest of the plan that was shown; another plan is an error.
+    Returns the applied plan.
+
+    vm (str)
+        Name of a VM that has ``state: absent`` in the pillar.
+    expect (str)
+        Digest of a reviewed plan. The call fails if the current plan differs.
 
     CLI Example:
 
@@ -193,17 +212,18 @@ def vm_absent_apply(
 
 @user_errors
 def export(cib_file: str | None = None, text: str = "") -> dict[str, Any]:
-    """Return the pillar that describes the cluster's whole configuration, without loss.
+    """Return the cluster's complete configuration as pillar data. Changes nothing.
 
-    Planning that pillar (``pacemaker.plan spec=...``) against the same CIB is empty; applied to
-    an empty CIB it gives the same configuration again. Ids are left out where they would be
-    derived again. Of secrets only the key is said under which ``kvmha_secrets`` may bring
-    them. ``agents: report`` stands beside it, so that an agent that is stricter here than where
-    the CIB is from refuses nothing. What has no word is an error that names it. Changes nothing.
+    The result plans no changes against the same CIB, and recreates the configuration in an empty
+    CIB. Ids that can be derived are omitted. Secrets are replaced with their keys in
+    ``kvmha_secrets``. The result sets ``agents: report``, so that a stricter version of an agent
+    does not reject it. Unsupported elements are reported as errors. With either parameter, no
+    cluster or cluster tools are needed.
 
-    ``text`` is another CIB, of any release, of whose secrets only those are known that are
-    called so; ``cib_file`` one in a file, or one of the scheduler's inputs (``.bz2``), for
-    ``salt-call`` alone. Neither needs a cluster or its tools.
+    cib_file (str)
+        Path of a CIB or a scheduler input (``.bz2``) to export instead. Only with ``salt-call``.
+    text (str)
+        CIB XML of any release to export instead. Secrets are then recognized only by name.
 
     CLI Example:
 
@@ -219,12 +239,11 @@ def export(cib_file: str | None = None, text: str = "") -> dict[str, Any]:
 
 @user_errors
 def status(cib_file: str | None = None) -> dict[str, Any]:
-    """Return the state of the cluster: dc, quorate, nodes, resources, failures, options.
+    """Return the cluster status: dc, quorate, nodes, resources, failures and options.
 
-    ``given_up`` names the resources that Pacemaker does not try again, with the nodes where they
-    failed, and ``limits`` where constraints allow them, and whether their failures expire.
-
-    Changes nothing.
+    ``given_up`` lists the resources that Pacemaker no longer retries, with the nodes where they
+    failed. ``limits`` shows where constraints allow them to run, and whether their failures
+    expire. Changes nothing.
 
     CLI Example:
 
@@ -237,14 +256,16 @@ def status(cib_file: str | None = None) -> dict[str, Any]:
 
 @user_errors
 def marks(spec: dict[str, Any] | None = None, cib_file: str | None = None) -> list[dict[str, Any]]:
-    """Return what operators did to the cluster on purpose and the pillar does not say.
+    """List the operator overrides that are not in the pillar. Changes nothing.
 
-    A resource stopped or set unmanaged, a node in standby, a ban, maintenance, ...: such a
-    mark is left by ``apply`` unless the pillar says otherwise. Each has ``address``, ``about``
-    (resource or node), ``code`` (``STANDBY``), ``text``, ``since`` (UTC), ``seconds``, ``origin``
-    (node), ``client`` (program) and ``how`` that is known: ``set`` then, ``there`` at least since
-    then, ``stopped`` last then, ``unknown``. Ages are of this node's archive of the CIB. Changes
-    nothing.
+    Examples are stopped or unmanaged resources, standby, bans and maintenance mode. ``apply``
+    keeps them unless the pillar sets a different value.
+
+    Each entry has ``address``, ``about`` (resource or node), ``code`` (such as ``STANDBY``),
+    ``text``, ``since`` (UTC), ``seconds``, ``origin`` (node), ``client`` (program) and ``how``.
+    ``how`` qualifies the time: ``set`` (exact), ``there`` (present at least since then),
+    ``stopped`` (the resource's last stop) or ``unknown``. Times come from this node's CIB
+    archive.
 
     CLI Example:
 
@@ -260,9 +281,9 @@ def marks(spec: dict[str, Any] | None = None, cib_file: str | None = None) -> li
 
 @user_errors
 def verify(cib_file: str | None = None) -> list[str]:
-    """Return what Pacemaker finds wrong in the CIB in use; an empty list means nothing.
+    """List the errors that Pacemaker finds in the CIB. Changes nothing.
 
-    Changes nothing.
+    An empty list means that the CIB is valid.
 
     CLI Example:
 
@@ -274,13 +295,19 @@ def verify(cib_file: str | None = None) -> list[str]:
 
 
 @user_errors
-@disruptive("cuts the power of {node}: whatever runs there dies", hits="node")
+@disruptive("cuts the power of {node}: everything running on it is killed", hits="node")
 def fence(node: str, timeout: int = 300) -> float:
-    """Have the cluster reboot ``node``; return the seconds until fencing was confirmed.
+    """Fence a node with a reboot, and return the seconds until fencing was confirmed.
 
-    Cuts the node's power: whatever runs there dies and is recovered elsewhere. ``confirm``
-    must be the node's name once more; ``timeout`` is in seconds. In test mode, or with
-    ``test=True``, nothing is fenced.
+    Cuts the node's power: its resources are killed and recovered on other nodes. In test mode,
+    or with ``test=True``, nothing is fenced.
+
+    node (str)
+        Name of the node.
+    confirm (str)
+        The node's name again. Required.
+    timeout (int)
+        Fencing timeout in seconds. Default: 300.
 
     CLI Example:
 
@@ -293,10 +320,10 @@ def fence(node: str, timeout: int = 300) -> float:
 
 @user_errors
 def fencing_answers(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return whether fencing would work now: ok, devices, nodes, problems. Fences nothing.
+    """Check whether fencing would work now, without fencing a node. Changes nothing.
 
-    Each registered device is asked for its status, and for each node which device can fence
-    it. Changes nothing.
+    Queries the status of each registered device, and the devices that can fence each node.
+    Returns ``ok``, ``devices``, ``nodes`` and ``problems``.
 
     CLI Example:
 

@@ -1,4 +1,4 @@
-"""States of corosync on a node."""
+"""Manage corosync on a node."""
 
 from typing import Any
 
@@ -19,11 +19,15 @@ def managed(
     allow: str = "reload",
     path: str | None = None,
 ) -> dict[str, Any]:
-    """Ensure that this node's ``corosync.conf`` says what ``spec`` says.
+    """Ensure that this node's ``corosync.conf`` matches the pillar, without restarting corosync.
 
-    ``spec`` is a cluster or what ``corosync.export`` returned. ``allow: cluster_stop`` permits
-    a change that corosync takes over only when it starts again on all nodes; this state
-    writes the file and restarts nothing. ``path`` is another file than corosync's own.
+    spec (dict)
+        Cluster configuration, or an export. Default: the pillar key ``kvmha``.
+    allow (str)
+        Highest permitted impact. Default: ``reload``. ``cluster_stop`` permits changes that take
+        effect only after a restart on all nodes.
+    path (str)
+        File to manage instead of corosync's own.
 
     .. code-block:: yaml
 
@@ -38,8 +42,13 @@ def authkey_managed(
 ) -> dict[str, Any]:
     """Ensure that this node has the cluster's key, from the pillar key ``kvmha_authkey``.
 
-    Only fingerprints are shown. ``allow: cluster_stop`` permits another key while corosync
-    runs with the old one.
+    Only fingerprints are shown.
+
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
+    allow (str)
+        Highest permitted impact. Default: ``reload``. ``cluster_stop`` permits a new key while
+        corosync runs with the old one.
 
     .. code-block:: yaml
 
@@ -52,7 +61,12 @@ def authkey_managed(
 def reloaded(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that the running corosync has the votes, nodes and timeouts of its file.
+    """Ensure that the running corosync uses the votes, nodes and timeouts in its file.
+
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
+    allow (str)
+        Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 

@@ -1,4 +1,4 @@
-"""States of the cluster's CIB."""
+"""Manage the cluster's CIB."""
 
 from typing import Any
 
@@ -21,13 +21,22 @@ def configured(
     allow: str = "reload",
     settle: str | int = 0,
 ) -> dict[str, Any]:
-    """Ensure that the CIB holds what ``spec`` says, up to ``part``; the rest of it is kept.
+    """Ensure that the CIB matches the pillar, keeping unmanaged objects by default.
 
-    ``part`` is ``fencing``, ``locking``, ``filesystems`` or ``vms``, each with all before it.
-    ``allow: resource_restart`` permits changes for which running resources are restarted,
-    stopped or moved. ``settle`` is how long to wait until the cluster has done what follows
-    from the change. Safe on several nodes at once: one changes, the others find it done. A run
-    without a change starts one program, one with a change four, however many objects there are.
+    Safe on several nodes at once: one applies the change, and the others find nothing to change.
+    A run starts one program, or four if there are changes, regardless of the number of objects.
+
+    spec (dict)
+        Cluster configuration, or an export. Default: the pillar key ``kvmha``.
+    part (str)
+        Last stage to include: ``fencing``, ``locking``, ``filesystems`` or ``vms``. Each
+        includes the earlier stages. Default: ``vms``.
+    allow (str)
+        Highest permitted impact. Default: ``reload``. ``resource_restart`` permits restarting,
+        stopping or moving resources.
+    settle (str or int)
+        How long to wait for the cluster to finish its actions: seconds, or a duration such as
+        ``5min``. Default: 0 (do not wait).
 
     .. code-block:: yaml
 
@@ -49,10 +58,15 @@ def configured(
 def vm_absent(
     name: str, vm: str = "", spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that the cluster does not know a VM that the pillar calls absent; its disks stay.
+    """Ensure that a VM with ``state: absent`` is removed from the cluster, keeping its disks.
 
-    ``vm`` is the VM's name, by default the state's. One that runs is stopped first, in its own
-    time; ``allow: resource_restart`` permits that.
+    vm (str)
+        Name of the VM. Default: the state's name.
+    spec (dict)
+        Cluster configuration. Default: the pillar key ``kvmha``.
+    allow (str)
+        Highest permitted impact. Default: ``reload``. A running VM is shut down first, which
+        requires ``resource_restart``.
 
     .. code-block:: yaml
 

@@ -141,7 +141,7 @@ def test_without_pacemaker_an_agent_speaks_for_itself(tmp_path):
     ("script", "why"),
     [
         ("echo '<resource-agent><parameters>'", "is not valid XML"),
-        ("echo usage: Agent start", "no <resource-agent>"),
+        ("echo usage: Agent start", "<resource-agent> is missing"),
         ("echo no such action >&2; exit 3", "exited with 3: no such action"),
     ],
 )
@@ -164,12 +164,12 @@ def test_an_agent_whose_metadata_is_broken_is_none_with_the_reason(
         ("systemd:sshd", "have no metadata"),
         ("lsb:sshd", "have no metadata"),
         ("service:sshd", "have no metadata"),
-        ("ocf:heartbeat:../pacemaker/ping", "no name of an agent"),
-        ("ocf:heartbeat:", "no name of an agent"),
-        ("stonith:/bin/sh", "no name of an agent"),
-        ("stonith:external/../../x", "no name of an agent"),
-        ("ocf:Dummy", "no agent of the class"),
-        ("Dummy", "no name of an agent"),
+        ("ocf:heartbeat:../pacemaker/ping", "not a valid agent name"),
+        ("ocf:heartbeat:", "not a valid agent name"),
+        ("stonith:/bin/sh", "not a valid agent name"),
+        ("stonith:external/../../x", "not a valid agent name"),
+        ("ocf:Dummy", "not an agent of class"),
+        ("Dummy", "not a valid agent name"),
     ],
 )
 def test_what_is_not_here_starts_no_program(tmp_path, agent, why):

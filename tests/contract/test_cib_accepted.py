@@ -94,4 +94,4 @@ def test_a_cib_of_a_newer_release_is_planned_without_its_consequences(tmp_path):
     plan = pacemaker.plan(Runner(), round_trip.wanted(pillar), str(path))
     (change,) = plan.changes
     assert change.text() == "+ cib:primitive/ip/meta/priority = 1"
-    assert "what the cluster would do is unknown" in plan.notes[-1]
+    assert "cannot predict the cluster's actions" in plan.notes[-1]

@@ -177,7 +177,7 @@ def test_a_failed_reload_puts_the_old_file_back(example, changed, lab, conf):
     corosync.apply_conf(AsNode(), lab, path=conf)
     before = conf.read_text()
     spec = load(changed(example("lab"), {"corosync.token": "12s"}))
-    with pytest.raises(CommandFailed, match="put back"):
+    with pytest.raises(CommandFailed, match="file was restored"):
         corosync.apply_conf(Running(reload=1), spec, path=conf)
     assert conf.read_text() == before
 
@@ -226,13 +226,13 @@ def test_another_key_under_a_running_corosync_needs_a_stop(lab, tmp_path):
 def test_without_a_key_in_pillar_the_plan_says_where_it_comes_from(lab, tmp_path):
     path = tmp_path / "authkey"
     plan = node_key.plan_authkey(AsNode(), lab, None, path)
-    assert plan.changes[0].new == "made on the master at the first run"
+    assert plan.changes[0].new == "generated on the master during the first run"
     with pytest.raises(KvmhaError, match=r"kvmha_authkey.*hint"):
         node_key.apply_authkey(AsNode(), lab, None, path=path)
     assert not path.exists()
 
 
-@pytest.mark.parametrize("text, message", [("?", "no base64"), ("QUJD", "3 bytes")])
+@pytest.mark.parametrize("text, message", [("?", "not valid base64"), ("QUJD", "3 bytes")])
 def test_a_key_that_corosync_would_not_take_is_refused(lab, tmp_path, text, message):
     with pytest.raises(KvmhaError, match=message):
         node_key.plan_authkey(AsNode(), lab, text, tmp_path / "authkey")

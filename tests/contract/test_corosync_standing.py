@@ -175,4 +175,4 @@ def test_a_plan_says_that_the_device_has_a_daemon_of_its_own(example, changed, t
     spec = load(changed(example("lab"), {"corosync.quorum": {"device": device}}))
     plan = corosync.plan_conf(Running(), spec, path)
     assert plan.disruption is Disruption.RELOAD
-    assert plan.notes == ("corosync-qdevice is restarted: its votes are missing for some seconds",)
+    assert plan.notes == ("corosync-qdevice is restarted: its votes are missing for a few seconds",)

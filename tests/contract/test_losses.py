@@ -11,7 +11,7 @@ from kvmha.pillar import load
 from tests.contract.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
-WELL = "every VM still has a place when any one node is lost"
+WELL = "every VM can still run if any one node is lost"
 
 
 @pytest.fixture
@@ -74,7 +74,7 @@ def test_plan_tells_it_of_the_cluster_as_it_would_be(cluster, example, changed):
     plan = pacemaker.plan(runner, build.build(spec, "external/sbd"), path, losses=True)
     assert plan.changes
     lost = [note for note in plan.notes if note.startswith("without ha-host")]
-    assert any(note.startswith("without ha-host1 there is no place for") for note in lost)
+    assert any(note.startswith("without ha-host1 no node can run") for note in lost)
     assert pacemaker.plan(Runner(), build.build(spec, "external/sbd"), path).digest == plan.digest
     assert runner.started <= 8
 

@@ -165,7 +165,7 @@ def test_the_cib_as_a_file_tells_no_age(node, tmp_path):
 def test_without_the_archive_a_stop_tells_its_age(node, monkeypatch):
     monkeypatch.setattr(cib_archive, "FOLDER", Path("/nonexistent"))
     texts = [mark["text"] for mark in pacemaker.marks(node, wanted())]
-    assert re.search(r"age unknown, its last stop was \d+ s ago", texts[_place(texts, "web was")])
+    assert re.search(r"age unknown, last stopped \d+ s ago", texts[_place(texts, "web was")])
     assert "age unknown)" in texts[_place(texts, "db was set")]
 
 

@@ -190,7 +190,7 @@ def test_a_fault_that_was_there_before_does_not_stop_us(example, cib_file):
     )
     cib_file.write_text(cib.EMPTY.replace("<resources/>", f"<resources>{fault}</resources>"))
     plan, _ = pacemaker.apply(Runner(), wanted_of(example("lab")), cib_file=str(cib_file))
-    assert any("had this fault before" in note and "o2" in note for note in plan.notes)
+    assert any("already had this error" in note and "o2" in note for note in plan.notes)
     assert 'id="vm-web1"' in cib_file.read_text()
 
 

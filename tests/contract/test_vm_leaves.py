@@ -97,7 +97,7 @@ def test_a_name_that_nobody_knows_is_refused_with_the_nearest(
     spec = load(changed(example("ap_db"), typo))
     monkeypatch.setattr(host, "mounts", lambda: {"/srv/vmstore": {"device": "x", "type": "ocfs2"}})
     desired = build.build(spec, "external/sbd")
-    with pytest.raises(KvmhaError, match=r"nothing is known of it.*did you mean 'db1'\?"):
+    with pytest.raises(KvmhaError, match=r"but was not found.*did you mean 'db1'\?"):
         removal.plan_vm(Reading(path), spec, removal.former(spec, "db11"), desired)
 
 

@@ -61,7 +61,7 @@ def test_a_node_that_is_upgraded_to_corosync_3_does_not_begin_another_cluster(ho
     (tmp_path / "corosync").write_text(UPGRADED)
     (tmp_path / "corosync").chmod(0o755)
     plan = Plan.from_dict(host({})["corosync.plan"]())
-    with pytest.raises(Refused, match=r"udpu -> knet.*\n.*first upgrade them all") as refused:
+    with pytest.raises(Refused, match=r"udpu -> knet.*\n.*and upgrade them all") as refused:
         plan.refuse_above("reload")
     assert "allow" in refused.value.hint
     plan.refuse_above("cluster_stop")

@@ -45,7 +45,10 @@ def hold_sync_timeout(old: Section, new: Section, watchdog: int) -> tuple[str, .
     if not devices[0].get("model") or not current < watchdog * 1000 <= desired:
         return ()
     new.section("quorum").section("device").set("sync_timeout", str(current))
-    return (f"the qdevice's sync_timeout stays {current} ms until the watchdog in use is longer",)
+    return (
+        f"the qdevice's sync_timeout stays {current} ms until the active watchdog timeout is "
+        "longer",
+    )
 
 
 def unmanaged(spec: ClusterSpec | ClusterPart, observed: Section) -> tuple[str, ...]:

@@ -66,16 +66,18 @@ class _Exporter:
             elif any(f"{path}.".startswith(f"{repeated}.") for repeated in lists(scope)):
                 self._fail(entry, f"{path} is the name of a section", "write it as a section")
             elif earlier and differs and (path not in known or path in ("uid", "gid")):
-                message = f"{path} stands on line {earlier.line} too, with another value"
-                self._fail(entry, message, "keep one; of uidgid, write a section for each")
+                message = f"{path} is also set on line {earlier.line}, to a different value"
+                self._fail(
+                    entry, message, "keep one value; for uidgid, write one section per value"
+                )
             # Of a key that corosync knows the last one counts.
             last[path] = entry
         return {path: entry.value for path, entry in last.items()}
 
     def _secret(self, entry: Entry) -> None:
         hint = (
-            "put it into /etc/corosync/authkey on every node and take the line out; "
-            "corosync reads the key when it starts"
+            "move the key to /etc/corosync/authkey on every node and remove the line; corosync "
+            "reads the key at startup"
         )
         self._fail(entry, "totem.key is a secret and is not exported", hint)
 

@@ -117,12 +117,12 @@ def parse(text: str) -> Section:
 def _refused(line: str, depth: int) -> str:
     """Return why corosync cannot read ``line``, or nothing. Order as in coroparse.c."""
     if any("\ud800" <= char <= "\udfff" for char in line):
-        return "is no UTF-8 text"
+        return "is not valid UTF-8"
     if "{" in line:
         name, _, rest = line.partition("{")
         if rest:
             return "extra characters after an opening brace"
-        return "" if name.strip() else "opening brace without the name of a section"
+        return "" if name.strip() else "opening brace without a section name"
     if ":" in line:
         return ""
     if line != "}":

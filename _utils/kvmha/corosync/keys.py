@@ -156,27 +156,27 @@ def _unwritable(scope: Any, place: str) -> Iterator[Problem]:
         elif value is not None and (reason := _bad_value(written(option, value))):
             yield Problem(where, *reason)
         elif option.path in _SECONDS and value and value > 0 and value % 1000:
-            hint = "write it in whole seconds"
-            yield Problem(where, "corosync counts it in seconds", hint, "NOT_WRITABLE")
+            hint = "use whole seconds"
+            yield Problem(where, "corosync measures this option in seconds", hint, "NOT_WRITABLE")
 
 
 def _bad_key(scope: type, key: str, path: str) -> tuple[str, str, str] | None:
     if path == "totem.key":
-        message = "a key is a secret and does not belong into the spec"
-        return message, "put it into a file and say totem.keyfile", "SECRET_IN_SPEC"
+        message = "the key is a secret and must not be set here"
+        return message, "store it in a file and set totem.keyfile", "SECRET_IN_SPEC"
     if any(f"{path}.".startswith(f"{section}.") for section in lists(scope)):
-        hint = "say it in the list that is meant for that section"
-        return "stands in a section that can be repeated", hint, "NOT_WRITABLE"
+        hint = "set it in the pillar's list for that section"
+        return "belongs to a repeatable section", hint, "NOT_WRITABLE"
     if set("\n{:") & set(key) or key.startswith("#") or key != key.strip(" \t\r"):
-        hint = "without line breaks, braces, colons and blanks around it"
-        return f"{key!r} can be no key in corosync.conf", hint, "NOT_WRITABLE"
+        hint = "remove line breaks, braces, colons and surrounding spaces"
+        return f"{key!r} is not a valid key in corosync.conf", hint, "NOT_WRITABLE"
     return None
 
 
 def _bad_value(text: str) -> tuple[str, str, str] | None:
     if set("\n{") & set(text) or text != text.strip(" \t\r"):
-        message = f"{text!r} can be no value in corosync.conf"
-        return message, "one line, without '{' and without blanks around it", "NOT_WRITABLE"
+        message = f"{text!r} is not a valid value in corosync.conf"
+        return message, "use a single line without '{' or surrounding spaces", "NOT_WRITABLE"
     return None
 
 
@@ -190,8 +190,8 @@ def _repeats(scope: Any, place: str) -> Iterator[Problem]:
                 yield from _repeats(item, f"{where}[{index}]")
         for key in option.value(scope) if option.free else ():
             if other := known.get(f"{option.prefix}{key}"):
-                hint = f"write it at {'.'.join((place, *other.place))}"
-                yield Problem(f"{where}.{key}", "has a word of its own", hint, "WORD_EXISTS")
+                hint = f"move it to {'.'.join((place, *other.place))}"
+                yield Problem(f"{where}.{key}", "has its own pillar key", hint, "WORD_EXISTS")
 
 
 def _styles(path: str) -> tuple[str, str]:

@@ -17,10 +17,10 @@ from kvmha.schema.fields import field, optional_field, reloadable_field
 
 @vocabulary(frozen=True)
 class System:
-    """``corosync.system``: how the daemon runs."""
+    """``corosync.system``: process options of the daemon."""
 
     qb_ipc_type: str | None = optional_field(
-        "text", "How clients reach it.", "native", choices=("native", "shm", "socket")
+        "text", "IPC mechanism for clients.", "native", choices=("native", "shm", "socket")
     )
     sched_rr: bool | None = optional_field("boolean", "Run with realtime priority.", True)
     priority: str | None = optional_field(
@@ -30,20 +30,20 @@ class System:
         "text", "Leave systemd's control group.", "auto", choices=("yes", "no", "auto")
     )
     allow_knet_handle_fallback: bool | None = optional_field(
-        "boolean", "Go on without privileges, as in a container.", False
+        "boolean", "Continue without privileges, for example in a container.", False
     )
-    state_dir: str | None = optional_field("path", "Folder of its state.", "/var/lib/corosync")
+    state_dir: str | None = optional_field("path", "State directory.", "/var/lib/corosync")
     more: Free = more()
 
 
 @vocabulary(frozen=True)
 class WatchedResource:
-    """``corosync.resources.{load_15min,memory_used}``: what corosync watches on its own."""
+    """``corosync.resources.{load_15min,memory_used}``: a resource that corosync monitors."""
 
-    max: str | None = optional_field("word", "Value that fails it.", "8.0")
-    poll_period: int | None = optional_field("duration", "Time between looks.", "5s", minimum=0)
+    max: str | None = optional_field("word", "Failure threshold.", "8.0")
+    poll_period: int | None = optional_field("duration", "Polling interval.", "5s", minimum=0)
     recovery: str | None = optional_field(
-        "text", "What a failure does.", "none", choices=("none", "watchdog", "reboot", "shutdown")
+        "text", "Action on failure.", "none", choices=("none", "watchdog", "reboot", "shutdown")
     )
     more: Free = more()
 
@@ -52,7 +52,9 @@ class WatchedResource:
 class SystemResources:
     """``corosync.resources.system``: load and memory of the host."""
 
-    load_15min: WatchedResource = optional_field("object", "The load.", of=WatchedResource)
+    load_15min: WatchedResource = optional_field(
+        "object", "15-minute load average.", of=WatchedResource
+    )
     memory_used: WatchedResource = optional_field(
         "object", "Memory in use, in percent.", of=WatchedResource
     )
@@ -64,35 +66,37 @@ class Resources:
     """``corosync.resources``: corosync's own watchdog."""
 
     watchdog_device: str | None = optional_field(
-        "text", "Watchdog that corosync feeds; SBD wants it for itself: `off`.", "off"
+        "text",
+        "Watchdog device for corosync. Use `off` with SBD, which needs exclusive access.",
+        "off",
     )
     watchdog_timeout: int | None = optional_field(
-        "duration", "Time until the watchdog bites; whole seconds.", "6s", minimum=0
+        "duration", "Time until the watchdog fires, in whole seconds.", "6s", minimum=0
     )
-    system: SystemResources = optional_field("object", "What is watched.", of=SystemResources)
+    system: SystemResources = optional_field(
+        "object", "System resources to monitor.", of=SystemResources
+    )
     more: Free = more()
 
 
 @vocabulary(frozen=True)
 class Nozzle:
-    """``corosync.nozzle``: a network device through knet's links."""
+    """``corosync.nozzle``: a virtual network device over the knet links."""
 
     name: str | None = optional_field("text", "Name of the device.", "noz0")
     ipaddr: str | None = optional_field(
-        "text", "Address; the nodeid replaces its end.", "192.168.57.0"
+        "text", "IP address. The node id replaces its last part.", "192.168.57.0"
     )
-    ipprefix: int | None = optional_field(
-        "integer", "Length of the prefix.", 24, minimum=0, maximum=128
-    )
+    ipprefix: int | None = optional_field("integer", "Prefix length.", 24, minimum=0, maximum=128)
     macaddr: str | None = optional_field(
-        "text", "MAC; the nodeid replaces its last two bytes.", "54:54:01:00:00:00"
+        "text", "MAC address. The node id replaces its last two bytes.", "54:54:01:00:00:00"
     )
     more: Free = more()
 
 
 @vocabulary(frozen=True)
 class UidGid:
-    """``corosync.uidgid[]``: who beside root may use corosync."""
+    """``corosync.uidgid[]``: a user or group other than root that may use corosync."""
 
     # Read into cmap again at a reload, and looked up there whenever a client connects.
     uid: str | None = reloadable_field("word", "User, by name or number.", "hacluster")
@@ -102,35 +106,42 @@ class UidGid:
 
 @vocabulary(frozen=True)
 class Service:
-    """``corosync.services[]``: a plugin of corosync 1, such as Pacemaker 1.0 was."""
+    """``corosync.services[]``: a corosync 1 plugin, such as Pacemaker 1.0."""
 
     name: str | None = optional_field("text", "Name of the plugin.", "pacemaker")
-    ver: int | None = optional_field("integer", "Its version; 0 made corosync start Pacemaker.", 0)
-    use_mgmtd: str | None = optional_field("text", "Whether it started mgmtd.", "no")
-    use_logd: str | None = optional_field("text", "Whether it logged through logd.", "no")
-    clustername: str | None = optional_field("text", "Name that it gave the cluster.", "pacemaker")
+    ver: int | None = optional_field(
+        "integer", "Plugin version. With 0, corosync starts Pacemaker.", 0
+    )
+    use_mgmtd: str | None = optional_field("text", "Start mgmtd.", "no")
+    use_logd: str | None = optional_field("text", "Log through logd.", "no")
+    clustername: str | None = optional_field(
+        "text", "Cluster name used by the plugin.", "pacemaker"
+    )
     more: Free = more()
 
 
 @vocabulary(frozen=True)
 class CorosyncPart:
-    """``corosync`` of a document without ``nodes``: what stands in a corosync.conf."""
+    """``corosync`` of a document without ``nodes``: the contents of a corosync.conf."""
 
     transport: str | None = optional_field(
         "text",
-        "How nodes talk; all but knet are of corosync 2.",
+        "Network transport. All except knet date from corosync 2.",
         "knet",
         choices=("knet", "udpu", "udp", "iba"),
         key="totem.transport",
     )
     token: int | None = reloadable_field(
         "duration",
-        "How long a node may be silent before it is declared lost.",
+        "Token timeout: how long a node may be silent before it is declared lost.",
         "5s",
         key="totem.token",
     )
     consensus: int | None = reloadable_field(
-        "duration", "Default: 1.2 times the token.", "6s", key="totem.consensus"
+        "duration",
+        "Consensus timeout. Default: 1.2 times the token timeout.",
+        "6s",
+        key="totem.consensus",
     )
     crypto_cipher: str | None = optional_field(
         "text",
@@ -149,32 +160,34 @@ class CorosyncPart:
     totem: Totem = optional_field("object", "The membership protocol.", of=Totem)
     interfaces: tuple[LinkInterface, ...] = optional_field(
         "object",
-        "Links, where they need words.",
+        "Options for individual links.",
         many=True,
         of=LinkInterface,
         key="totem.interface",
     )
     nodelist: tuple[RingNode, ...] = optional_field(
         "object",
-        "Members; beside `nodes`, only votes and free keys of a node by its name.",
+        "Cluster members. With `nodes`, specify only a node's name, votes and extra keys.",
         many=True,
         of=RingNode,
         key="nodelist.node",
     )
-    quorum: Quorum = optional_field("object", "Votes and who has quorum.", of=Quorum)
-    logging: Logging = optional_field("object", "Where the logs go.", of=Logging)
-    system: System = optional_field("object", "How the daemon runs.", of=System)
+    quorum: Quorum = optional_field("object", "Votes and quorum options.", of=Quorum)
+    logging: Logging = optional_field("object", "Logging options.", of=Logging)
+    system: System = optional_field("object", "Process options of the daemon.", of=System)
     resources: Resources = optional_field("object", "corosync's own watchdog.", of=Resources)
-    nozzle: Nozzle = optional_field("object", "A network device through knet's links.", of=Nozzle)
+    nozzle: Nozzle = optional_field(
+        "object", "Virtual network device over the knet links.", of=Nozzle
+    )
     uidgid: tuple[UidGid, ...] = optional_field(
-        "object", "Who beside root may use corosync.", many=True, of=UidGid
+        "object", "Users and groups other than root that may use corosync.", many=True, of=UidGid
     )
     services: tuple[Service, ...] = optional_field(
         "object", "Plugins of corosync 1.", many=True, of=Service, key="service"
     )
     more: Free = optional_field(
         "scalars",
-        "Other keys by their section, such as `amf.mode`; outside of sections: `compatibility`.",
+        "Other options by full path, such as `amf.mode`, or `compatibility` at the top level.",
         {"amf.mode": "disabled"},
         key="*",
     )
@@ -194,14 +207,14 @@ class Corosync(CorosyncPart):
     )
     token: int = field(
         "duration",
-        "How long a node may be silent before it is declared lost.",
+        "Token timeout: how long a node may be silent before it is declared lost.",
         default=5000,
         example="5s",
         key="totem.token",
     )
     crypto_cipher: str = field(
         "text",
-        "Encryption of the communication.",
+        "Cipher that encrypts cluster traffic.",
         default="aes256",
         choices=("none", "aes256", "aes192", "aes128"),
         example="aes256",
@@ -209,7 +222,7 @@ class Corosync(CorosyncPart):
     )
     crypto_hash: str = field(
         "text",
-        "Authentication of the communication.",
+        "Hash that authenticates cluster traffic.",
         default="sha256",
         choices=("none", "md5", "sha1", "sha256", "sha384", "sha512"),
         example="sha256",

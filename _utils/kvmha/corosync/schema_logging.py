@@ -11,27 +11,32 @@ _PRIORITIES = ("alert", "crit", "debug", "emerg", "err", "info", "notice", "warn
 
 @vocabulary(frozen=True)
 class LogTarget:
-    """What a subsystem, a daemon and the whole can say alike."""
+    """Logging options that can be set globally, per daemon or per subsystem."""
 
     to_stderr: bool | None = optional_field("boolean", "Log to standard error.", False)
     to_logfile: bool | None = optional_field("boolean", "Log to `logfile`.", False)
     to_syslog: bool | None = optional_field("boolean", "Log to syslog.", True)
-    logfile: str | None = optional_field("text", "The file.", "/var/log/cluster/corosync.log")
-    logfile_priority: str | None = optional_field(
-        "text", "Least priority in the file.", "info", choices=_PRIORITIES
+    logfile: str | None = optional_field(
+        "text", "Path of the log file.", "/var/log/cluster/corosync.log"
     )
-    syslog_facility: str | None = optional_field("text", "Facility in syslog.", "daemon")
+    logfile_priority: str | None = optional_field(
+        "text", "Minimum priority for the log file.", "info", choices=_PRIORITIES
+    )
+    syslog_facility: str | None = optional_field("text", "Syslog facility.", "daemon")
     syslog_priority: str | None = optional_field(
-        "text", "Least priority in syslog.", "info", choices=_PRIORITIES
+        "text", "Minimum priority for syslog.", "info", choices=_PRIORITIES
     )
     debug: str | None = optional_field(
-        "text", "Debug messages; trace: more of them.", "off", choices=("on", "off", "trace")
+        "text",
+        "Log debug messages. `trace` adds more detail.",
+        "off",
+        choices=("on", "off", "trace"),
     )
 
 
 @vocabulary(frozen=True)
 class LoggerSubsys(LogTarget):
-    """``corosync.logging.logger_subsys[]``: what one subsystem does in another way."""
+    """``corosync.logging.logger_subsys[]``: logging overrides for one subsystem."""
 
     subsys: str | None = optional_field("text", "Name of the subsystem.", "QUORUM")
     more: Free = more({"tags": "enter|leave"})
@@ -39,16 +44,16 @@ class LoggerSubsys(LogTarget):
 
 @vocabulary(frozen=True)
 class LoggingDaemon(LogTarget):
-    """``corosync.logging.logging_daemon[]``: what another daemon of the cluster logs."""
+    """``corosync.logging.logging_daemon[]``: logging options for another cluster daemon."""
 
     name: str | None = optional_field("text", "Name of the daemon.", "corosync-qdevice")
-    subsys: str | None = optional_field("text", "A subsystem of it.", "QDEVICE")
+    subsys: str | None = optional_field("text", "Subsystem of the daemon.", "QDEVICE")
     more: Free = more()
 
 
 @vocabulary(frozen=True)
 class OldLogger:
-    """``corosync.logging.logger[]``: a subsystem in the words of openais 0.80."""
+    """``corosync.logging.logger[]``: subsystem overrides in openais 0.80 syntax."""
 
     ident: str | None = optional_field("text", "Name of the subsystem.", "AMF")
     more: Free = more({"tags": "enter|leave"})
@@ -56,21 +61,26 @@ class OldLogger:
 
 @vocabulary(frozen=True)
 class Logging(LogTarget):
-    """``corosync.logging``: where the logs go."""
+    """``corosync.logging``: log destinations and levels."""
 
     timestamp: str | None = optional_field(
-        "text", "Time on every line; hires: milliseconds.", "on", choices=("on", "off", "hires")
+        "text",
+        "Add a timestamp to each line. `hires` includes milliseconds.",
+        "on",
+        choices=("on", "off", "hires"),
     )
-    fileline: bool | None = optional_field("boolean", "Name the source's line.", False)
-    function_name: bool | None = optional_field("boolean", "Name the function.", False)
-    blackbox: bool | None = optional_field("boolean", "Keep a flight recorder.", True)
+    fileline: bool | None = optional_field("boolean", "Log the source file and line.", False)
+    function_name: bool | None = optional_field("boolean", "Log the function name.", False)
+    blackbox: bool | None = optional_field(
+        "boolean", "Enable the blackbox (flight recorder).", True
+    )
     logger_subsys: tuple[LoggerSubsys, ...] = optional_field(
-        "object", "Subsystems that log in another way.", many=True, of=LoggerSubsys
+        "object", "Overrides for individual subsystems.", many=True, of=LoggerSubsys
     )
     logging_daemon: tuple[LoggingDaemon, ...] = optional_field(
-        "object", "Other daemons of the cluster.", many=True, of=LoggingDaemon
+        "object", "Logging options for other cluster daemons.", many=True, of=LoggingDaemon
     )
     logger: tuple[OldLogger, ...] = optional_field(
-        "object", "Subsystems, in the words of openais.", many=True, of=OldLogger
+        "object", "Subsystem overrides in openais syntax.", many=True, of=OldLogger
     )
     more: Free = more()

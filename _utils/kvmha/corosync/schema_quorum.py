@@ -9,41 +9,45 @@ from kvmha.schema.fields import Removable, field, optional_field, reloadable_fie
 
 @vocabulary(frozen=True)
 class DeviceNet:
-    """``corosync.quorum.device.net``: the qnetd server that a qdevice asks."""
+    """``corosync.quorum.device.net``: the connection to the qnetd server."""
 
-    host: str | None = optional_field("text", "Name or address of the server.", "qnetd.example.org")
-    port: int | None = optional_field("integer", "Its port.", 5403, minimum=1, maximum=65535)
+    host: str | None = optional_field(
+        "text", "Name or address of the qnetd server.", "qnetd.example.org"
+    )
+    port: int | None = optional_field(
+        "integer", "Port of the qnetd server.", 5403, minimum=1, maximum=65535
+    )
     algorithm: str | None = optional_field(
         "text",
-        "Who gets the vote: ffsplit (half of an even number), lms (last man standing).",
+        "Algorithm that assigns the vote: ffsplit (fifty-fifty split) or lms (last man standing).",
         "ffsplit",
         choices=("ffsplit", "lms", "2nodelms", "test"),
     )
     tie_breaker: str | None = optional_field(
-        "word", "Who wins among equals: lowest, highest or a nodeid.", "lowest"
+        "word", "Node whose partition wins a tie: lowest, highest or a node id.", "lowest"
     )
     tls: str | None = optional_field(
-        "text", "Encryption of the communication.", "on", choices=("on", "off", "required")
+        "text", "Whether to use TLS with the qnetd server.", "on", choices=("on", "off", "required")
     )
-    connect_timeout: int | None = optional_field("duration", "Time to connect.", "8s", minimum=0)
-    force_ip_version: int | None = optional_field("integer", "4, 6, or 0 for both.", 0)
+    connect_timeout: int | None = optional_field("duration", "Connection timeout.", "8s", minimum=0)
+    force_ip_version: int | None = optional_field("integer", "IP version: 4, 6, or 0 for both.", 0)
     keep_active_partition_tie_breaker: bool | None = optional_field(
-        "boolean", "Among equals, prefer who had quorum (ffsplit).", True
+        "boolean", "In a tie, prefer the partition that had quorum (ffsplit).", True
     )
     more: Free = more()
 
 
 @vocabulary(frozen=True)
 class Heuristics:
-    """``corosync.quorum.device.heuristics``: commands that tell whether a node is of use."""
+    """``corosync.quorum.device.heuristics``: commands that check a node's health."""
 
     mode: str | None = optional_field(
-        "text", "When they run.", "sync", choices=("on", "sync", "off")
+        "text", "When to run the heuristics.", "sync", choices=("on", "sync", "off")
     )
     interval: int | None = optional_field("duration", "Time between runs.", "30s")
-    timeout: int | None = optional_field("duration", "Time for a run.", "5s")
+    timeout: int | None = optional_field("duration", "Timeout for one run.", "5s")
     sync_timeout: int | None = optional_field(
-        "duration", "Time for a run while members change.", "15s"
+        "duration", "Timeout for one run during a membership change.", "15s"
     )
     exec: Free = optional_field(
         "scalars", "Commands by name.", {"ping": "/bin/ping -q -c 1 192.168.56.1"}, key="exec_*"
@@ -53,78 +57,94 @@ class Heuristics:
 
 @vocabulary(frozen=True)
 class Device:
-    """``corosync.quorum.device``: a qdevice, which gives votes beside the nodes."""
+    """``corosync.quorum.device``: a quorum device (qdevice), which provides extra votes."""
 
-    model: str | None = optional_field("text", "Kind of device.", "net", choices=("net", "disk"))
-    votes: int | None = optional_field("integer", "Its votes.", 1, minimum=0)
+    model: str | None = optional_field(
+        "text", "Quorum device model.", "net", choices=("net", "disk")
+    )
+    votes: int | None = optional_field("integer", "Number of votes of the device.", 1, minimum=0)
     timeout: int | None = optional_field(
-        "duration", "Silence after which its votes are gone.", "10s"
+        "duration", "How long the device may be silent before its votes are dropped.", "10s"
     )
-    sync_timeout: int | None = optional_field("duration", "The same while members change.", "30s")
-    master_wins: bool | None = optional_field("boolean", "Its node keeps quorum alone.", False)
-    net: DeviceNet = optional_field("object", "The server of model net.", of=DeviceNet)
+    sync_timeout: int | None = optional_field(
+        "duration", "Device timeout during a membership change.", "30s"
+    )
+    master_wins: bool | None = optional_field(
+        "boolean", "Let the node with the device's vote keep quorum alone.", False
+    )
+    net: DeviceNet = optional_field("object", "Options for the model net.", of=DeviceNet)
     disk: Free = optional_field(
-        "scalars", "Keys of model disk.", {"path": "/dev/vdc"}, key="disk.*"
+        "scalars", "Options for the model disk.", {"path": "/dev/vdc"}, key="disk.*"
     )
-    heuristics: Heuristics = optional_field("object", "Commands that weigh a node.", of=Heuristics)
+    heuristics: Heuristics = optional_field(
+        "object", "Commands that check a node's health.", of=Heuristics
+    )
     more: Free = more()
 
 
 @vocabulary(frozen=True)
 class Quorum:
-    """``corosync.quorum``: votes and who has quorum."""
+    """``corosync.quorum``: votes and quorum options."""
 
     provider: str | None = optional_field(
-        "text", "Algorithm; beside `nodes`, corosync_votequorum unless said.", "corosync_votequorum"
+        "text", "Quorum provider. Default with `nodes`: corosync_votequorum.", "corosync_votequorum"
     )
     expected_votes: int | None = reloadable_field(
-        "integer", "All votes; default: those of the nodelist and its device.", 3, minimum=0
+        "integer",
+        "Total votes. Default: the votes of the nodelist and the quorum device.",
+        3,
+        minimum=0,
     )
     votes: int | None = reloadable_field(
         "integer", "Votes of each node, without a nodelist.", 1, minimum=0
     )
     two_node: bool | None = reloadable_field(
         "boolean",
-        "One of two votes is enough; beside `nodes`, for two votes without a qdevice unless said.",
+        "Keep quorum with one of two votes. Default with `nodes`: enabled if there are two votes "
+        "and no qdevice.",
         True,
     )
-    wait_for_all: bool | None = optional_field("boolean", "See all nodes once before quorum.", True)
+    wait_for_all: bool | None = optional_field(
+        "boolean", "After startup, grant quorum only once all nodes have joined.", True
+    )
     last_man_standing: bool | None = optional_field(
-        "boolean", "Reckon expected votes anew after a loss.", False
+        "boolean", "Recalculate expected votes after nodes are lost.", False
     )
     last_man_standing_window: int | None = optional_field(
-        "duration", "Wait before that.", "10s", minimum=0
+        "duration", "Delay before expected votes are recalculated.", "10s", minimum=0
     )
     auto_tie_breaker: bool | None = optional_field(
-        "boolean", "Half of the votes can be enough.", False
+        "boolean", "Let one partition keep quorum in an even split.", False
     )
     auto_tie_breaker_node: str | None = optional_field(
-        "word", "Which half: lowest, highest or a list of nodeids.", "lowest"
+        "word",
+        "Node whose partition wins an even split: lowest, highest or a list of node ids.",
+        "lowest",
     )
     allow_downscale: bool | None = optional_field(
-        "boolean", "A clean stop lowers expected votes.", False
+        "boolean", "Lower expected votes when a node stops cleanly.", False
     )
     expected_votes_tracking: bool | None = optional_field(
-        "boolean", "Never reckon with fewer votes than ever seen.", False
+        "boolean", "Use the highest expected votes ever seen as the minimum.", False
     )
     leaving_timeout: int | None = optional_field(
-        "duration", "Time a leaving node has.", "10s", minimum=0
+        "duration", "Time allowed for a node to leave.", "10s", minimum=0
     )
     cancel_wait_for_all: bool | None = optional_field(
         "boolean", "Stop waiting for all, once.", False
     )
-    device: Device = optional_field("object", "A qdevice.", of=Device)
+    device: Device = optional_field("object", "Quorum device (qdevice).", of=Device)
     more: Free = more({"quorumdev_poll": "10000"})
 
 
 @vocabulary(frozen=True)
 class Qdevice(Removable):
-    """``qdevice``: what a quorum device needs beside `corosync.quorum.device`."""
+    """``qdevice``: deployment options for the device in `corosync.quorum.device`."""
 
     minion: str = field(
         "text",
-        "Salt minion of the qnetd server: deployments set it up, and get the nodes their"
-        " certificates. Its own pillar must list the cluster under `kvmha_qnetd`.",
+        "Salt minion of the qnetd server. Deployments set up the server and issue the nodes' "
+        "certificates. The server's pillar must list the cluster under `kvmha_qnetd`.",
         default="",
         example="qnetd.example.org",
     )

@@ -34,8 +34,8 @@ RELOAD = ("corosync-cfgtool", "-R")
 _STATE, _LOGS = "/var/lib/corosync", "/var/log/corosync"
 _SECTION = re.compile(r"^\s*(totem|nodelist|quorum|logging)\s*\{", re.MULTILINE)
 _UPGRADE = (
-    "nodes that still have corosync 2 form no cluster with this one: first upgrade them all, with"
-    " the cluster stopped on every node"
+    "nodes that still have corosync 2 cannot form a cluster with this node: first stop the "
+    "cluster on all nodes and upgrade them all"
 )
 CONTINUE = "repeat salt-run kvmha.rotate_key with live=True"
 SWITCHING = "kvmha.switching"  # in corosync's map while it has not read its new key
@@ -48,7 +48,7 @@ def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
     """
     content = text or _conf(path)
     if content is None:
-        raise KvmhaError(f"there is no {path}", hint="say which file with path=")
+        raise KvmhaError(f"there is no {path}", hint="specify the file with path=")
     return export.export(corosync_conf.parse(content))
 
 
@@ -117,7 +117,7 @@ def write_and_reload(runner: Runner, text: str, before: str | None, path: Path =
     files.write(_unread(path), "")
     files.write(path, text)
     try:
-        runner.run(RELOAD, hint="the file was put back; see the log of corosync")
+        runner.run(RELOAD, hint="the previous file was restored; check the corosync log")
     except CommandFailed:
         if before is not None:
             files.write(path, before)
@@ -135,7 +135,7 @@ def is_switching(runner: Runner) -> bool:
 def refuse_while_switching(runner: Runner) -> None:
     """Raise Refused then: every node takes part in a reload, and some may have the old key."""
     if is_switching(runner):
-        raise Refused("a change of corosync's key was cut short", hint=CONTINUE)
+        raise Refused("a rotation of the corosync key was interrupted", hint=CONTINUE)
 
 
 def running(runner: Runner) -> corosync_conf.Section:
@@ -154,14 +154,14 @@ def _refuse_risks(runner: Runner, changes: Sequence[Change], path: Path) -> None
     staying = set(names.values()) - {c.hits[0] for c in changes if corosync_diff.is_departure(c)}
     now = quorum(runner, path) if any(map(corosync_diff.is_of_device, changes)) else None
     if now and now.quorate and (away := ", ".join(sorted(staying - set(now.members)))):
-        text = f"the qdevice is not changed while {away} is away: the cluster could lose quorum"
-        raise Refused(text, hint="bring it back first")
+        text = f"cannot change the qdevice while {away} is offline: the cluster could lose quorum"
+        raise Refused(text, hint="bring all nodes online first")
     if leaving := corosync_diff.links_leaving(changes):
         links = corosync_tools.links(runner.run(["corosync-cfgtool", "-s"], ok=None).stdout, names)
         reached = {peer for _, peer, is_up in links if is_up}
         kept = {peer for number, peer, is_up in links if is_up and number not in leaving}
         if cut := ", ".join(sorted(reached - kept)):
-            text = f"{cut} is reached only over a link that is to change"
+            text = f"{cut} is reachable only over a link that would change"
             raise Refused(text, hint="repair link 0 first; see: corosync-cfgtool -s")
 
 
@@ -219,15 +219,18 @@ def _observe_conf(
         _refuse_risks(runner, changes, path)
         worst = max(change.disruption for change in changes)
         if worst is Disruption.NONE:
-            notes.append("corosync runs with its package's placeholder: restart it afterwards")
+            notes.append(
+                "corosync is running with the package's placeholder configuration: restart it "
+                "afterwards"
+            )
         elif worst is Disruption.CLUSTER_STOP:
-            notes.append("takes effect when corosync starts again, on all nodes together")
+            notes.append("takes effect when corosync is restarted on all nodes together")
         if any(map(corosync_diff.is_of_device, changes)):
-            notes.append("corosync-qdevice is restarted: its votes are missing for some seconds")
+            notes.append("corosync-qdevice is restarted: its votes are missing for a few seconds")
     elif live and any(map(corosync_diff.leaves_2, changes)):
         changes, impact = corosync_diff.with_upgrade(changes), (_UPGRADE,)
     elif live and _unread(path).exists() and is_running(runner):
-        why = "an earlier run wrote the file, and ended before this"
+        why = "an earlier run wrote the file but did not reload it"
         changes = (Change(Action.RUN, "corosync:reload", None, why, Disruption.RELOAD),)
     if old is not None and spec.unmanaged == "report" and (left := build.unmanaged(spec, old)):
         notes.append(f"in the file, not in the pillar, kept: {', '.join(left)}")
@@ -261,10 +264,12 @@ def _conf(path: Path) -> str | None:
     try:
         text = files.read(path)
     except OSError as error:
-        raise KvmhaError(f"{path} cannot be read: {error.strerror}", hint="name a file") from None
+        raise KvmhaError(
+            f"{path} cannot be read: {error.strerror}", hint="specify a readable file"
+        ) from None
     if text and path != CONF and not _SECTION.search(text):
         raise KvmhaError(
-            f"{path} is no corosync.conf: it has no section totem", hint="name another file"
+            f"{path} is not a corosync.conf: it has no totem section", hint="specify another file"
         )
     return text
 
@@ -288,7 +293,7 @@ def accepts(runner: Runner, text: str) -> None:
             text = text.replace(missing, folder)
         candidate = Path(folder, "corosync.conf")
         files.write(candidate, text)
-        hint = "corosync would not start with it; nothing was written"
+        hint = "corosync would not start with this configuration; nothing was written"
         if is_old:  # it has no -c
             environment = {"COROSYNC_MAIN_CONFIG_FILE": str(candidate)}
             runner.run(["corosync", "-t"], env=environment, hint=hint)

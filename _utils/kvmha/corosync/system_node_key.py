@@ -15,7 +15,7 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync.system import AUTHKEY, is_running, sha256
 from kvmha.schema.cluster import ClusterSpec
 
-MADE_ON_MASTER = "made on the master at the first run"
+MADE_ON_MASTER = "generated on the master during the first run"
 
 
 def plan_authkey(
@@ -28,7 +28,9 @@ def plan_authkey(
         return Plan((), base, ("the transport is not encrypted: no key is needed",))
     if not encoded:
         if current:
-            return Plan((), base, (f"pillar has no kvmha_authkey: the key here stays ({base})",))
+            return Plan(
+                (), base, (f"pillar has no kvmha_authkey: the existing key is kept ({base})",)
+            )
         return Plan((Change(Action.CREATE, "corosync:authkey", None, MADE_ON_MASTER),), base)
     desired = decoded(encoded)
     changes = []
@@ -57,7 +59,8 @@ def apply_authkey(
     if not encoded:
         raise KvmhaError(
             "pillar has no kvmha_authkey: there is no key to write",
-            hint="salt-run state.orchestrate kvmha makes one; or put 128 random bytes as base64",
+            hint="salt-run state.orchestrate kvmha generates one; or set it to 128 random bytes "
+            "in base64",
         )
     files.write(path, decoded(encoded), mode=0o400)
     return plan
@@ -73,11 +76,13 @@ def decoded(encoded: str) -> bytes:
     try:
         key = base64.b64decode("".join(encoded.split()), validate=True)
     except binascii.Error:
-        raise KvmhaError("kvmha_authkey is no base64 text", hint="base64 -w0 authkey") from None
+        raise KvmhaError(
+            "kvmha_authkey is not valid base64", hint="encode the key with: base64 -w0 authkey"
+        ) from None
     if not 128 <= len(key) <= 4096:  # TOTEM_PRIVATE_KEY_LEN_MIN and _MAX of corosync 3
         raise KvmhaError(
-            f"kvmha_authkey holds {len(key)} bytes, corosync takes 128 to 4096",
-            hint="make one with corosync-keygen",
+            f"kvmha_authkey has {len(key)} bytes, but corosync requires 128 to 4096",
+            hint="generate a key with corosync-keygen",
         )
     return key
 

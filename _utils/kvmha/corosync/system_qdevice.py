@@ -96,7 +96,9 @@ def sign(runner: Runner, cluster: str, encoded: str) -> str:
         _certutil(runner, folder, "-A", "-t", ",,", "-n", _OWN, "-i", f"{folder}/signed")
         details = _listed(runner, folder, _OWN)
         if _subject(details) != cluster or "Signed Extensions" in details:
-            raise Refused(f"a node asks for another certificate than a plain one of {cluster}")
+            raise Refused(
+                f"a node requested something other than a plain certificate for {cluster}"
+            )
         return _listed(runner, folder, _OWN, "-a")
 
 

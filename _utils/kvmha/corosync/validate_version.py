@@ -52,14 +52,14 @@ def _refused_by_2(spec: ClusterSpec) -> Iterator[Problem]:
     """Refuse knet, which corosync 2 takes for UDP multicast without a word."""
     if spec.corosync.transport == "knet":
         message = "corosync 2 has no knet, and SLES 15 and Leap 15 have no corosync 3"
-        hint = "set it to auto: that is udpu there, encrypted too"
+        hint = "set it to auto, which selects encrypted udpu on corosync 2"
         yield Problem(_PLACE, message, hint, "KNET_WITH_COROSYNC_2")
         return
     yield from links_suit_transport(spec)
     for index, node in enumerate(spec.nodes):
         if len({":" in address for address in node.links}) > 1:
-            message = "corosync 2 has IPv4 or IPv6 on all links, not both"
-            hint = "give every node addresses of one family"
+            message = "corosync 2 cannot mix IPv4 and IPv6 links"
+            hint = "use the same address family on all links"
             yield Problem(f"nodes[{index}].links", message, hint, "FAMILIES_WITH_COROSYNC_2")
 
 
@@ -70,9 +70,9 @@ def _refused_by_3(spec: ClusterSpec) -> Iterator[Problem]:
         return
     if corosync.encrypts or corosync.totem.secauth:
         message = f"corosync 3 cannot encrypt {corosync.transport}"
-        hint = "set it to auto: that is knet there, which encrypts"
+        hint = "set it to auto, which selects knet and supports encryption"
         yield Problem(_PLACE, message, hint, "CRYPTO_WITHOUT_KNET")
     if any(len(node.links) > 1 for node in spec.nodes):
-        message = f"corosync 3 has one link with {corosync.transport}"
-        hint = "set it to auto: that is knet there, which uses all links"
+        message = f"corosync 3 supports only one link with {corosync.transport}"
+        hint = "set it to auto, which selects knet and uses all links"
         yield Problem(_PLACE, message, hint, "LINKS_WITHOUT_KNET")

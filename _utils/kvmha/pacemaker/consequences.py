@@ -37,7 +37,7 @@ _NODE_TEXT = {
     "reboot": "{source} is fenced: its power is cut, then it boots",
     "off": "{source} is fenced: its power is cut and stays off",
     "on": "{source} is unfenced: it gets access to shared devices, its power is not touched",
-    "shutdown": "{source} leaves the cluster, as was requested",
+    "shutdown": "{source} leaves the cluster as requested",
 }
 
 

@@ -48,7 +48,7 @@ def build(
     for an unknown ``part``.
     """
     if part not in PARTS:
-        raise KvmhaError(f"part: {part!r} is no part of the CIB", hint=", ".join(PARTS))
+        raise KvmhaError(f"part: {part!r} is not a part of the CIB", hint=", ".join(PARTS))
     whole = part == PARTS[-1]
     own = shorthand(spec, fencing_agent, PARTS[: PARTS.index(part) + 1], sctp=sctp)
     desired = of_words(
@@ -104,12 +104,11 @@ def of_words(
     """
     tree = encode(cib, "configuration", secrets)
     if again := repeated(tree):
-        hint = "give each its own id, or say it once"
+        hint = "give each object its own id, or remove the duplicate"
         problems = [
-            Problem(address(element), "stands there twice", hint, "CIB_ID_TWICE")
-            for element in again
+            Problem(address(element), "occurs twice", hint, "CIB_ID_TWICE") for element in again
         ]
-        raise InvalidInput("the CIB's words", problems)
+        raise InvalidInput("the CIB in the pillar", problems)
     hidden = frozenset((secrets or {}).values())
     return DesiredCib(tree, former, families, unmanaged, types or Exact(), secrets=hidden)
 

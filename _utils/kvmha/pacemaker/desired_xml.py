@@ -111,7 +111,7 @@ def decode(cls: type, element: Any, secrets: Mapping[str, str] | None = None) ->
     for duplicate in repeated(element):
         reader.fail(duplicate, "has the id of another element")
     if reader.problems:
-        raise InvalidInput("the CIB, for its export,", reader.problems)
+        raise InvalidInput("the CIB to export", reader.problems)
     return data
 
 
@@ -149,9 +149,9 @@ class _Reader(Reader):
     ) -> None:
         """Note what no field takes: the attributes ``left``, text, and what is below ``path``."""
         for name in left:
-            self.fail(element, f"has no word for the attribute {name!r}")
+            self.fail(element, f"has the unsupported attribute {name!r}")
         if any((text or "").strip() for text in (element.text, *(child.tail for child in element))):
-            self.fail(element, "has no word for text")
+            self.fail(element, "has unsupported text content")
         tags: set[str] = set()
         for child in elements(element):
             child_path = (*path, child.tag)
@@ -162,7 +162,7 @@ class _Reader(Reader):
                 if target[: len(child_path)] == child_path
             ]
             if not targets:
-                self.fail(child, "has no word")
+                self.fail(child, "is an unsupported element")
             if not targets or any(
                 target == child_path and class_of(field.meta) for field, target in targets
             ):
@@ -170,7 +170,7 @@ class _Reader(Reader):
             if child.tag in tags and not any(
                 target == child_path and field.meta.many for field, target in targets
             ):
-                self.fail(child, "stands there twice")
+                self.fail(child, "occurs twice")
             tags.add(child.tag)
             named = {field.attribute for field, target in targets if target == child_path}
             self.check(fields, child, child_path, set(child.attrib) - named)
@@ -182,7 +182,9 @@ class _Reader(Reader):
             if ancestor.tag not in ("cib", "configuration")
         ]
         place = "cib:" + "/".join(reversed(steps))
-        hint = "it stays untouched in the cluster; leave it out of the file to export the rest"
+        hint = (
+            "remove it from a copy of the CIB and export that copy; the cluster keeps it unchanged"
+        )
         self.problems.append(Problem(place, message, hint, "CIB_UNSAYABLE"))
 
 

@@ -56,7 +56,10 @@ def parse(xml: str, *, fencing: bool = False) -> Metadata:
     """
     root = _parse_xml(xml)
     if fencing and root.find("parameters") is None:
-        raise KvmhaError("it names no parameters: it cannot run here, as when a library is missing")
+        raise KvmhaError(
+            "the agent lists no parameters: it cannot run here, perhaps because a library is "
+            "missing"
+        )
     parameters: dict[str, Parameter] = {}
     for item in root.iterfind("parameters/parameter"):
         if item.get("name"):
@@ -115,8 +118,10 @@ def unique_problems(
             other = first.setdefault(values, place)
             if other != place:
                 shared = ", ".join(name for name in names if params.get(name))
-                hint = f"{metadata.name} wants {', '.join(names)} to differ between resources"
-                problems.append(Problem(place, f"has the {shared} of {other}", hint, "NOT_UNIQUE"))
+                hint = f"{metadata.name} requires {', '.join(names)} to differ between resources"
+                problems.append(
+                    Problem(place, f"has the same {shared} as {other}", hint, "NOT_UNIQUE")
+                )
     return problems
 
 
@@ -148,7 +153,7 @@ def _parse_xml(xml: str) -> Any:
     """The declaration is cut off too: the text is no longer in the encoding it names."""
     begin = xml.find("<resource-agent")
     if begin < 0:
-        raise KvmhaError("this is no metadata: it has no <resource-agent>")
+        raise KvmhaError("not agent metadata: <resource-agent> is missing")
     tail = "</resource-agent>"
     end = xml.rfind(tail)
     text = xml[begin : end + len(tail)] if end > 0 else xml[begin:]
@@ -206,9 +211,9 @@ def _unknown_parameter(metadata: Metadata, name: str, where: str) -> Problem | N
     known += FENCING_DEVICE.options if metadata.fencing else ()
     hint = values.nearest(name, known)
     if not hint and len(known) < _FEW:
-        hint = f"known are {', '.join(known)}" if known else "it has none"
-    hint = hint or "crm_resource --show-metadata lists those it has"
-    return Problem(where, f"is no parameter of {metadata.name}", hint, UNKNOWN)
+        hint = f"known parameters: {', '.join(known)}" if known else "the agent has no parameters"
+    hint = hint or "list its parameters with crm_resource --show-metadata"
+    return Problem(where, f"is not a parameter of {metadata.name}", hint, UNKNOWN)
 
 
 def _missing_parameters(metadata: Metadata, params: Mapping[str, str], place: str) -> list[Problem]:

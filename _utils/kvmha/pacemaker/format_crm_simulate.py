@@ -29,7 +29,7 @@ _REASONS = (
     (r"required stonith", "after its node is fenced or unfenced"),
     (r"required (\S+) (start|running|promote|stop|demote)", r"it depends on \1"),
     (r"unrunnable (\S+) \w+", r"it depends on \1, which cannot run"),
-    (r"colocation with (\S+)", r"it runs where \1 does"),
+    (r"colocation with (\S+)", "it is colocated with \\1"),
 )
 
 
@@ -75,7 +75,7 @@ def parse(xml: str) -> Any:
     """Return the root element of a simulation; raise KvmhaError for anything else."""
     root = xml_text.parse(xml, "the output of crm_simulate")
     if root.find("actions") is None:
-        raise KvmhaError(f"crm_simulate printed no actions, but <{root.tag}>")
+        raise KvmhaError(f"crm_simulate printed no actions: found <{root.tag}> instead")
     return root
 
 

@@ -99,7 +99,7 @@ class Vocabulary:
         near = values.nearest(name, known, 0.6 if self.others == "problem" else _TYPO)
         if self.others == "typo" and not near:
             return None
-        return Problem(where, f"is no {self.kind} of Pacemaker", near, UNKNOWN)
+        return Problem(where, f"is not a Pacemaker {self.kind}", near, UNKNOWN)
 
 
 _PROPERTIES = {

@@ -24,15 +24,15 @@ def xml_attribute(
 
 def identity(example: str) -> Any:
     """Return the field ``id`` of a part; absent, it is derived."""
-    return xml_attribute("Its id; absent: derived.", "@id", example)
+    return xml_attribute("Element id. Default: derived automatically.", "@id", example)
 
 
 def order() -> Any:
     """Return the field ``order``, which only an export needs."""
     return field(
         "word",
-        "Sequence of the XML elements below it where that is not the usual one; what an export "
-        "writes so that nothing is lost.",
+        "Order of the child XML elements, if it is not the usual one. Exports set this key to "
+        "preserve the order.",
         many=True,
         default=(),
         example=["instance_attributes", "meta_attributes"],
@@ -43,7 +43,7 @@ def more() -> Any:
     """Return the field ``more``: attributes that have no word of their own."""
     return field(
         "scalars",
-        "XML attributes that have no word here.",
+        "XML attributes that have no pillar key.",
         xml="@*",
         default=dict,
         example={"x-owner": "me"},
@@ -52,14 +52,16 @@ def more() -> Any:
 
 @vocabulary(frozen=True)
 class Pair:
-    """``...pairs[]``: a name-value pair whose id is not the derived one."""
+    """``...pairs[]``: a name-value pair with an explicit id."""
 
     id: str | None = identity("web-params-ip")
     name: str | None = xml_attribute("Name.", "@name", "ip")
-    value: str | None = xml_attribute("Value; absent: none is set.", "@value", "192.168.56.200")
-    id_ref: str | None = xml_attribute("Id of the pair that is used in its place.", "@id-ref", "ip")
+    value: str | None = xml_attribute(
+        "Value. If omitted, no value is set.", "@value", "192.168.56.200"
+    )
+    id_ref: str | None = xml_attribute("Id of another pair to reuse.", "@id-ref", "ip")
     secret: str | None = field(
-        "word", "Key of its value in `kvmha_secrets`.", default=None, example="ipmi1.passwd"
+        "word", "Key in `kvmha_secrets` that holds the value.", default=None, example="ipmi1.passwd"
     )
     more: Mapping[str, Scalar] = more()
 
@@ -74,7 +76,7 @@ class DateParts:
     monthdays: str | None = xml_attribute("Days of the month.", "@monthdays", "1-15")
     yeardays: str | None = xml_attribute("Days of the year.", "@yeardays", "1-100")
     weekdays: str | None = xml_attribute("Days of the week, 1 is Monday.", "@weekdays", "1-5")
-    weekyears: str | None = xml_attribute("Years by the week.", "@weekyears", "2026")
+    weekyears: str | None = xml_attribute("ISO week-numbering years.", "@weekyears", "2026")
     weeks: str | None = xml_attribute("Weeks of the year.", "@weeks", "1-26")
     days: str | None = xml_attribute("Days (durations only).", "@days", "3")
     hours: str | None = xml_attribute("Hours.", "@hours", "8-17")
@@ -89,7 +91,7 @@ _ATTRIBUTE, _DATE, _RSC, _OP, _RULE = ("attribute",), ("date",), ("resource",), 
 
 @vocabulary(frozen=True)
 class Condition:
-    """``...conditions[]``: what a rule asks; its ``kind`` says of what."""
+    """``...conditions[]``: a condition of a rule; ``kind`` selects its type."""
 
     TAGS: ClassVar[dict[str, str]] = {
         "attribute": "expression",
@@ -101,8 +103,7 @@ class Condition:
 
     kind: str = field(
         "text",
-        "What it asks: a node attribute, the date, the agent of a resource, an operation, or "
-        "another rule.",
+        "Condition type: node attribute, date, resource agent, operation or nested rule.",
         default="attribute",
         choices=tuple(TAGS),
         example="attribute",
@@ -116,37 +117,48 @@ class Condition:
         "eq",
         (*_ATTRIBUTE, *_DATE),
     )
-    value: str | None = xml_attribute("Value compared with.", "@value", "ssd", _ATTRIBUTE)
+    value: str | None = xml_attribute("Value to compare with.", "@value", "ssd", _ATTRIBUTE)
     value_type: str | None = xml_attribute(
-        "How values compare: string, integer, number, version.", "@type", "string", _ATTRIBUTE
+        "Comparison type: string, integer, number or version.", "@type", "string", _ATTRIBUTE
     )
     value_source: str | None = xml_attribute(
-        "Where the value is from: literal, param, meta.", "@value-source", "literal", _ATTRIBUTE
+        "Source of the value: literal, param or meta.", "@value-source", "literal", _ATTRIBUTE
     )
-    start: str | None = xml_attribute("ISO 8601 date.", "@start", "2026-01-01", _DATE)
-    end: str | None = xml_attribute("ISO 8601 date.", "@end", "2026-12-31", _DATE)
+    start: str | None = xml_attribute("Start date (ISO 8601).", "@start", "2026-01-01", _DATE)
+    end: str | None = xml_attribute("End date (ISO 8601).", "@end", "2026-12-31", _DATE)
     duration: DateParts | None = field(
-        "object", "Time after start.", of=DateParts, xml="duration", default=None, only=_DATE
+        "object",
+        "Length of the period from `start`.",
+        of=DateParts,
+        xml="duration",
+        default=None,
+        only=_DATE,
     )
     date_spec: DateParts | None = field(
-        "object", "Pattern of dates.", of=DateParts, xml="date_spec", default=None, only=_DATE
+        "object", "Recurring date pattern.", of=DateParts, xml="date_spec", default=None, only=_DATE
     )
     agent_class: str | None = xml_attribute("Class of the agent.", "@class", "ocf", _RSC)
     provider: str | None = xml_attribute("Provider of the agent.", "@provider", "heartbeat", _RSC)
     agent_type: str | None = xml_attribute("Type of the agent.", "@type", "IPaddr2", _RSC)
     name: str | None = xml_attribute("Operation.", "@name", "monitor", _OP)
-    interval: str | None = xml_attribute("Its interval.", "@interval", "10s", _OP)
-    id_ref: str | None = xml_attribute("Id of the rule used in its place.", "@id-ref", "r", _RULE)
-    score: str | None = xml_attribute("Score where it holds.", "@score", "INFINITY", _RULE)
+    interval: str | None = xml_attribute("Operation interval.", "@interval", "10s", _OP)
+    id_ref: str | None = xml_attribute("Id of another rule to reuse.", "@id-ref", "r", _RULE)
+    score: str | None = xml_attribute("Score if the rule matches.", "@score", "INFINITY", _RULE)
     score_attribute: str | None = xml_attribute(
-        "Node attribute that is the score.", "@score-attribute", "load", _RULE
+        "Node attribute to use as the score.", "@score-attribute", "load", _RULE
     )
     boolean_op: str | None = xml_attribute(
-        "How conditions join: and, or.", "@boolean-op", "or", _RULE
+        "Operator that combines the conditions: `and` or `or`.", "@boolean-op", "or", _RULE
     )
-    role: str | None = xml_attribute("Role it is for.", "@role", "Promoted", _RULE)
+    role: str | None = xml_attribute("Role that the rule applies to.", "@role", "Promoted", _RULE)
     conditions: tuple[Condition, ...] = field(
-        "object", "What it asks.", many=True, of="Condition", xml="<kind>", default=(), only=_RULE
+        "object",
+        "Conditions of the nested rule.",
+        many=True,
+        of="Condition",
+        xml="<kind>",
+        default=(),
+        only=_RULE,
     )
     order: tuple[str, ...] = order()
     more: Mapping[str, Scalar] = more()
@@ -157,45 +169,49 @@ RECURSIVE["Condition"] = Condition
 
 @vocabulary(frozen=True)
 class Rule:
-    """``...rule``: when something applies."""
+    """``...rule``: conditions under which a setting or constraint applies."""
 
     id: str | None = identity("only-ssd-rule")
-    id_ref: str | None = xml_attribute("Id of the rule used in its place.", "@id-ref", "r")
-    score: str | None = xml_attribute("Score where it holds.", "@score", "INFINITY")
+    id_ref: str | None = xml_attribute("Id of another rule to reuse.", "@id-ref", "r")
+    score: str | None = xml_attribute("Score if the rule matches.", "@score", "INFINITY")
     score_attribute: str | None = xml_attribute(
-        "Node attribute that is the score.", "@score-attribute", "load"
+        "Node attribute to use as the score.", "@score-attribute", "load"
     )
-    boolean_op: str | None = xml_attribute("How conditions join: and, or.", "@boolean-op", "or")
-    role: str | None = xml_attribute("Role it is for.", "@role", "Promoted")
+    boolean_op: str | None = xml_attribute(
+        "Operator that combines the conditions: `and` or `or`.", "@boolean-op", "or"
+    )
+    role: str | None = xml_attribute("Role that the rule applies to.", "@role", "Promoted")
     conditions: tuple[Condition, ...] = field(
-        "object", "What it asks.", many=True, of=Condition, xml="<kind>", default=()
+        "object", "Conditions of the rule.", many=True, of=Condition, xml="<kind>", default=()
     )
     more: Mapping[str, Scalar] = more()
 
 
 @vocabulary(frozen=True)
 class NvSet:
-    """One set of name-value pairs, where a plain mapping does not say enough.
+    """A set of name-value pairs, for cases that a plain mapping cannot express.
 
-    ``secrets`` name values that stand apart in the pillar, below ``kvmha_secrets``: they are
-    shown nowhere. A secret that the pillar does not bring stays as it is in the cluster.
+    ``secrets`` refers to values under ``kvmha_secrets``, which are never shown. If the pillar
+    does not provide a secret, the cluster keeps its current value.
     """
 
     id: str | None = identity("web-params")
-    id_ref: str | None = xml_attribute(
-        "Id of the set that is used in its place.", "@id-ref", "common"
+    id_ref: str | None = xml_attribute("Id of another set to reuse.", "@id-ref", "common")
+    score: str | None = xml_attribute(
+        "Precedence: the applicable set with the highest score wins.", "@score", 2
     )
-    score: str | None = xml_attribute("The highest of the sets that apply wins.", "@score", 2)
-    rule: Rule | None = field("object", "When it applies.", of=Rule, xml="rule", default=None)
+    rule: Rule | None = field(
+        "object", "Rule that limits when the set applies.", of=Rule, xml="rule", default=None
+    )
     values: Mapping[str, Scalar] = field(
         "scalars", "Names and values.", default=dict, example={"ip": "192.168.56.200"}, lines=True
     )
     pairs: tuple[Pair, ...] = field(
-        "object", "Pairs with ids of their own.", of=Pair, many=True, xml="nvpair", default=()
+        "object", "Pairs with explicit ids.", of=Pair, many=True, xml="nvpair", default=()
     )
     secrets: Mapping[str, Scalar] = field(
         "scalars",
-        "Names, and under which key of the pillar's `kvmha_secrets` their values are.",
+        "Secret values: maps each name to a key in `kvmha_secrets`.",
         default=dict,
         example={"password": "ipmi"},
     )
@@ -216,22 +232,28 @@ class Op:
 
     id: str | None = identity("web-monitor-10s")
     name: str | None = xml_attribute("Operation: monitor, start, stop, ...", "@name", "monitor")
-    interval: str | None = xml_attribute("Time between two runs; 0: run once.", "@interval", "10s")
-    timeout: str | None = xml_attribute("Time it may take.", "@timeout", "20s")
-    role: str | None = xml_attribute("Role it is for.", "@role", "Promoted")
+    interval: str | None = xml_attribute(
+        "Interval between runs. 0 runs the operation once.", "@interval", "10s"
+    )
+    timeout: str | None = xml_attribute("Operation timeout.", "@timeout", "20s")
+    role: str | None = xml_attribute("Role that the operation applies to.", "@role", "Promoted")
     on_fail: str | None = xml_attribute(
-        "What follows a failure: ignore, block, stop, restart, standby, fence, demote.",
+        "Action on failure: ignore, block, stop, restart, standby, fence or demote.",
         "@on-fail",
         "restart",
     )
-    enabled: str | None = xml_attribute("Whether it is run.", "@enabled", True)
-    record_pending: str | None = xml_attribute("Record that it runs.", "@record-pending", True)
-    start_delay: str | None = xml_attribute("Time before the first run.", "@start-delay", "5s")
-    interval_origin: str | None = xml_attribute(
-        "Date from which intervals count.", "@interval-origin", "2026-01-01"
+    enabled: str | None = xml_attribute("Whether the operation is enabled.", "@enabled", True)
+    record_pending: str | None = xml_attribute(
+        "Record the operation while it is pending.", "@record-pending", True
     )
-    requires: str | None = xml_attribute("What it needs (old).", "@requires", "fencing")
-    description: str | None = xml_attribute("Text for people.", "@description", "deep check")
+    start_delay: str | None = xml_attribute("Delay before the first run.", "@start-delay", "5s")
+    interval_origin: str | None = xml_attribute(
+        "Date from which intervals are calculated.", "@interval-origin", "2026-01-01"
+    )
+    requires: str | None = xml_attribute(
+        "Prerequisite of the operation (legacy).", "@requires", "fencing"
+    )
+    description: str | None = xml_attribute("Free-form description.", "@description", "deep check")
     params: tuple[NvSet, ...] = nvsets(
         "Parameters for this operation.", "instance_attributes", {"OCF_CHECK_LEVEL": 10}
     )
@@ -247,15 +269,21 @@ class ResourceSet:
     """``...sets[]``: several resources that a constraint treats together."""
 
     id: str | None = identity("web-set")
-    id_ref: str | None = xml_attribute("Id of the set that is used in its place.", "@id-ref", "s")
+    id_ref: str | None = xml_attribute("Id of another set to reuse.", "@id-ref", "s")
     resources: tuple[str, ...] = field(
-        "word", "Ids of resources.", many=True, xml="resource_ref@id", default=(), example=["db1"]
+        "word", "Resource ids.", many=True, xml="resource_ref@id", default=(), example=["db1"]
     )
-    sequential: str | None = xml_attribute("Whether in this order.", "@sequential", False)
-    require_all: str | None = xml_attribute("Whether all must be there.", "@require-all", True)
-    ordering: str | None = xml_attribute("Direction (old): group, listed.", "@ordering", "group")
-    action: str | None = xml_attribute("Action it waits for.", "@action", "start")
-    role: str | None = xml_attribute("Role it is for.", "@role", "Promoted")
+    sequential: str | None = xml_attribute(
+        "Whether the members depend on each other in order.", "@sequential", False
+    )
+    require_all: str | None = xml_attribute(
+        "Whether all members must be active.", "@require-all", True
+    )
+    ordering: str | None = xml_attribute(
+        "Direction (legacy): group or listed.", "@ordering", "group"
+    )
+    action: str | None = xml_attribute("Action that the ordering applies to.", "@action", "start")
+    role: str | None = xml_attribute("Role that the set applies to.", "@role", "Promoted")
     score: str | None = xml_attribute("Score.", "@score", "INFINITY")
     kind: str | None = xml_attribute(
         "Kind of order: Optional, Mandatory, Serialize.", "@kind", "Mandatory"

@@ -11,14 +11,15 @@ STRATEGIES = ("default", "utilization", "minimal", "balanced")
 
 @vocabulary(frozen=True)
 class Capacity:
-    """``nodes[].capacity``: what a host has for virtual machines, as it is to be counted."""
+    """``nodes[].capacity``: memory and CPUs that a host offers to VMs."""
 
     memory: int = field(
-        "size", "Memory for VMs: the host's, less what it needs for itself.", example="56GiB"
+        "size", "Memory available to VMs: the total minus the host's own needs.", example="56GiB"
     )
     cpus: int = field(
         "integer",
-        "Virtual processors that may run there, shared or not; 0: they are not counted.",
+        "Number of virtual CPUs allowed on the host, including any overcommit. With 0, CPUs are "
+        "not counted.",
         default=0,
         minimum=0,
         example=32,
@@ -27,12 +28,12 @@ class Capacity:
 
 @vocabulary(frozen=True)
 class Company:
-    """``placement.together[]`` and ``placement.apart[]``: VMs and how much they mean it."""
+    """``placement.together[]`` and ``placement.apart[]``: an affinity or anti-affinity rule."""
 
-    vms: tuple[str, ...] = field("name", "The VMs.", many=True, example=["db1", "ap1"])
+    vms: tuple[str, ...] = field("name", "VM names.", many=True, example=["db1", "ap1"])
     strict: bool = field(
         "boolean",
-        "Rather not run at all; otherwise as far as the hosts allow.",
+        "Leave a VM stopped rather than break the rule. Otherwise the rule is a preference.",
         default=False,
         example=True,
     )
@@ -40,22 +41,22 @@ class Company:
 
 @vocabulary(frozen=True)
 class Placement:
-    """``placement``: where VMs run with regard to each other and to what hosts have."""
+    """``placement``: VM placement by affinity and host capacity."""
 
     strategy: str = field(
         "text",
-        "How hosts are filled: `default` counts nothing; `utilization` starts no VM for which "
-        "memory or processors do not suffice; `minimal` fills few hosts, `balanced` all alike; "
-        "empty: Pacemaker's own choice stays.",
+        "Placement strategy. `default` ignores capacity. `utilization` starts a VM only on a "
+        "host with enough memory and CPUs. `minimal` also packs VMs onto few hosts; `balanced` "
+        "spreads them evenly. If empty, the cluster's setting is kept.",
         default="",
         choices=("", *STRATEGIES),
         example="balanced",
     )
     together: tuple[Company, ...] = field(
-        "object", "VMs that belong on one host.", many=True, of=Company, default=()
+        "object", "VMs to keep on the same host.", many=True, of=Company, default=()
     )
     apart: tuple[Company, ...] = field(
-        "object", "VMs that belong on different hosts.", many=True, of=Company, default=()
+        "object", "VMs to keep on different hosts.", many=True, of=Company, default=()
     )
 
     @property

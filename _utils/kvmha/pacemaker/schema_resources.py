@@ -21,33 +21,37 @@ from kvmha.schema.fields import RECURSIVE, field
 
 @vocabulary(frozen=True)
 class Container:
-    """``cib.resources[].container``: what a bundle starts."""
+    """``cib.resources[].container``: the container that a bundle runs."""
 
     TAGS: ClassVar[dict[str, str]] = {"podman": "podman", "docker": "docker", "rkt": "rkt"}
 
     kind: str = field("text", "Technology.", choices=tuple(TAGS), example="podman")
     image: str | None = xml_attribute("Image.", "@image", "localhost/web:1")
     replicas: str | None = xml_attribute("Number of instances.", "@replicas", 3)
-    replicas_per_host: str | None = xml_attribute("Instances on one node.", "@replicas-per-host", 1)
+    replicas_per_host: str | None = xml_attribute(
+        "Maximum instances per node.", "@replicas-per-host", 1
+    )
     promoted_max: str | None = xml_attribute("Number of promoted instances.", "@promoted-max", 1)
-    masters: str | None = xml_attribute("The same, in old words.", "@masters", 1)
-    network: str | None = xml_attribute("Network given to the technology.", "@network", "host")
+    masters: str | None = xml_attribute("Number of promoted instances (legacy).", "@masters", 1)
+    network: str | None = xml_attribute(
+        "Network passed to the container runtime.", "@network", "host"
+    )
     run_command: str | None = xml_attribute(
         "Command to run.", "@run-command", "/usr/sbin/pacemaker-remoted"
     )
     options: str | None = xml_attribute(
-        "Options of the technology.", "@options", "--log-driver=journald"
+        "Extra options for the container runtime.", "@options", "--log-driver=journald"
     )
     more: Mapping[str, Scalar] = more()
 
 
 @vocabulary(frozen=True)
 class PortMapping:
-    """``cib.resources[].network.ports[]``: a port that reaches a bundle."""
+    """``cib.resources[].network.ports[]``: a port forwarded to a bundle."""
 
     id: str | None = identity("web-http")
     port: str | None = xml_attribute("Port.", "@port", 80)
-    internal_port: str | None = xml_attribute("Port inside.", "@internal-port", 8080)
+    internal_port: str | None = xml_attribute("Port inside the container.", "@internal-port", 8080)
     range: str | None = xml_attribute("Range of ports.", "@range", "8000-8010")
     more: Mapping[str, Scalar] = more()
 
@@ -60,13 +64,13 @@ class BundleNetwork:
         "First address.", "@ip-range-start", "192.168.56.210"
     )
     control_port: str | None = xml_attribute(
-        "Port of Pacemaker Remote inside.", "@control-port", 3121
+        "Pacemaker Remote port inside the container.", "@control-port", 3121
     )
     host_interface: str | None = xml_attribute(
         "Interface for the addresses.", "@host-interface", "eth0"
     )
-    host_netmask: str | None = xml_attribute("Bits of the netmask.", "@host-netmask", 24)
-    add_host: str | None = xml_attribute("Enter replicas into /etc/hosts.", "@add-host", True)
+    host_netmask: str | None = xml_attribute("Prefix length of the addresses.", "@host-netmask", 24)
+    add_host: str | None = xml_attribute("Add the replicas to /etc/hosts.", "@add-host", True)
     ports: tuple[PortMapping, ...] = field(
         "object", "Ports.", many=True, of=PortMapping, xml="port-mapping", default=()
     )
@@ -75,14 +79,16 @@ class BundleNetwork:
 
 @vocabulary(frozen=True)
 class StorageMapping:
-    """``cib.resources[].storage[]``: a folder of the host seen in a bundle."""
+    """``cib.resources[].storage[]``: a host directory mounted in a bundle."""
 
     id: str | None = identity("web-root")
-    source_dir: str | None = xml_attribute("Folder on the host.", "@source-dir", "/srv/web")
+    source_dir: str | None = xml_attribute("Directory on the host.", "@source-dir", "/srv/web")
     source_dir_root: str | None = xml_attribute(
-        "Folder with one folder a replica.", "@source-dir-root", "/srv/web"
+        "Host directory with one subdirectory per replica.", "@source-dir-root", "/srv/web"
     )
-    target_dir: str | None = xml_attribute("Folder inside.", "@target-dir", "/var/www")
+    target_dir: str | None = xml_attribute(
+        "Directory inside the container.", "@target-dir", "/var/www"
+    )
     options: str | None = xml_attribute("Mount options.", "@options", "rw")
     more: Mapping[str, Scalar] = more()
 
@@ -93,7 +99,7 @@ _HOLDERS = ("group", "clone", "master", "bundle")
 
 @vocabulary(frozen=True)
 class Resource:
-    """``cib.resources[]``: a primitive, or what holds primitives."""
+    """``cib.resources[]``: a primitive, template, group, clone or bundle."""
 
     TAGS: ClassVar[dict[str, str]] = {
         "primitive": "primitive",
@@ -104,52 +110,55 @@ class Resource:
         "template": "template",
     }
 
-    id: str = field("word", "Its id.", xml="@id", example="web-ip")
+    id: str = field("word", "Resource id.", xml="@id", example="web-ip")
     kind: str = field(
         "text",
-        "What it is; `master` is the old word for a clone with `promotable`.",
+        "Resource type. `master` is the legacy name for a clone with `promotable`.",
         default="primitive",
         choices=tuple(TAGS),
         example="group",
     )
     agent: str | None = xml_attribute(
-        "Class, provider and type.", "@class:provider:type", "ocf:heartbeat:IPaddr2", _AGENTS
+        "Resource agent: class, provider and type.",
+        "@class:provider:type",
+        "ocf:heartbeat:IPaddr2",
+        _AGENTS,
     )
     template: str | None = xml_attribute(
-        "Template it is made from.", "@template", "vm", ("primitive",)
+        "Template to inherit from.", "@template", "vm", ("primitive",)
     )
     description: str | None = xml_attribute(
-        "Text for people.", "@description", "the web server's address"
+        "Free-form description.", "@description", "the web server's address"
     )
     params: tuple[NvSet, ...] = nvsets(
         "Parameters of the agent.", "instance_attributes", {"ip": "192.168.56.200"}
     )
     meta: tuple[NvSet, ...] = nvsets("Meta attributes.", "meta_attributes", {"priority": 10})
     utilization: tuple[NvSet, ...] = nvsets(
-        "What it takes of a node's capacity.", "utilization", {"cpu": 2}, _AGENTS
+        "Node capacity that the resource uses.", "utilization", {"cpu": 2}, _AGENTS
     )
     ops: tuple[Op, ...] = field(
         "object", "Operations.", many=True, of=Op, xml="operations/op", default=(), only=_AGENTS
     )
     ops_id: str | None = xml_attribute(
-        "Id of the operations.", "operations@id", "web-ops", _AGENTS, blank=False
+        "Id of the list of operations.", "operations@id", "web-ops", _AGENTS, blank=False
     )
     ops_ref: str | None = xml_attribute(
-        "Id of the operations that are used in their place.",
+        "Id of another list of operations to reuse.",
         "operations@id-ref",
         "web-ops",
         _AGENTS,
         blank=False,
     )
     container: Container | None = field(
-        "object", "What it starts.", of=Container, xml="<kind>", default=None, only=_BUNDLE
+        "object", "Container of the bundle.", of=Container, xml="<kind>", default=None, only=_BUNDLE
     )
     network: BundleNetwork | None = field(
         "object", "Addresses.", of=BundleNetwork, xml="network", default=None, only=_BUNDLE
     )
     storage: tuple[StorageMapping, ...] = field(
         "object",
-        "Folders of the host.",
+        "Host directories to mount in the container.",
         many=True,
         of=StorageMapping,
         xml="storage/storage-mapping",
@@ -158,7 +167,7 @@ class Resource:
     )
     members: tuple[Resource, ...] = field(
         "object",
-        "What it holds, in order.",
+        "Member resources, in order.",
         many=True,
         of="Resource",
         xml="<kind>",

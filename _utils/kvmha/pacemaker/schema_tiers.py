@@ -10,12 +10,13 @@ from kvmha.schema.fields import field
 
 @vocabulary(frozen=True)
 class Vip:
-    """``tiers[].vip``: the address under which a tier is reached."""
+    """``tiers[].vip``: the virtual IP address of a tier."""
 
     address: str = field("text", "Address with its prefix length.", example="192.168.56.200/24")
     nic: str = field(
         "text",
-        "Interface of the hosts that gets it, such as their bridge; empty: the one in its network.",
+        "Host interface for the address, such as a bridge. Default: the interface in the same "
+        "subnet.",
         default="",
         example="br0",
     )
@@ -23,28 +24,30 @@ class Vip:
 
 @vocabulary(frozen=True)
 class Tier:
-    """``tiers[]``: one application, run by the VMs whose ``tier`` it is."""
+    """``tiers[]``: a group of VMs that run the same application."""
 
-    name: str = field("name", "Its name.", example="db")
+    name: str = field("name", "Tier name.", example="db")
     after: str = field(
         "name",
-        "Tier that has to be up before a member of this one starts: one member of it suffices.",
+        "Tier that must have at least one member up before this tier starts.",
         default="",
         example="db",
     )
     spread: bool = field(
         "boolean",
-        "Keep its members on different hosts, as far as there are hosts.",
+        "Keep the members on different hosts where possible.",
         default=True,
         example=True,
     )
     strict: bool = field(
         "boolean",
-        "Never two members on one host, though one may then not run.",
+        "Never run two members on the same host, even if one must stay stopped.",
         default=False,
         example=True,
     )
-    vip: Vip | None = field("object", "Address that is where a member is up.", of=Vip, default=None)
+    vip: Vip | None = field(
+        "object", "Virtual IP address, placed on a host where a member is up.", of=Vip, default=None
+    )
 
 
 def circle(tier: Tier, tiers: Iterable[Tier]) -> list[str]:

@@ -32,7 +32,7 @@ class Service:
         if self.is_machine and parts:
             parts.append("then the guest boots")
         length = f" ({', '.join(parts)})" if parts else ""
-        return f"{self.name} is away until it has started on {target}{length}"
+        return f"{self.name} is down until it has started on {target}{length}"
 
 
 def of_cib(root: Any) -> dict[str, Service]:

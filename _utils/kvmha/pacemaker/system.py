@@ -81,7 +81,7 @@ def _read(path: Path) -> str:
         data = path.read_bytes()
         data = bz2.decompress(data) if path.suffix == ".bz2" else data
     except (OSError, ValueError) as error:
-        raise KvmhaError(f"{path} cannot be read: {error}", hint="name a file with a CIB") from None
+        raise KvmhaError(f"{path} cannot be read: {error}", hint="specify a CIB file") from None
     return xml_text.text_of(cib.parse(data)) + "\n"
 
 
@@ -127,7 +127,7 @@ def plan(
     try:
         return planned.noted(*simulation.notes(simulation.losses(runner, proposal.new)))
     except KvmhaError as error:
-        return planned.noted(f"what would not run without one of the nodes is unknown: {error}")
+        return planned.noted(f"cannot simulate the loss of a node: {error}")
 
 
 def unmanaged(runner: Runner, desired: DesiredCib) -> tuple[str, ...]:
@@ -148,7 +148,7 @@ def require_cib(runner: Runner, cib_file: str | None = None) -> str:
     """Return the CIB's text; raise KvmhaError when Pacemaker does not run here."""
     text = query(runner, cib_file)
     if text is None:
-        raise KvmhaError(NOT_RUNNING_HERE, hint=f"{_START_HINT}; or name a file: cib_file=PATH")
+        raise KvmhaError(NOT_RUNNING_HERE, hint=f"{_START_HINT}; or specify a file: cib_file=PATH")
     return text
 
 
@@ -183,8 +183,8 @@ def apply(
             left = Plan(cib_merge.edit(proposal.new, desired)[1], "cib")
             return _with_marks(proposal, desired, cib_file), left
     raise KvmhaError(
-        f"the CIB was changed by others {TRIES} times while a change was made",
-        hint="see who changes it: cibadmin --query shows update-origin and update-client",
+        f"the CIB was changed by other clients {TRIES} times during this update",
+        hint="find the client: cibadmin --query shows update-origin and update-client",
     )
 
 
@@ -196,7 +196,7 @@ def edit(runner: Runner, change: Callable[[Any], None]) -> None:
         change(root)
         if (new := xml_text.text_of(root)) == base or _patch(runner, base, new, None):
             return
-    raise KvmhaError(f"the CIB was changed by others {TRIES} times while a change was made")
+    raise KvmhaError(f"the CIB was changed by other clients {TRIES} times during this update")
 
 
 def settle(
@@ -214,7 +214,7 @@ def settle(
         if done.returncode == 0:
             return ""
         at = [line.strip().lstrip("* ") for line in done.output.splitlines() if "\t" in line]
-        now = f"the cluster is still at: {'; '.join(at) or done.output.strip()}"
+        now = f"the cluster still has pending actions: {'; '.join(at) or done.output.strip()}"
         if now != last:
             on_progress(now)
         last = now
@@ -298,7 +298,7 @@ def _with_costs(
     try:
         root, expected = preview.result()
     except KvmhaError as error:
-        return plan.noted(f"what the cluster would do is unknown: {error}")
+        return plan.noted(f"cannot predict the cluster's actions: {error}")
     expected = masking.caused(expected, plan.changes)
     changes = consequences.with_costs(plan.changes, expected, about, owners)
     costed = replace(
@@ -321,9 +321,9 @@ def _check_faults(runner: Runner, new: str, base: str) -> list[str]:
         lines = "\n".join(f"  {fault}" for fault in fresh)
         raise KvmhaError(
             f"Pacemaker would not accept the changed CIB:\n{lines}",
-            hint="nothing was changed; see the values under kvmha:cib in pillar",
+            hint="nothing was changed; check the values under kvmha:cib in the pillar",
         )
-    return [f"the CIB had this fault before: {fault}" for fault in faults]
+    return [f"the CIB already had this error: {fault}" for fault in faults]
 
 
 def _find_faults(runner: Runner, argv: Sequence[str], stdin: str | None = None) -> list[str]:
@@ -351,11 +351,11 @@ def _patch(runner: Runner, base: str, new: str, cib_file: str | None) -> bool:
         done = runner.run(argv, ok=(0, _TOO_OLD), stdin=patch, env=_env(cib_file))
     except CommandFailed as error:
         output = secrets.scrubbed(error.output, cib.parse(new))
-        hint = "nothing was changed: a patch is taken whole or not at all"
+        hint = "nothing was changed: patches are atomic"
         if error.returncode in (None, _TIMED_OUT):
-            hint = "it may still be taken, whole or not at all: plan again"
+            hint = "the atomic patch may still take effect: plan again"
         elif error.returncode == _PROTOCOL:
-            hint = "the CIB is of a later Pacemaker than this node's: apply it on a node with that"
+            hint = "the CIB needs a newer Pacemaker than this node has: use an upgraded node"
         raise CommandFailed(argv, error.returncode, output, hint=hint) from None
     return done.returncode == 0
 

@@ -137,7 +137,7 @@ class Catalogue:
         if family in _WITHOUT:
             raise KvmhaError(f"agents of the class {family} have no metadata")
         if not all(_NAME.fullmatch(name) for name in names):
-            raise KvmhaError("this is no name of an agent")
+            raise KvmhaError("not a valid agent name")
         if family == "ocf" and len(names) == 2:
             places = [self._ocf_root.joinpath("resource.d", *names)]
         elif family == "stonith":
@@ -146,7 +146,7 @@ class Catalogue:
             places += [folder / rest for folder in plugins if rest.startswith("external/")]
             places += [folder / "stonith2" / f"{rest}.so" for folder in plugins]
         else:
-            raise KvmhaError("this is no agent of the class ocf or stonith")
+            raise KvmhaError("not an agent of class ocf or stonith")
         for path in places:
             if path.is_file():
                 return path
@@ -160,7 +160,7 @@ class Catalogue:
             return done.stdout
         own = {"ocf": ["meta-data"], "stonith": ["-o", "metadata"]}[agent.partition(":")[0]]
         if "/stonith/plugins/" in str(path):
-            raise KvmhaError("only Pacemaker's crm_resource can ask it, and is missing")
+            raise KvmhaError("reading its metadata requires crm_resource, which is missing")
         return self._runner.run([str(path), *own], timeout=_TIMEOUT, env=environment).stdout
 
 

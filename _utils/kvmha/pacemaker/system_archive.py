@@ -46,7 +46,7 @@ class _Version:
         """Read the root's start tag alone; raise ValueError when there is none."""
         match = _ROOT.search(data)
         if not match:
-            raise ValueError("this is no CIB")
+            raise ValueError("not a CIB")
         return cls(data, _attributes(match[0]))
 
     @property

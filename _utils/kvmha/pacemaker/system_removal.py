@@ -41,8 +41,10 @@ def former(spec: ClusterSpec, name: str) -> Vm:
     for vm in spec.former_vms:
         if vm.name == name:
             return vm
-    reason = "wants it" if any(vm.name == name for vm in spec.vms) else "does not name it"
-    hint = f"say it below vms: {{name: {name}, memory: 1GiB, state: absent}}"
+    reason = (
+        "lists it as present" if any(vm.name == name for vm in spec.vms) else "does not list it"
+    )
+    hint = f"set this under vms: {{name: {name}, memory: 1GiB, state: absent}}"
     raise KvmhaError(f"{name} stays in the cluster: the pillar {reason}", hint=hint)
 
 
@@ -71,7 +73,7 @@ def remove_vm(runner: Runner, vm: Vm, seconds: float, on_progress: Callable[[str
     stop(runner, resource, seconds, on_progress)
     listed = pacemaker.status(runner)["resources"]
     if hosts := [node for entry in listed if entry["id"] == resource for node in entry["nodes"]]:
-        hint = "is it, or the cluster, in maintenance? salt NODE pacemaker.marks tells"
+        hint = "check whether the VM or the cluster is in maintenance: salt NODE pacemaker.marks"
         raise KvmhaError(f"{vm.name} still runs on {', '.join(hosts)}", hint=hint)
     pacemaker.apply(runner, without(of_vm(vm)))
 
@@ -85,7 +87,7 @@ def _refuse_unknown(spec: ClusterSpec, vm: Vm, text: str) -> None:
     ids = [resource.get("id", "") for resource in resources]
     names = [identity.removeprefix("vm-") for identity in ids if identity.startswith("vm-")]
     raise KvmhaError(
-        f"{vm.name} is to be absent, but nothing is known of it: neither a resource"
-        f" vm-{vm.name} nor a folder below {', '.join(places)}",
-        hint=f"{known(vm.name, names)}; where it is gone for good, take it out of vms",
+        f"{vm.name} is marked absent, but was not found: there is neither a resource vm-{vm.name} "
+        f"nor a directory under {', '.join(places)}",
+        hint=f"{known(vm.name, names)}; if the VM is already deleted, remove it from vms",
     )

@@ -91,7 +91,7 @@ def _run_simulation(
     root = crm_simulate.parse(done.stdout)
     if root.find("cluster_status/nodes/node") is None and "<node " in text:
         raise KvmhaError(
-            "crm_simulate sees no nodes: the CIB is of a later Pacemaker than this one"
+            "crm_simulate sees no nodes: the CIB needs a newer Pacemaker than this node has"
         )
     return root
 
@@ -144,9 +144,9 @@ def losses(runner: Runner, text: str) -> dict[str, list[str]]:
 def notes(losses: Mapping[str, Sequence[str]]) -> list[str]:
     """Return what ``losses`` found as a line for each node, one line where all is well."""
     lines = [
-        f"without {node} there is no place for {', '.join(vms)}"
-        " (hint: more capacity, or fewer strict wishes)"
+        f"without {node} no node can run {', '.join(vms)} (hint: add capacity, or relax strict "
+        "placement rules)"
         for node, vms in losses.items()
         if vms
     ]
-    return lines or (["every VM still has a place when any one node is lost"] if losses else [])
+    return lines or (["every VM can still run if any one node is lost"] if losses else [])

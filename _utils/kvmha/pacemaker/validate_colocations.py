@@ -60,10 +60,10 @@ class Together:
 
 @objects_rule(*_NEEDS)
 def colocations_do_not_contradict(objects: Objects) -> Iterator[Problem]:
-    """Refuse to keep apart what has to be together, at once or over others between them.
+    """Refuse mandatory colocations that contradict each other, directly or indirectly.
 
-    Source: Pacemaker Explained, "Colocation Constraints": with INFINITY a resource runs
-    where the other does or not at all, with -INFINITY anywhere but there.
+    Source: Pacemaker Explained, "Colocation Constraints": with INFINITY a resource runs where
+    the other does or not at all, with -INFINITY anywhere but there.
     """
     together = _together(objects)
     for first, second, place in together.apart:
@@ -74,18 +74,18 @@ def colocations_do_not_contradict(objects: Objects) -> Iterator[Problem]:
         if both:
             resource = together.order[both.bit_length() - 1][0]
             names = [name for name in (first, second) if name != resource]
-            message = f"{resource} has to be where {' and '.join(names)} is, and is kept from there"
+            message = f"{resource} must run both with and apart from {' and '.join(names)}"
             if len(names) > 1:
                 message = (
-                    f"{resource} has to be where {first} and {second} are, and these never meet"
+                    f"{resource} must run with both {first} and {second}, which must run apart"
                 )
-            hint = "give one of the colocations a finite score, or take it out"
+            hint = "give one of the colocations a finite score, or remove it"
             yield Problem(place, message, hint, "COLOCATION_CONTRADICTS")
 
 
 @objects_rule("nodes[].name", "vms[].avoid[]", *_NEEDS)
 def colocations_leave_a_node(objects: Objects) -> Iterator[Problem]:
-    """Refuse colocations of INFINITY between resources that no one node may run.
+    """Refuse mandatory colocations between resources that have no allowed node in common.
 
     Source: Pacemaker Explained, "Location Constraints": -INFINITY bans a node.
     """
@@ -110,8 +110,8 @@ def colocations_leave_a_node(objects: Objects) -> Iterator[Problem]:
             others = sorted(
                 {other for name in group for other in together.after[name]} - {resource}
             )
-            message = f"{resource} may run on no node that {', '.join(others)} may run on"
-            hint = "allow a node to all of them"
+            message = f"{resource} has no allowed node in common with {', '.join(others)}"
+            hint = "allow at least one node to run all of them"
             place = places.get(resource) or objects.resources[resource].place
             yield Problem(place, message, hint, "COLOCATION_NOWHERE")
 

@@ -15,11 +15,11 @@ _DERIVED = ("cib-bootstrap-options", "rsc-options", "op-options", "fl-")
 
 @objects_rule()
 def ids_are_used_once(objects: Objects) -> Iterator[Problem]:
-    """Want each id once in the whole configuration: two objects cannot be told apart.
+    """Require ids to be unique in the whole CIB.
 
-    Source: Pacemaker's schema, where ``id`` is of type ID everywhere but for nodes and for
-    users and groups of ACLs, whose ids are names. A resource or a constraint that a shorthand
-    makes may be said again: that is laid over it, see ``shorthands_keep_their_kind``.
+    Source: Pacemaker's schema, where ``id`` has the type ID, except for nodes and for ACL users
+    and groups. You may repeat the id of a generated resource or constraint to override its
+    settings: see ``shorthands_keep_their_kind``.
     """
     first: dict[str, str] = {}
     for place, part in objects.parts:
@@ -35,9 +35,9 @@ def ids_are_used_once(objects: Objects) -> Iterator[Problem]:
 
 @objects_rule("cib.resources[].kind", "cib.constraints[].kind")
 def shorthands_keep_their_kind(objects: Objects) -> Iterator[Problem]:
-    """Refuse an object with the id of a shorthand's that is of another kind, or elsewhere.
+    """Refuse an override that changes the kind or the parent of a generated object.
 
-    Such an id means the object of the shorthand: what is said is laid over that.
+    An object with the id of a generated object is merged into that object.
     """
     own = {constraint.id: constraint.kind for constraint in objects.own.constraints}
     holders = {
@@ -51,7 +51,10 @@ def shorthands_keep_their_kind(objects: Objects) -> Iterator[Problem]:
         kind = kinds.get(resource.id) or f"{own.get(resource.id)} constraint"
         message = ""
         if resource.kind not in (kind, "primitive") or resource.id in own:
-            message = f"{resource.id} is the id of our {kind}, not of this {resource.kind}"
+            message = (
+                f"{resource.id} is the id of a generated {kind}, so this {resource.kind} cannot "
+                "use it"
+            )
         elif placed.holder and placed.holder.resource.id != holders[resource.id]:
             message = f"{resource.id} cannot be moved into {placed.holder.resource.id}"
         if message:
@@ -59,7 +62,10 @@ def shorthands_keep_their_kind(objects: Objects) -> Iterator[Problem]:
     for index, constraint in enumerate(objects.spec.cib.constraints):
         kind = own.get(constraint.id) or kinds.get(constraint.id, constraint.kind)
         if kind != constraint.kind:
-            message = f"{constraint.id} is the id of our {kind}, not of this {constraint.kind}"
+            message = (
+                f"{constraint.id} is the id of a generated {kind}, so this {constraint.kind} "
+                "cannot use it"
+            )
             yield _id_taken(objects, f"cib.constraints[{index}]", constraint.id, message)
 
 
@@ -70,7 +76,7 @@ def filesystem_names_leave_room(objects: Objects) -> Iterator[Problem]:
     for index, fs in enumerate(objects.spec.storage.filesystems):
         clone = f"{fs.name}-clone"
         if clone in names:
-            message = f"the clone of '{fs.name}' is called like the filesystem '{clone}'"
+            message = f"the clone of '{fs.name}' would get the same id as the filesystem '{clone}'"
             place = f"storage.filesystems[{index}].name"
             yield Problem(place, message, f"rename '{clone}'", "FILESYSTEM_NAME_TAKEN")
 
@@ -81,9 +87,9 @@ def filesystem_names_leave_room(objects: Objects) -> Iterator[Problem]:
     *("cib.constraints[].id", "cib.constraints[].rules[].id", "cib.constraints[].sets[].id"),
 )
 def references_stand_somewhere(objects: Objects) -> Iterator[Problem]:
-    """Want ``id_ref`` and ``ops_ref`` to name what is said, where all else is removed.
+    """Require ``id_ref`` and ``ops_ref`` to resolve within the pillar if ``unmanaged: remove``.
 
-    With ``unmanaged: keep`` or ``report`` it may name something that only the cluster has.
+    With ``keep`` or ``report``, they may refer to objects that exist only in the cluster.
     """
     if objects.spec.unmanaged != "remove":
         return
@@ -94,8 +100,8 @@ def references_stand_somewhere(objects: Objects) -> Iterator[Problem]:
         for key in ("id_ref", "ops_ref"):
             identity = getattr(part, key, None)
             if identity and not stands(identity, known):
-                message = f"nothing has the id {identity!r}"
-                hint = "say it in the pillar too: with unmanaged: remove nothing else stays"
+                message = f"no object has the id {identity!r}"
+                hint = "add the object to the pillar: unmanaged: remove deletes all others"
                 yield Problem(f"{place}.{key}", message, hint, "CIB_REFERENCE_UNKNOWN")
 
 
@@ -120,5 +126,5 @@ def _kinds(objects: Objects) -> dict[str, str]:
 
 
 def _id_taken(objects: Objects, place: str, identity: str, message: str) -> Problem:
-    hint = f"choose another id: this one belongs to {objects.own_places.get(identity, 'us')}"
+    hint = f"choose another id: this one belongs to {objects.own_places.get(identity, 'kvmha')}"
     return Problem(f"{place}.id", message, hint, "CIB_ID_OF_SHORTHAND")

@@ -37,12 +37,12 @@ class _Orders:
     *("cib.constraints[].sets[].kind", "cib.resources[].meta"),
 )
 def orders_have_an_end(objects: Objects) -> Iterator[Problem]:
-    """Refuse orders that go in a circle: nothing in it starts when the whole cluster does.
+    """Refuse ordering cycles: their resources would not start when the cluster starts.
 
-    Source: Pacemaker Explained, "Ordering Constraints": an optional order too holds for what
-    starts at the same time; and crm_simulate(8), which starts nothing of a circle, and ends with
-    a failed assertion on an order of one resource with itself. Groups, sets, and the orders
-    that shorthands make count too.
+    Source: Pacemaker Explained, "Ordering Constraints": optional orderings also apply to
+    resources that start together. crm_simulate(8) starts no resource of a cycle, and fails an
+    assertion if a resource is ordered after itself. Groups, sets and generated orderings count
+    too.
     """
     orders = _orders(objects)
     for circle in components(orders.after):
@@ -52,8 +52,8 @@ def orders_have_an_end(objects: Objects) -> Iterator[Problem]:
         if not steps:  # resources that hold themselves: their ids are told elsewhere
             continue
         rest = f", and {len(steps) - _SHOWN} more" if len(steps) > _SHOWN else ""
-        message = f"goes in a circle: {', '.join(steps[:_SHOWN])}{rest}"
-        hint = "take one of them out"
+        message = f"forms a cycle: {', '.join(steps[:_SHOWN])}{rest}"
+        hint = "remove one of these dependencies"
         yield Problem(place, message, hint, "ORDER_CIRCLE")
 
 

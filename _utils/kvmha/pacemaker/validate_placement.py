@@ -17,7 +17,7 @@ _LISTS = ("placement.together[].vms[]", "placement.apart[].vms[]")
 
 @rule("vms[].name", "vms", *_LISTS)
 def companies_name_vms(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want ``together`` and ``apart`` to name two VMs or more, each once."""
+    """Require two or more distinct VMs in each entry of ``together`` and ``apart``."""
     names = [vm.name for vm in spec.vms]
     for place, company in _companies(spec):
         for i, name in enumerate(company.vms):
@@ -25,14 +25,16 @@ def companies_name_vms(spec: ClusterSpec) -> Iterator[Problem]:
                 message = f"there is no VM '{name}'"
                 yield Problem(f"{place}.vms[{i}]", message, known(name, names), "VM_UNKNOWN")
         if len(set(company.vms)) < max(2, len(company.vms)):
-            message = f"{', '.join(company.vms)}: these are not two VMs or more, each once"
-            hint = "name those that it is about"
+            message = (
+                f"expected two or more VMs without duplicates, found [{', '.join(company.vms)}]"
+            )
+            hint = "list each VM once, or remove the entry"
             yield Problem(f"{place}.vms", message, hint, "COMPANY_TOO_SMALL")
 
 
 @rule(*_LISTS)
 def companies_do_not_contradict(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse to want two VMs together and apart; the members of a spread tier are apart."""
+    """Refuse to keep two VMs both together and apart; a spread tier keeps its members apart."""
     apart = {
         frozenset(pair): f"placement.apart[{i}]"
         for i, company in enumerate(spec.placement.apart)
@@ -47,13 +49,13 @@ def companies_do_not_contradict(spec: ClusterSpec) -> Iterator[Problem]:
             other = apart.get(frozenset(pair))
             if other and len(set(pair)) == 2:
                 message = f"'{pair[0]}' and '{pair[1]}' are kept apart by {other}"
-                hint = "take them out of one of the two"
+                hint = "remove the pair from one of the two entries"
                 yield Problem(f"placement.together[{i}]", message, hint, "COMPANY_CONTRADICTS")
 
 
 @rule()
 def companies_are_said_once(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse to say the same of two VMs twice, for ``strict`` could then differ."""
+    """Refuse a pair of VMs that is listed twice, because ``strict`` could differ."""
     for key, companies in (
         ("together", spec.placement.together),
         ("apart", spec.placement.apart),
@@ -63,15 +65,15 @@ def companies_are_said_once(spec: ClusterSpec) -> Iterator[Problem]:
             for pair in map(frozenset, combinations(dict.fromkeys(company.vms), 2)):
                 if pair in first:
                     names = " and ".join(sorted(pair))
-                    message = f"placement.{key}[{first[pair]}] says it of {names}"
-                    hint = "say it once"
+                    message = f"placement.{key}[{first[pair]}] already lists {names}"
+                    hint = "list each pair only once"
                     yield Problem(f"placement.{key}[{i}]", message, hint, "COMPANY_TWICE")
                 first.setdefault(pair, i)
 
 
 @rule("placement.strategy", "nodes[].capacity")
 def counting_needs_capacities(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the capacity of every node where it is counted: without one, no VM may run there.
+    """Require each node's capacity if the strategy uses it; otherwise the node can run no VM.
 
     Source: Pacemaker Explained, "Utilization and Placement Strategy".
     """
@@ -79,25 +81,28 @@ def counting_needs_capacities(spec: ClusterSpec) -> Iterator[Problem]:
         return
     for index, node in enumerate(spec.nodes):
         if node.capacity is None:
-            message = f"'{node.name}' has no capacity, and {spec.placement.strategy} counts it"
+            message = (
+                f"'{node.name}' has no capacity, which the strategy {spec.placement.strategy} "
+                "requires"
+            )
             hint = "for example {memory: 56GiB, cpus: 32}"
             yield Problem(f"nodes[{index}]", message, hint, "CAPACITY_UNKNOWN")
 
 
 @rule("nodes[].capacity.cpus")
 def processors_are_counted_everywhere(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the processors of all nodes or of none, or they would count for some VMs only."""
+    """Require a CPU count for all nodes or for none, so that it applies to every VM."""
     has_cpus = [bool(node.capacity and node.capacity.cpus) for node in spec.nodes]
     if spec.placement.counts and any(has_cpus) and not all(has_cpus):
         lacking = has_cpus.index(False)
-        message = f"'{spec.nodes[lacking].name}' has no number of processors, others have"
-        hint = "say capacity.cpus of every node, or of none"
+        message = f"'{spec.nodes[lacking].name}' has no CPU count, unlike other nodes"
+        hint = "set capacity.cpus for all nodes or for none"
         yield Problem(f"nodes[{lacking}].capacity", message, hint, "CAPACITY_UNEVEN")
 
 
 @rule("placement.strategy", "nodes[].capacity", "vms[].avoid[]", "nodes[].name")
 def vms_fit_a_node(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want two nodes with room enough for each VM, or it is not highly available."""
+    """Require two nodes with enough capacity for each VM, so that the VM can fail over."""
     if not spec.placement.counts:
         return
     for index, vm in enumerate(spec.vms):
@@ -110,8 +115,11 @@ def vms_fit_a_node(spec: ClusterSpec) -> Iterator[Problem]:
         ]  # fmt: skip
         if len(able) < 2 <= len(capacities):
             need = f"{size(vm.memory)} and {vm.vcpus} vcpu"
-            message = f"'{vm.name}' needs {need}, which {len(able)} of its nodes have"
-            hint = "a smaller VM, or more under nodes[].capacity"
+            message = (
+                f"'{vm.name}' needs {need} and fits on {len(able)} of its nodes, but failover "
+                "requires two"
+            )
+            hint = "reduce the VM's size, or raise nodes[].capacity"
             yield Problem(f"vms[{index}]", message, hint, "VM_TOO_LARGE")
 
 

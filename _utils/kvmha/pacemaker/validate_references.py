@@ -17,7 +17,9 @@ _RESOURCES = (
     *("vms[].name", "storage.filesystems[].name"),
 )
 _NODES = ("nodes[].name", "cib.nodes[].name", "cib.resources[].meta[].values", *_RESOURCES)
-_SAID = "say it in cib.resources too, or take this out; an export of the cluster brings it"
+_SAID = (
+    "add it to cib.resources, or remove this reference; pacemaker.export shows existing resources"
+)
 # Looking for what was meant takes a while among thousands; a pattern is clear before.
 _GUESSES = 20
 
@@ -38,12 +40,12 @@ class _Names:
 
 @objects_rule(*_RESOURCES)
 def constraints_name_resources(objects: Objects) -> Iterator[Problem]:
-    """Want resources, templates or tags behind the names in a constraint.
+    """Require constraints to refer to known resources, templates or tags.
 
-    Source: Pacemaker's schema, where these are IDREFs: one misspelt name makes the whole
-    configuration invalid. Instances of clones, ``dlm:0``, and replicas of bundles,
-    ``web-podman-0``, have no ids there. A resource that only the cluster has is to be said in
-    the pillar, or a misspelt name would pass until it is applied.
+    Source: Pacemaker's schema, where these are IDREFs: one misspelt name invalidates the whole
+    configuration. Clone instances (``dlm:0``) and bundle replicas (``web-podman-0``) have no ids
+    there. A resource that exists only in the cluster must be added to the pillar, so that
+    misspelt names are found before they are applied.
     """
     known = {*objects.resources, *(tag.id for tag in objects.cib.tags)}
     known |= {f"vm-{vm.name}" for vm in objects.spec.vms}  # those without a filesystem too
@@ -58,47 +60,49 @@ def constraints_name_resources(objects: Objects) -> Iterator[Problem]:
 
 @objects_rule(*_RESOURCES, "cib.resources[].kind")
 def constraints_name_clones(objects: Objects) -> Iterator[Problem]:
-    """Refuse a constraint on what is inside a clone or a bundle: it has to name that.
+    """Refuse constraints on a member of a clone or bundle; refer to the clone or bundle.
 
-    Source: crm_verify(8), "not a valid resource or tag": Pacemaker leaves such a one out as
-    long as its status has no instance, so just when a cluster starts.
+    Source: crm_verify(8), "not a valid resource or tag": Pacemaker ignores such a constraint
+    while its status has no instance, as is the case when the cluster starts.
     """
     for place, constraint in objects.constraints:
         for key, name in _named(constraint):
             clone = objects.clone_around.get(name)
             if clone is not None:
-                message = f"{name} is inside of {clone}: Pacemaker may leave this out"
-                yield Problem(f"{place}.{key}", message, f"name {clone}", "RESOURCE_INSIDE")
+                message = f"{name} is inside {clone}: Pacemaker may ignore this constraint"
+                yield Problem(
+                    f"{place}.{key}", message, f"refer to {clone} instead", "RESOURCE_INSIDE"
+                )
 
 
 @objects_rule(*_NODES)
 def locations_name_nodes(objects: Objects) -> Iterator[Problem]:
-    """Want nodes behind the names in a location: of the cluster, remote ones, guests.
+    """Require location constraints to refer to known cluster, remote or guest nodes.
 
-    Source: Pacemaker Explained, "Location Constraints"; names are compared without case.
+    Source: Pacemaker Explained, "Location Constraints". Names are case-insensitive.
     """
     names = _Names(objects.nodes)
     for place, constraint in objects.constraints:
         node = constraint.node
         if place.startswith("cib.") and node is not None and not _is_node(objects, node):
-            hint = names.hint(node.lower(), f"known are {_join(objects.nodes.values())}")
+            hint = names.hint(node.lower(), f"known nodes: {_join(objects.nodes.values())}")
             yield Problem(f"{place}.node", f"there is no node '{node}'", hint, "NODE_UNKNOWN")
 
 
 @objects_rule(*_NODES)
 def fencing_levels_name_nodes(objects: Objects) -> Iterator[Problem]:
-    """Want a node behind the target of a fencing level (Pacemaker Explained, Fencing Levels)."""
+    """Require a fencing level to target a known node (Pacemaker Explained, Fencing Levels)."""
     for index, level in enumerate(objects.spec.cib.fencing_levels):
         if level.target is not None and not _is_node(objects, level.target):
             place = f"cib.fencing_levels[{index}].target"
-            hint = f"known are {_join(objects.nodes.values())}"
+            hint = f"known nodes: {_join(objects.nodes.values())}"
             message = f"there is no node '{level.target}'"
             yield Problem(place, message, hint, "NODE_UNKNOWN")
 
 
 @objects_rule(*_RESOURCES, "cib.resources[].agent", "cib.resources[].template")
 def fencing_levels_name_devices(objects: Objects) -> Iterator[Problem]:
-    """Want primitives of class stonith as the devices of a fencing level.
+    """Require the devices of a fencing level to be primitives of class stonith.
 
     Source: Pacemaker Explained, "Fencing Levels"; ``watchdog`` is Pacemaker's own device.
     """
@@ -108,15 +112,19 @@ def fencing_levels_name_devices(objects: Objects) -> Iterator[Problem]:
         for j, name in enumerate(level.devices):
             if name not in devices:
                 is_there = name in objects.resources
-                message = f"{name} does not fence" if is_there else f"there is no device '{name}'"
+                message = (
+                    f"{name} is not a fencing device"
+                    if is_there
+                    else f"there is no device '{name}'"
+                )
                 place = f"cib.fencing_levels[{i}].devices[{j}]"
-                hint = f"known are {_join(devices)}"
+                hint = f"known devices: {_join(devices)}"
                 yield Problem(place, message, hint, "FENCING_DEVICE_UNKNOWN")
 
 
 @objects_rule(*_RESOURCES, "cib.resources[].kind")
 def templates_are_templates(objects: Objects) -> Iterator[Problem]:
-    """Want a template of that id behind ``template`` (Pacemaker Explained, Templates)."""
+    """Require ``template`` to refer to a known template (Pacemaker Explained, Templates)."""
     templates = {i for i, placed in objects.resources.items() if placed.resource.kind == "template"}
     names = _Names(templates)
     for placed in objects.all:
@@ -124,18 +132,21 @@ def templates_are_templates(objects: Objects) -> Iterator[Problem]:
         if template is not None and template not in templates:
             is_there = template in objects.resources
             message = (
-                f"{template} is no template" if is_there else f"there is no template '{template}'"
+                f"{template} is not a template"
+                if is_there
+                else f"there is no template '{template}'"
             )
-            hint = names.hint(template, f"known are {_join(templates)}")
+            hint = names.hint(template, f"known templates: {_join(templates)}")
             yield Problem(f"{placed.place}.template", message, hint, "TEMPLATE_UNKNOWN")
 
 
 @objects_rule(*_RESOURCES, "cib.constraints[].id", "cib.alerts[].id")
 def tags_name_objects(objects: Objects) -> Iterator[Problem]:
-    """Want objects behind the names in a tag.
+    """Require tags to refer to known objects.
 
-    Source: Pacemaker Explained, "Tagging Configuration Elements": any element with an id. Ids
-    of parts are derived from their owners' ids, so what begins with one of those passes.
+    Source: Pacemaker Explained, "Tagging Configuration Elements": any element with an id. Child
+    elements derive their ids from their parent, so an id that starts with a known id is
+    accepted.
     """
     known = {part.id for _, part in objects.parts if getattr(part, "id", None)}
     known |= {*objects.resources, *(constraint.id for _, constraint in objects.constraints)}
@@ -145,20 +156,20 @@ def tags_name_objects(objects: Objects) -> Iterator[Problem]:
         for j, name in enumerate(tag.objects):
             if not stands(name, known):
                 place = f"cib.tags[{i}].objects[{j}]"
-                message = f"nothing has the id '{name}'"
+                message = f"no object has the id '{name}'"
                 yield Problem(place, message, names.hint(name, _SAID), "TAG_OBJECT_UNKNOWN")
 
 
 @objects_rule("cib.acls[].kind", "cib.acls[].id")
 def acls_name_roles(objects: Objects) -> Iterator[Problem]:
-    """Want roles behind the names that users and groups have (Pacemaker Explained, ACLs)."""
+    """Require users and groups to refer to known roles (Pacemaker Explained, ACLs)."""
     roles = {acl.id for acl in objects.cib.acls if acl.kind == "role"}
     for i, acl in enumerate(objects.cib.acls):
         for key, names in (("roles", acl.roles), ("role_refs", acl.role_refs)):
             for j, name in enumerate(names):
                 if name not in roles:
                     message = f"there is no role '{name}'"
-                    hint = f"known are {_join(roles)}; say it as an ACL of kind role"
+                    hint = f"define it as an ACL of kind role; known roles: {_join(roles)}"
                     yield Problem(f"cib.acls[{i}].{key}[{j}]", message, hint, "ROLE_UNKNOWN")
 
 

@@ -33,12 +33,12 @@ _EXAMPLES = {
     "order": "first and then, or sets",
     "ticket": "ticket, and rsc or sets",
 }
-_WHOLE = "what stands in the cluster only has to be said in full; an export brings it"
+_WHOLE = "define the resource in full, even if it exists in the cluster; see pacemaker.export"
 
 
 @objects_rule("cib.resources[].agent", "cib.resources[].template", "cib.resources[].kind")
 def primitives_have_an_agent(objects: Objects) -> Iterator[Problem]:
-    """Want an agent or a template for every primitive, an agent for every template.
+    """Require an agent or a template for each primitive, and an agent for each template.
 
     Source: Pacemaker's schema, resources: ``class`` and ``type``, or ``template``.
     """
@@ -55,10 +55,10 @@ def primitives_have_an_agent(objects: Objects) -> Iterator[Problem]:
 
 @objects_rule("cib.resources[].members", "cib.resources[].kind")
 def holders_hold_what_they_can(objects: Objects) -> Iterator[Problem]:
-    """Want primitives in groups and bundles, a primitive or a group in clones.
+    """Require primitives in groups and bundles, and a primitive or a group in clones.
 
-    Source: Pacemaker's schema, resources; a clone has one member, a bundle none or one, a
-    group one or more.
+    Source: Pacemaker's schema, resources; a clone has one member, a bundle none or one, a group
+    one or more.
     """
     for placed in objects.all:
         resource = placed.resource
@@ -72,7 +72,7 @@ def holders_hold_what_they_can(objects: Objects) -> Iterator[Problem]:
 
 @objects_rule("cib.resources[].container", "cib.resources[].network", "cib.resources[].kind")
 def bundles_are_complete(objects: Objects) -> Iterator[Problem]:
-    """Want a container for a bundle, and for one with a member a way to reach it.
+    """Require a container for each bundle, and a network if the bundle has a member.
 
     Source: Pacemaker Explained, "Bundles": one of ``ip-range-start`` and ``control-port``.
     """
@@ -86,8 +86,8 @@ def bundles_are_complete(objects: Objects) -> Iterator[Problem]:
         network = resource.network
         reached = network and (network.ip_range_start or network.control_port)
         if resource.members and not reached:
-            message = "is missing: Pacemaker could not reach what runs inside"
-            hint = "give it ip_range_start or control_port"
+            message = "is missing: Pacemaker could not reach the resource in the container"
+            hint = "set ip_range_start or control_port"
             yield _incomplete(placed, "network", message, hint)
 
 
@@ -97,17 +97,19 @@ def bundles_are_complete(objects: Objects) -> Iterator[Problem]:
     *(f"cib.constraints[].{key}" for key in ("first", "then", "ticket")),
 )
 def constraints_are_complete(objects: Objects) -> Iterator[Problem]:
-    """Want all that a constraint of its kind is made of (Pacemaker's schema, constraints)."""
+    """Require the mandatory keys of each kind of constraint (Pacemaker's schema, constraints)."""
     for place, constraint in objects.constraints:
         gap = _missing_parts(constraint)
         if gap:
             example = _EXAMPLES[constraint.kind]
-            hint = f"a {constraint.kind} takes {example}"
+            hint = f"{constraint.kind} constraints need {example}"
             yield Problem(place, f"has no {gap}", hint, "CONSTRAINT_INCOMPLETE")
         for index, resource_set in enumerate(constraint.sets):
             if not resource_set.resources and resource_set.id_ref is None:
                 where = f"{place}.sets[{index}].resources"
-                yield Problem(where, "is empty", "name resources", "CONSTRAINT_INCOMPLETE")
+                yield Problem(
+                    where, "is empty", "list at least one resource", "CONSTRAINT_INCOMPLETE"
+                )
 
 
 @objects_rule(
@@ -115,7 +117,7 @@ def constraints_are_complete(objects: Objects) -> Iterator[Problem]:
     *(f"cib.fencing_levels[].{key}" for key in ("target_value", "index", "devices")),
 )
 def fencing_levels_are_complete(objects: Objects) -> Iterator[Problem]:
-    """Want devices, an index from 1 to 9 and a target for a fencing level.
+    """Require devices, an index from 1 to 9 and a target for each fencing level.
 
     Source: Pacemaker Explained, "Fencing Levels".
     """
@@ -126,10 +128,10 @@ def fencing_levels_are_complete(objects: Objects) -> Iterator[Problem]:
 
 
 _HINTS = {
-    "group": "a group holds primitives, at least one",
-    "clone": "a clone holds one primitive or one group",
-    "master": "a clone holds one primitive or one group",
-    "bundle": "a bundle holds one primitive, or nothing",
+    "group": "a group contains one or more primitives",
+    "clone": "a clone contains one primitive or one group",
+    "master": "a clone contains one primitive or one group",
+    "bundle": "a bundle contains at most one primitive",
 }
 
 
@@ -140,11 +142,13 @@ def _describe_misfit(resource: Resource) -> str:
     count = len(resource.members)
     odd = next((inner for inner in resource.members if inner.kind not in allowed), None)
     if odd is not None:
-        return f"{resource.id} cannot hold {odd.id}, a {odd.kind}"
+        return f"{resource.id} cannot contain {odd.id}, a {odd.kind}"
     if count == 0 and resource.kind != "bundle":
-        return f"{resource.id} holds nothing"
+        return f"{resource.id} has no members"
     return (
-        f"{resource.id} holds {count} resources" if count > 1 and resource.kind != "group" else ""
+        f"{resource.id} contains {count} resources"
+        if count > 1 and resource.kind != "group"
+        else ""
     )
 
 
@@ -165,10 +169,10 @@ def _missing_parts(constraint: Constraint) -> str:
 def _level_gaps(level: FencingLevel) -> Iterator[tuple[str, str, str]]:
     by_attribute = level.target_attribute and level.target_value
     if not (level.target or level.target_pattern or by_attribute or level.more):
-        yield "target", "is missing", "name a node, or nodes by target_pattern"
+        yield "target", "is missing", "set target to a node, or use target_pattern"
     index = level.index or ""
     if not (index.isdecimal() and 1 <= int(index) <= 9):
-        message = f"{index} is no level" if index else "is missing"
-        yield "index", message, "a number from 1 to 9"
+        message = f"{index} is not a valid level" if index else "is missing"
+        yield "index", message, "use a number from 1 to 9"
     if not level.devices:
-        yield "devices", "is empty", "name fencing devices"
+        yield "devices", "is empty", "list at least one fencing device"

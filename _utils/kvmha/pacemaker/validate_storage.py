@@ -18,11 +18,11 @@ _NEEDS = (
 
 @objects_rule(*_NEEDS)
 def resources_mount_apart(objects: Objects) -> Iterator[Problem]:
-    """Refuse a resource that mounts where a filesystem is mounted on every node.
+    """Refuse a mount point that a cloned filesystem already uses on every node.
 
-    Source: ocf_heartbeat_Filesystem(7): the agent takes whatever is mounted there for its own.
-    Two that only ever run on different nodes may share a mount point, so of the others only
-    clones count.
+    Source: ocf_heartbeat_Filesystem(7): the agent treats any filesystem at its mount point as
+    its own. Resources that never run on the same node may share a mount point, so only conflicts
+    with clones are refused.
     """
     first: dict[str, Placed] = {}
     mounts = sorted(_mounts(objects, "directory"), key=lambda mount: not _is_cloned(mount[0]))
@@ -31,17 +31,17 @@ def resources_mount_apart(objects: Objects) -> Iterator[Problem]:
         if other is placed or not _is_cloned(other) or _is_shorthand_pair(placed, other):
             continue
         duplicate, original = _later(placed, other)
-        message = f"{directory} is mounted by {original.resource.id} already"
+        message = f"{directory} is already mounted by {original.resource.id}"
         place = f"{duplicate.place}.params.directory"
-        yield Problem(place, message, "choose another folder", "RESOURCE_MOUNT_DUPLICATE")
+        yield Problem(place, message, "choose another mount point", "RESOURCE_MOUNT_DUPLICATE")
 
 
 @objects_rule(*_NEEDS, "fencing.sbd.devices[]", "storage.filesystems[].device")
 def resources_do_not_share_disks(objects: Objects) -> Iterator[Problem]:
-    """Refuse one disk in two resources unless its filesystem is made for that.
+    """Refuse two resources on the same disk, unless it has a cluster filesystem.
 
-    Source: ocf_heartbeat_Filesystem(7): mounted on two nodes at once, a filesystem other than
-    OCFS2 and GFS2 is destroyed. Subvolumes of Btrfs, binds and read-only mounts are let pass.
+    Source: ocf_heartbeat_Filesystem(7): mounting on two nodes at once corrupts any filesystem
+    other than OCFS2 and GFS2. Btrfs subvolumes, bind mounts and read-only mounts are allowed.
     """
     used = dict.fromkeys(objects.spec.fencing.disks, ("SBD", False))
     for placed, device in _mounts(objects, "device"):
@@ -53,9 +53,9 @@ def resources_do_not_share_disks(objects: Objects) -> Iterator[Problem]:
             continue
         other, may_share = used[device]
         if placed.place.startswith("cib.") and not (shared and may_share):
-            message = f"{device} is used by {other} already"
+            message = f"{device} is already used by {other}"
             place = f"{placed.place}.params.device"
-            hint = "mount it once, and colocate with that"
+            hint = "mount the device in one resource, and colocate the others with that resource"
             yield Problem(place, message, hint, "RESOURCE_DEVICE_DUPLICATE")
 
 

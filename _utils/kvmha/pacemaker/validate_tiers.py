@@ -16,14 +16,14 @@ _INTERFACE_NAME = 15
 
 @rule()
 def tier_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a name per tier: VMs say by it whose members they are."""
+    """Require unique tier names: VMs refer to their tier by name."""
     hint = "give every tier its own name"
     yield from repeated_in("tiers", spec.tiers, hint=hint, code="TIER_NAME_DUPLICATE")
 
 
 @rule("tiers", "tiers[].name", "vms[].tier")
 def members_name_a_tier(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want each VM's ``tier`` to be one of ``tiers``."""
+    """Require each VM's ``tier`` to be listed in ``tiers``."""
     names = [tier.name for tier in spec.tiers]
     for index, vm in enumerate(spec.vms):
         if vm.tier and vm.tier not in names:
@@ -33,17 +33,17 @@ def members_name_a_tier(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("vms", "vms[].tier", "tiers[].name")
 def tiers_have_members(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a member in each tier: nothing can start after, and no address be at, what is not."""
+    """Require a member in each tier: dependent tiers and the virtual IP need one to start."""
     for index, tier in enumerate(spec.tiers):
         if not spec.members_of(tier.name):
             message = f"no VM is a member of '{tier.name}'"
-            hint = f"say tier: {tier.name} of its VMs, or take it out"
+            hint = f"set tier: {tier.name} on its VMs, or remove the tier"
             yield Problem(f"tiers[{index}]", message, hint, "TIER_EMPTY")
 
 
 @rule("tiers[].name", "tiers[].after")
 def tiers_follow_tiers(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want ``after`` to name a tier."""
+    """Require ``after`` to refer to a known tier."""
     names = [tier.name for tier in spec.tiers]
     for index, tier in enumerate(spec.tiers):
         if tier.after and tier.after not in names:
@@ -55,32 +55,34 @@ def tiers_follow_tiers(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("tiers[].name", "tiers[].after")
 def tiers_have_a_first(spec: ClusterSpec) -> Iterator[Problem]:
-    """Refuse tiers that start after each other in a circle: none of them would ever start."""
+    """Refuse dependency cycles between tiers: none of those tiers would start."""
     reported: set[str] = set()
     for index, tier in enumerate(spec.tiers):
         path = circle(tier, spec.tiers)
         if path and tier.name not in reported:
             reported.update(path)
-            message = f"goes in a circle: {' after '.join([*path, tier.name])}"
-            yield Problem(f"tiers[{index}].after", message, "take one of them out", "TIER_CIRCLE")
+            message = f"forms a cycle: {' after '.join([*path, tier.name])}"
+            yield Problem(
+                f"tiers[{index}].after", message, "remove one of these dependencies", "TIER_CIRCLE"
+            )
 
 
 @rule("tiers[].vip")
 def vips_have_a_network(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want an address of a host with its prefix length: it says which of an interface's it joins.
+    """Require a virtual IP to be a host address with a prefix length, which selects the subnet.
 
     Source: ocf:heartbeat:IPaddr2, ``cidr_netmask``.
     """
     for place, _, vip in _vips(spec):
         if not _is_host_with_prefix(vip.address):
-            message = "is no address of a host with its prefix length"
+            message = "is not a host address with a prefix length"
             hint = "for example 192.168.56.200/24"
             yield Problem(f"{place}.address", message, hint, "VIP_ADDRESS")
 
 
 @rule("nodes[].links[]", "tiers[].vip.address")
 def vips_are_free(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want an address per tier that is no node's: two hosts that answer for one cut each other."""
+    """Require a virtual IP that no node and no other tier uses, to avoid an address conflict."""
     taken = [
         (f"nodes[{i}].links[{j}]", node.name, address)
         for i, node in enumerate(spec.nodes)
@@ -94,7 +96,7 @@ def vips_are_free(spec: ClusterSpec) -> Iterator[Problem]:
                 for place, tier, vip in _vips(spec)
             ),
         ],
-        hint="choose an address that nobody has",
+        hint="choose an unused address",
         code="VIP_TAKEN",
     )
     yield from (problem for problem in problems if problem.place.startswith("tiers"))
@@ -102,10 +104,10 @@ def vips_are_free(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule()
 def vip_interfaces_fit(spec: ClusterSpec) -> Iterator[Problem]:
-    """Keep the interface of an address within 15 characters (linux/if.h, IFNAMSIZ)."""
+    """Keep the interface name of a virtual IP within 15 characters (linux/if.h, IFNAMSIZ)."""
     for place, _, vip in _vips(spec):
         if len(vip.nic) > _INTERFACE_NAME or any(char in vip.nic for char in " /"):
-            message = "is no name of an interface"
+            message = "is not a valid interface name"
             hint = f"at most {_INTERFACE_NAME} characters, such as br0"
             yield Problem(f"{place}.nic", message, hint, "VIP_NIC")
 

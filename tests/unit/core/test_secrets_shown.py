@@ -97,7 +97,7 @@ def test_two_resources_with_one_secret_are_named_without_it():
     )
     uses = [(place, {"path": "hunter2"}) for place in ("one", "two")]
     (problem,) = agent_metadata.unique_problems(metadata, uses)
-    assert problem.message == "has the path of one"
+    assert problem.message == "has the same path as one"
 
 
 @check_all(
@@ -144,7 +144,7 @@ def test_pacemaker_and_iscsi_take_the_name_of_a_secret_in_the_place_of_its_value
     assert len(tree.xpath("//nvpair[@value='hunter2']")) == 4
     record = iscsi.record(spec.storage.iscsi.targets[0], secrets)
     assert record["node.session.auth.password"] == "hunter2"
-    with pytest.raises(InvalidInput, match="not in this minion's pillar") as caught:
+    with pytest.raises(InvalidInput, match="neither in this minion's pillar") as caught:
         merge.edit(cib.EMPTY, pacemaker.build(spec, "external/sbd"))
     assert len(caught.value.problems) == 4
 

@@ -90,8 +90,8 @@ def test_a_secret_is_not_shown_in_a_plan():
 def test_two_values_that_both_count_are_named_with_their_lines():
     text = "uidgid {\n  uid: a\n  uid: b\n}\nfuture {\n  x: 1\n}\nfuture {\n  x: 2\n}\n"
     assert problems(text) == [
-        ("corosync.conf:9", "future.x stands on line 6 too, with another value"),
-        ("corosync.conf:3", "uid stands on line 2 too, with another value"),
+        ("corosync.conf:9", "future.x is also set on line 6, to a different value"),
+        ("corosync.conf:3", "uid is also set on line 2, to a different value"),
     ]
 
 

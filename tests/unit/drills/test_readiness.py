@@ -30,4 +30,4 @@ def test_an_error_is_told_in_its_words(example):
 
 def test_what_is_no_cib_is_told(example):
     (line,) = readiness_cib.problems(load(example("lab")), "<html/>")
-    assert "no CIB" in line
+    assert "not a CIB" in line

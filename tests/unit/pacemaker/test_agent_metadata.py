@@ -66,14 +66,16 @@ def test_a_version_is_the_agents_own_where_it_has_one():
 def test_an_agent_that_says_little_is_still_one():
     bare = agent_metadata.parse("<resource-agent/>")
     assert (bare.name, bare.version, bare.parameters, bare.actions) == ("", "", {}, ())
-    assert str(agent_metadata.problems(bare, {"a": "1"}, "r")[0]).startswith("r.a: is no parameter")
+    assert str(agent_metadata.problems(bare, {"a": "1"}, "r")[0]).startswith(
+        "r.a: is not a parameter"
+    )
 
 
 @pytest.mark.parametrize(
     ("text", "why"),
     [
-        ("", "no <resource-agent>"),
-        ("Usage: agent {start|stop}", "no <resource-agent>"),
+        ("", "<resource-agent> is missing"),
+        ("Usage: agent {start|stop}", "<resource-agent> is missing"),
         ("<resource-agent name='a'><parameters></resource-agent>", "is not valid XML"),
         ("<resource-agent name='a'>&undefined;</resource-agent>", "is not valid XML"),
     ],

@@ -109,7 +109,7 @@ FORMS = [
     ),
     (
         f'{NODE}"Shutdown" node="h2" reason="x"/>',
-        "h2 leaves the cluster, as was requested (x)",
+        "h2 leaves the cluster as requested (x)",
         "none",
     ),
     (f'{NODE}"Nap" node="h2" reason="x"/>', "h2: Pacemaker plans 'nap' (x)", "none"),
@@ -145,11 +145,11 @@ def test_impact_names_fenced_hosts_and_vms_that_are_away():
     known = {f"vm-{name}": Service(name, True, 120, 4) for name in ("web1", "db1", "ap1")}
     assert consequences.impact(expected, known | {"vip": Service("address vip", False, 20, 1)}) == (
         "h1 is fenced: its power is cut, then it boots (peer is gone)",
-        "web1 is away until it has started on h2"
+        "web1 is down until it has started on h2"
         " (shutdown up to 120 s, start about 4 s, then the guest boots)",
         "db1 stops",
         "ap1 migrates live from h1 to h2",
-        "address vip is away until it has started on h2 (start about 1 s)",
+        "address vip is down until it has started on h2 (start about 1 s)",
     )
 
 

@@ -99,7 +99,7 @@ def test_an_id_of_something_else_in_the_cluster_is_named():
     (problem,) = refused(
         {"constraints": [{"kind": "location", "id": "a", "rsc": "web", "node": "n"}]}, text
     )
-    assert problem.startswith("cib:rsc_location/a: the id belongs to a <tag> already")
+    assert problem.startswith("cib:rsc_location/a: the id is already used by a <tag>")
 
 
 @pytest.mark.parametrize(
@@ -124,12 +124,12 @@ def test_nesting_without_end_is_refused():
     assert "is nested too deeply" in refused({"resources": [resource]})[0]
     groups = "".join(f'<group id="g{number}">' for number in range(200)), "</group>" * 200
     text = cib.EMPTY.replace("<resources/>", "<resources>{}{}</resources>".format(*groups))
-    with pytest.raises(KvmhaError, match="more than 50 elements are in each other"):
+    with pytest.raises(KvmhaError, match="nested more than 50 levels deep"):
         cib.parse(text)
 
 
 def test_a_document_with_two_configurations_is_no_cib():
-    with pytest.raises(KvmhaError, match="it has to hold one <configuration>"):
+    with pytest.raises(KvmhaError, match="expected exactly one <configuration>"):
         cib.parse("<cib><configuration/><configuration/></cib>")
 
 
@@ -158,5 +158,5 @@ def test_a_secret_is_not_shown_by_another_name():
 
 def test_a_cib_with_entities_is_refused():
     text = '<!DOCTYPE cib [<!ENTITY x "y">]><cib><configuration><nodes/></configuration></cib>'
-    with pytest.raises(KvmhaError, match=r"the CIB has a DOCTYPE \(hint: take it out"):
+    with pytest.raises(KvmhaError, match=r"the CIB has a DOCTYPE \(hint: remove the DOCTYPE"):
         cib.parse(text)

@@ -62,12 +62,7 @@ def test_a_real_cluster_has_no_problems():
     [
         (PROPERTIES, "stonith-enable", "true", f"did you mean 'stonith-enabled'?) [{UNKNOWN}]"),
         (PROPERTIES, "fencing-enable", "true", "did you mean 'fencing-enabled'?"),
-        (
-            PROPERTIES,
-            "hana_x_glob_vers",
-            "1",
-            f"is not a valid cluster property of Pacemaker [{UNKNOWN}]",
-        ),
+        (PROPERTIES, "hana_x_glob_vers", "1", f"is not a Pacemaker cluster property [{UNKNOWN}]"),
         (PROPERTIES, "no-quorum-policy", "freez", "did you mean 'freeze'?) [NOT_A_CHOICE]"),
         (PROPERTIES, "fencing-enabled", "maybe", "is not a valid boolean"),
         (PROPERTIES, "stonith-timeout", "-1", "is not a valid duration (hint: for example 60s)"),

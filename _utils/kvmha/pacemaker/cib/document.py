@@ -91,11 +91,13 @@ def parse(text: str | bytes) -> Any:
     encoding = "utf-8" if isinstance(text, str) else None
     root = xml_text.parse(text, "the CIB", encoding=encoding)
     if root.getroottree().docinfo.doctype:
-        raise KvmhaError("the CIB has a DOCTYPE", hint="take it out: Pacemaker writes none")
+        raise KvmhaError(
+            "the CIB has a DOCTYPE", hint="remove the DOCTYPE: Pacemaker never writes one"
+        )
     if root.tag != "cib":
-        raise KvmhaError(f"this is no CIB: its root is <{root.tag}>")
+        raise KvmhaError(f"not a CIB: the root element is <{root.tag}>, expected <cib>")
     if len(root.findall("configuration")) != 1:
-        raise KvmhaError("this is no CIB: it has to hold one <configuration>")
+        raise KvmhaError("not a CIB: expected exactly one <configuration>")
     if root.xpath("/*" * (DEEPEST + 1)):
-        raise KvmhaError(f"this is no CIB: more than {DEEPEST} elements are in each other")
+        raise KvmhaError(f"not a CIB: elements are nested more than {DEEPEST} levels deep")
     return root

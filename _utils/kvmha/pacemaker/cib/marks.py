@@ -31,7 +31,7 @@ _VERBS = {
     "STANDBY": "put into standby",
     "OUT_OF_SERVICE": "taken out of service by kvmha.maintenance",
     "PATCHING": "taken out of service by kvmha.patch",
-    "FENCING_REQUESTED": "asked to be fenced",
+    "FENCING_REQUESTED": "marked for fencing",
     "CLUSTER_MAINTENANCE": "the cluster was put into maintenance",
     "ALL_STOPPED": "all resources were stopped on purpose",
     "ALL_UNMANAGED": "all resources were set unmanaged",
@@ -39,7 +39,7 @@ _VERBS = {
     "MOVED": "moved to",
     "MOVED_AWAY": "moved away from",
     "RESTARTING": "stopped by kvmha.restart_vm",
-    "PLACED": "given a place for a time",
+    "PLACED": "given a temporary location constraint",
 }
 # What a role, or the truth of a value, means of the resource that has it.
 _ROLES = {
@@ -162,7 +162,7 @@ def text(mark: Mark, since: Since | None, now: float, fate: str = "") -> str:
     before = age(now - known.time)
     when = {"set": f" {before} ago", "there": f" at least {before} ago"}.get(known.how, "")
     author = [f"set on {known.origin} by {known.client}"] if known.client else []
-    stop = [f"its last stop was {before} ago"] if known.how == "stopped" else []
+    stop = [f"last stopped {before} ago"] if known.how == "stopped" else []
     unknown = ["age unknown"] if since and known.how in ("unknown", "stopped") else []
     details = ", ".join([mark.detail, *author, *unknown, *stop])
     return f"{mark.event}{when} ({details})" + (f": {fate}" if fate else "")

@@ -103,7 +103,7 @@ class _Merger(Removal):
             if self.configuration.find(section.tag) is None and (len(section) or empty):
                 cib_xml.insert(self.configuration, section.makeelement(section.tag))
                 if not len(section):
-                    self.created(f"cib:{section.tag}", "nothing in it")
+                    self.created(f"cib:{section.tag}", "empty section")
         for section in sorted(self.tree, key=lambda section: section.tag not in OPTION_SECTIONS):
             current = self.configuration.find(section.tag)
             if current is not None:
@@ -163,8 +163,8 @@ class _Merger(Removal):
             where = f"{holder.tag} {holder.get('id')}"
             self.problem(
                 place,
-                f"belongs to {where} already",
-                f"take it out of {where}, or rename it",
+                f"already belongs to {where}",
+                f"remove it from {where}, or rename it",
                 "CIB_RESOURCE_ELSEWHERE",
             )
         if current is not None and desired.tag in ("clone", "master"):
@@ -184,7 +184,7 @@ class _Merger(Removal):
         if old is not None and new is not None and old.get("id") != new.get("id"):
             self.problem(
                 f"cib:{desired.tag}/{desired.get('id')}",
-                f"holds {old.tag} {old.get('id')} and not {new.tag} {new.get('id')}",
+                f"contains {old.tag} {old.get('id')} instead of {new.tag} {new.get('id')}",
                 f"rename that {desired.tag}",
                 "CIB_CLONE_TAKEN",
             )
@@ -230,8 +230,8 @@ class _Merger(Removal):
 
     def id_taken(self, desired: Any, owner: Any) -> None:
         place = f"cib:{desired.tag}/{desired.get('id')}"
-        message = f"the id belongs to a <{owner.tag}> already"
-        self.problem(place, message, "rename that one", "CIB_ID_TAKEN")
+        message = f"the id is already used by a <{owner.tag}>"
+        self.problem(place, message, "rename the existing element", "CIB_ID_TAKEN")
 
     def creations(self, new: Any) -> Iterator[Any]:
         """Yield what is told as a creation of its own: each resource, else the whole."""
@@ -247,8 +247,8 @@ class _Merger(Removal):
             if pair.attrib.pop(KEPT, None):
                 self.problem(
                     f"{address(pair)}",
-                    "its secret is not in this minion's pillar, and not in the cluster either",
-                    "put it below kvmha_secrets",
+                    "its secret is neither in this minion's pillar nor in the cluster",
+                    "add the secret to kvmha_secrets",
                     "SECRET_MISSING",
                 )
 
@@ -386,7 +386,7 @@ class _Merger(Removal):
         value, teller = desired.get("value"), desired if desired.get(SECRET) else current
         if value is not None:
             current.set("value", value)
-        self.created(address(current), shown_pair(teller, name, value) or "the value as before")
+        self.created(address(current), shown_pair(teller, name, value) or "value unchanged")
 
     def replace_form(self, current: Any, name: str) -> None:
         """Remove an attribute, or elements, that the pillar says in another form."""

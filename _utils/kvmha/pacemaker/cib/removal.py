@@ -121,7 +121,7 @@ class Removal(Edits):
         for other in naming:
             if dependents(other) != {identity}:
                 message = f"is still needed: {address(other)}"
-                hint = "take out what stands on it first"
+                hint = "first remove the objects that depend on it"
                 self.problem(address(element), message, hint, "CIB_RESOURCE_NEEDED")
                 return
         for own in naming:
@@ -175,8 +175,8 @@ class Removal(Edits):
         for part in element.iter("*"):
             naming = None if part.tag in REFERENCES else self.named.get(part.get("id"))
             if naming is not None:
-                message = f"names {part.get('id')}, which unmanaged: remove takes out"
-                hint = f"say {part.get('id')} in the pillar too, or take this out"
+                message = f"refers to {part.get('id')}, which unmanaged: remove would delete"
+                hint = f"add {part.get('id')} to the pillar, or remove this reference"
                 self.problem(address(naming), message, hint, "CIB_CONTRADICTION")
                 return True
         return False

@@ -36,9 +36,9 @@ resources:
       pcmk_reboot_timeout: soon
       pcmk_off_retries: few
 problems:
-  - "vms[3].address: is no parameter of fence_power (hint: crm_resource --show-metadata lists those it has) [UNKNOWN_OPTION]"
+  - "vms[3].address: is not a parameter of fence_power (hint: list its parameters with crm_resource --show-metadata) [UNKNOWN_OPTION]"
   - "vms[3].method: is not one of onoff, cycle [NOT_A_CHOICE]"
-  - "vms[3].pcmk_hostlist: is no parameter of fence_power (hint: did you mean 'pcmk_host_list'?) [UNKNOWN_OPTION]"
+  - "vms[3].pcmk_hostlist: is not a parameter of fence_power (hint: did you mean 'pcmk_host_list'?) [UNKNOWN_OPTION]"
   - "vms[3].pcmk_host_check: is not one of dynamic-list, static-list, status, none (hint: did you mean 'static-list'?) [NOT_A_CHOICE]"
   - "vms[3].pcmk_reboot_timeout: is not a valid duration (hint: for example 60s) [WRONG_KIND]"
   - "vms[3].pcmk_off_retries: is not a valid integer (hint: for example 2) [WRONG_KIND]"

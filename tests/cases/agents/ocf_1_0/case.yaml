@@ -24,6 +24,6 @@ problems:
   - "vms[1].force_stop: is not a valid boolean (hint: for example 0) [WRONG_KIND]"
   - "vms[1].speed: is not a valid integer (hint: for example 0) [WRONG_KIND]"
   - "vms[1].patience: is not a valid duration (hint: for example 60s) [WRONG_KIND]"
-  - "vms[1].forcestop: is no parameter of Guest (hint: did you mean 'force_stop'?) [UNKNOWN_OPTION]"
-  - "vms[1].colour: is no parameter of Guest (hint: known are config, force_stop, speed, patience, hypervisor) [UNKNOWN_OPTION]"
+  - "vms[1].forcestop: is not a parameter of Guest (hint: did you mean 'force_stop'?) [UNKNOWN_OPTION]"
+  - "vms[1].colour: is not a parameter of Guest (hint: known parameters: config, force_stop, speed, patience, hypervisor) [UNKNOWN_OPTION]"
   - "vms[1]: the parameter 'config', which Guest requires, is missing (hint: add config) [MISSING]"

@@ -15,6 +15,6 @@ resources:
       - [stop, {timeout: 1s}]
 problems:
   - "vms[1].mode: is not one of fast, Safe (hint: did you mean 'Safe'?) [NOT_A_CHOICE]"
-  - "vms[2]: has the address, port of vms[0] (hint: Service wants address, port to differ between resources) [NOT_UNIQUE]"
+  - "vms[2]: has the same address, port as vms[0] (hint: Service requires address, port to differ between resources) [NOT_UNIQUE]"
 notes:
   - "vms[2]: the timeout of monitor, 39, is less than the 40s that Service advises"

@@ -12,5 +12,5 @@ resources:
   - params: {target: t2}
   - params: {target: t2}
 problems:
-  - "vms[5]: has the target, number of vms[0] (hint: Volume wants target, number to differ between resources) [NOT_UNIQUE]"
-  - "vms[7]: has the target of vms[6] (hint: Volume wants target, number to differ between resources) [NOT_UNIQUE]"
+  - "vms[5]: has the same target, number as vms[0] (hint: Volume requires target, number to differ between resources) [NOT_UNIQUE]"
+  - "vms[7]: has the same target as vms[6] (hint: Volume requires target, number to differ between resources) [NOT_UNIQUE]"

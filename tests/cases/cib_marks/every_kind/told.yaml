@@ -14,4 +14,4 @@
 - 'ap was moved to ha-host2 (cli-prefer-ap): left as it is'
 - 'vm-web1 was moved away from ha-host3 (cli-standby-vm-web1): left as it is'
 - 'ha-host2 was put into standby (standby=true until the node restarts): left as it is'
-- 'ha-host2 was asked to be fenced (terminate=true until the node restarts): left as it is'
+- 'ha-host2 was marked for fencing (terminate=true until the node restarts): left as it is'

@@ -1,4 +1,4 @@
 - 'vm-web1 was banned from ha-host1 (cli-ban-vm-web1-on-ha-host1, until 2026-11-27 13:34:23 UTC): left as it is'
 - 'vm-web1 was banned from ha-host1 (cli-ban-old, expired 2 d 5 h ago): left as it is'
-- 'vm-web1 was given a place for a time (holiday, until 2026-12-27 00:00:00 UTC, not before 2026-12-24 18:00:00 UTC): left as it is'
-- 'vm-web1 was given a place for a time (odd): left as it is'
+- 'vm-web1 was given a temporary location constraint (holiday, until 2026-12-27 00:00:00 UTC, not before 2026-12-24 18:00:00 UTC): left as it is'
+- 'vm-web1 was given a temporary location constraint (odd): left as it is'

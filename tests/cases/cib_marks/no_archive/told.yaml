@@ -1,2 +1,2 @@
-- 'vm-web1 was stopped on purpose (target-role=Stopped, age unknown, its last stop was 3 h 22 min ago): left as it is'
+- 'vm-web1 was stopped on purpose (target-role=Stopped, age unknown, last stopped 3 h 22 min ago): left as it is'
 - 'db was set unmanaged (is-managed=false, age unknown): left as it is'

@@ -2,4 +2,4 @@ keep: []
 report:
 - '# cib:primitive/web is in the cluster but not in the pillar: kept'
 remove:
-- 'cib:constraint/cli-ban-web-on-h2: names web, which unmanaged: remove takes out (hint: say web in the pillar too, or take this out) [CIB_CONTRADICTION]'
+- 'cib:constraint/cli-ban-web-on-h2: refers to web, which unmanaged: remove would delete (hint: add web to the pillar, or remove this reference) [CIB_CONTRADICTION]'

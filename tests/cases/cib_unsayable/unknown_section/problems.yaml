@@ -1,1 +1,1 @@
-- 'cib:weather[w]: has no word [CIB_UNSAYABLE]'
+- 'cib:weather[w]: is an unsupported element [CIB_UNSAYABLE]'
