@@ -1,9 +1,9 @@
-"""What a drill has the cluster do: stop everything, fence nobody or a host, move a VM.
+"""Control the cluster during a drill: stop resources, disable fencing, fence a host, move a VM.
 
-Run by ``salt-run kvmha.drill`` and ``kvmha.prove_failover``. What they change ends by itself: a
-timer of systemd on every node undoes it, and the constraint of a move has an end. ``confirm`` is
-the cluster's name, or that of the node or VM that a function is about; in test mode, or with
-``test=True``, each function says what it would do.
+``salt-run kvmha.drill`` and ``kvmha.prove_failover`` call these functions. Their changes are
+temporary: a systemd timer on every node reverts them, and move constraints expire. Set
+``confirm`` to the name of the cluster, or of the node or VM that the function acts on. With
+``test=True``, or in test mode, each function only reports what it would do.
 """
 
 from typing import Any
@@ -30,9 +30,11 @@ def __virtual__():
 
 
 @user_errors
-@disruptive("switches fencing on and lets resources start in {seconds} s")
+@disruptive("enables fencing and lets resources start in {seconds} s")
 def arm(seconds: float) -> dict[str, Any]:
-    """Have this node switch fencing on and let resources start in ``seconds``, without Salt.
+    """Start a timer on this node that enables fencing and lets resources start.
+
+    ``seconds`` (number) is the delay. The timer works without Salt.
 
     CLI Example:
 
@@ -45,9 +47,9 @@ def arm(seconds: float) -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("stops every resource of the cluster, all its VMs among them")
+@disruptive("stops all cluster resources, including all VMs")
 def stop_all() -> dict[str, Any]:
-    """Have Pacemaker stop every resource of the cluster. Interrupts all VMs.
+    """Stop all cluster resources. Interrupts all VMs.
 
     CLI Example:
 
@@ -60,9 +62,9 @@ def stop_all() -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("switches fencing off in the whole cluster")
+@disruptive("disables fencing in the whole cluster")
 def disable_fencing() -> dict[str, Any]:
-    """Have nobody fenced; refused unless every resource was told to stop.
+    """Disable fencing in the whole cluster. Refused unless ``stop_all`` was called first.
 
     CLI Example:
 
@@ -75,9 +77,9 @@ def disable_fencing() -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("switches fencing on, and starts resources that were stopped as a whole")
+@disruptive("enables fencing and lets resources start again")
 def enable_fencing() -> dict[str, Any]:
-    """Switch fencing on, then let resources start.
+    """Enable fencing, then let resources start.
 
     CLI Example:
 
@@ -90,9 +92,9 @@ def enable_fencing() -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("stops the timer that switches fencing on again")
+@disruptive("stops the timer that re-enables fencing")
 def disarm() -> dict[str, Any]:
-    """Stop this node's timer, when the cluster has fencing again.
+    """Stop this node's timer. Call this after fencing is enabled again.
 
     CLI Example:
 
@@ -105,9 +107,9 @@ def disarm() -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("moves {vm} to {node}: it is interrupted where it cannot move live")
+@disruptive("moves {vm} to {node}, with downtime unless it can migrate live")
 def move(vm: str, node: str) -> dict[str, Any]:
-    """Move ``vm`` to ``node``; the constraint ends after ten minutes.
+    """Move the VM named ``vm`` to ``node``. The constraint expires after ten minutes.
 
     CLI Example:
 
@@ -120,9 +122,9 @@ def move(vm: str, node: str) -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("lets {vms} move again: the cluster may do so at once")
+@disruptive("clears the move constraints of {vms}: the cluster may move them immediately")
 def clear(vms: list[str]) -> dict[str, Any]:
-    """Take away the constraints of moves of ``vms``.
+    """Remove the move constraints of ``vms`` (list of VM names).
 
     CLI Example:
 
@@ -135,9 +137,9 @@ def clear(vms: list[str]) -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("has the cluster try {resources} again, where they failed")
+@disruptive("clears the failures of {resources}, so that the cluster retries them")
 def cleanup(resources: list[str]) -> dict[str, Any]:
-    """Have Pacemaker forget the failed actions of ``resources``, as ``crm_resource --cleanup``.
+    """Clear the failed actions of ``resources`` (list of IDs), like ``crm_resource --cleanup``.
 
     CLI Example:
 
@@ -150,16 +152,16 @@ def cleanup(resources: list[str]) -> dict[str, Any]:
 
 
 @user_errors
-@disruptive("cuts the power of {node}: whatever runs there dies", hits="node")
+@disruptive("cuts the power of {node} and kills everything that runs there", hits="node")
 def prove_failover(
     spec: dict[str, Any] | None = None, vm: str = "", node: str = ""
 ) -> dict[str, Any]:
-    """Fence ``node``, the host of ``vm``, from here; return the seconds until ``vm`` is back.
+    """Fence ``node``, the host of ``vm``, from this node and measure the failover.
 
-    Powers ``node`` off: ``confirm`` is its name once more, and in test mode nothing is done.
-    Returns ``host``, where the VM came up, ``seconds``, ``detection``, ``fencing`` and ``start``
-    (see ``kvmha.health.failover_result``). Raises when the VM is not back within
-    ``deadlines.failover``.
+    This cuts the power of ``node``, so ``confirm`` must repeat its name. Test mode does nothing.
+
+    Returns the VM's new ``host``, the total ``seconds``, and the seconds for ``detection``,
+    ``fencing`` and ``start``. Fails if the VM is not back within ``deadlines.failover``.
 
     CLI Example:
 
@@ -184,11 +186,11 @@ def prove_failover(
 
 
 @user_errors
-@disruptive("replaces what is kept of the last failover of {vm}", hits="vm")
+@disruptive("replaces the stored failover result of {vm}", hits="vm")
 def write_failover_result(
     spec: dict[str, Any] | None = None, vm: str = "", proof: dict[str, Any] | None = None
 ) -> dict[str, Any]:
-    """Keep what a failover of ``vm`` showed, beside it on its filesystem.
+    """Store ``proof`` (dict), the result of a failover test of ``vm``, on the VM's filesystem.
 
     CLI Example:
 
@@ -198,6 +200,6 @@ def write_failover_result(
     """
     if not failover_result.readable({vm: proof}):
         fields = ", ".join(failover_result.FailoverResult.__dataclass_fields__)
-        raise KvmhaError("proof holds no result of a failover", hint=f"its keys are {fields}")
+        raise KvmhaError("proof is not a valid failover result", hint=f"expected keys: {fields}")
     marks.write_proof(load_own(__pillar__, spec), vm, proof or {})
     return {"written": vm}

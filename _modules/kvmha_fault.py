@@ -1,7 +1,7 @@
-"""Faults of a drill on this node, and the timer that heals them whatever happens.
+"""Inject faults on this node, with a dead-man timer that heals them.
 
-``spec`` is the document below the pillar key ``kvmha``; without it the minion's own pillar is
-used. See docs/how-to/faults.md.
+``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar. See
+docs/how-to/faults.md.
 """
 
 from typing import Any
@@ -26,11 +26,12 @@ def __virtual__():
 
 
 @user_errors
-@disruptive("sets the timer that heals this node of {drill}")
+@disruptive("arms the timer that heals the faults of {drill} on this node")
 def arm(drill: str, seconds: float) -> dict[str, Any]:
-    """Have this node heal itself of ``drill`` in ``seconds`` (10 to 86400), without Salt.
+    """Start the timer that heals this node's faults without Salt.
 
-    Arming again sets the time anew. Refused while another drill is under way on this node.
+    ``drill`` (string) names the drill, and ``seconds`` (10 to 86400) is the delay. Arming again
+    resets the timer. Refused while another drill is in progress on this node.
 
     CLI Example:
 
@@ -50,13 +51,15 @@ def inject(
     spec: dict[str, Any] | None = None,
     **arguments: Any,
 ) -> dict[str, Any]:
-    """Make ``fault`` on this node, for real. Interrupts what runs here; refused without a timer.
+    """Inject ``fault`` on this node. Interrupts the services and VMs that run here.
 
-    ``confirm`` must be the cluster's name; ``test=True`` says what it would do. Faults and
-    their arguments: ``cut`` (peers, links), ``isolate``, ``link_down`` (links), ``sbd_disk_loss``
-    (devices), ``san_loss``, ``kill`` (daemon), ``freeze`` (seconds), ``power_off``, ``crash``
-    (how), ``fill`` (filesystem, headroom), ``clock_jump`` (seconds), ``restart`` (unit),
-    ``kill_guest`` (vm).
+    The timer of ``drill`` must be armed, and ``confirm`` must be the cluster's name.
+    ``test=True`` only reports what would happen.
+
+    Faults and their arguments: ``cut`` (peers, links), ``isolate``, ``link_down`` (links),
+    ``sbd_disk_loss`` (devices), ``san_loss``, ``kill`` (daemon), ``freeze`` (seconds),
+    ``power_off``, ``crash`` (how), ``fill`` (filesystem, headroom), ``clock_jump`` (seconds),
+    ``restart`` (unit), ``kill_guest`` (vm).
 
     CLI Example:
 
@@ -70,7 +73,7 @@ def inject(
     preview = is_test(__opts__, test)
     node = cluster.name_of_minion(__opts__["id"])
     if not preview:
-        act = f"makes the fault {fault} on {node}, for real"
+        act = f"injects the fault {fault} on {node}"
         refuse_unconfirmed(confirm, cluster.cluster.name, act)
     request = {"drill": str(drill), "fault": fault, "arguments": options}
     return faults.inject(Runner(), cluster, node, test=preview, **request)
@@ -78,10 +81,10 @@ def inject(
 
 @user_errors
 def heal(drill: str = "", test: bool | None = None) -> dict[str, Any]:
-    """Heal this node of the faults of ``drill``, or of any, and stop the timer.
+    """Heal the faults of ``drill`` (default: any drill) on this node and stop the timer.
 
-    Safe at any time, as often as you like: so it asks for no ``confirm``. In test mode, or with
-    ``test=True``, it says which faults there are.
+    Safe at any time and repeatable, so it needs no ``confirm``. With ``test=True``, or in test
+    mode, it only lists the faults.
 
     CLI Example:
 
@@ -98,7 +101,7 @@ def heal(drill: str = "", test: bool | None = None) -> dict[str, Any]:
 
 @user_errors
 def status() -> dict[str, Any]:
-    """Return which faults are in force on this node, and when the timer heals them.
+    """Return the active faults on this node, and when the timer will heal them.
 
     Changes nothing.
 

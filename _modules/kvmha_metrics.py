@@ -1,7 +1,6 @@
-"""Figures of the cluster for Prometheus, written on each node for node_exporter.
+"""Write Prometheus metrics of the cluster for node_exporter on each node.
 
-Functions with ``spec`` take the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
+``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """
 
 from typing import Any
@@ -23,10 +22,9 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what makes this node write its figures as ``monitoring`` says. Changes nothing.
+    """Return the changes needed for this node to match ``monitoring``. Changes nothing.
 
-    Without ``monitoring`` what was set up before is taken out; nothing is the answer where
-    nothing was.
+    Without ``monitoring`` in the pillar, the plan removes any earlier setup.
 
     CLI Example:
 
@@ -39,10 +37,10 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Do what ``plan`` says: a timer that writes the figures, the exporter's service.
+    """Apply the plan: set up the metrics timer and the exporter service.
 
-    Safe at any time: nothing of the cluster is touched. ``expect`` is the digest of the plan
-    that was agreed to; another plan is an error.
+    Safe at any time: the cluster is not affected. ``expect`` (string, optional) is the digest of
+    the approved plan. The call fails if the current plan differs.
 
     CLI Example:
 
@@ -57,7 +55,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 @user_errors
 def show(spec: dict[str, Any] | None = None) -> str:
-    """Return the figures of this node as they would be written now. Changes nothing.
+    """Return this node's current metrics in the Prometheus text format. Changes nothing.
 
     CLI Example:
 

@@ -1,7 +1,6 @@
-"""What one node knows: facts of its host, the state of the cluster. Nothing here acts on either.
+"""Inspect this host and its view of the cluster, without changing either.
 
-Every function takes ``spec``, the document below the pillar key ``kvmha``; without it the
-minion's own pillar is used.
+``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """
 
 from collections.abc import Callable, Mapping
@@ -47,14 +46,22 @@ def __virtual__():
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what this node sees, and what a deployment would change here. Changes nothing.
+    """Return this node's state and the changes a deployment would make here. Changes nothing.
 
-    ``plans`` has for each of ``kvmha.salt_adapter.steps`` its plan, or why there is none. What is
-    done once for the cluster is planned by one node, where ``is_able`` is true. ``node`` is as the
-    function of that name returns it. The rest are facts on which a cluster depends: host name,
-    clock, disks, addresses, memory, watchdog, KVM, platform, the library's version, ``busy``, the
-    state runs at work, ``refused``, what the platform lacks or the pillar must not overwrite, and
-    ``kept``, what is not in the pillar, and stays.
+    The result has host facts (host name, clock, disks, addresses, memory, watchdog, KVM,
+    platform, kvmha version) and these keys:
+
+    plans
+        The plan of each deployment step, or the reason why there is none. Cluster-wide steps are
+        planned by one node, where ``is_able`` is true.
+    node
+        The result of ``kvmha_observe.node``.
+    busy
+        State runs in progress.
+    refused
+        Features that the platform lacks, and things that the pillar must not overwrite.
+    kept
+        Objects that are not in the pillar and are left in place.
 
     CLI Example:
 
@@ -97,7 +104,7 @@ def _on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str]
         with suppress(KvmhaError, OSError):  # its plan tells
             notes += vm_files.not_done(cluster, vm, runs=bool(known.get(f"vm-{vm.name}")))
             if known and f"vm-{vm.name}" not in known and files.read(domain.xml_path(cluster, vm)):
-                notes.append(f"{vm.name} starts with the disks it left in {cluster.folder_of(vm)}")
+                notes.append(f"{vm.name} reuses its existing disks in {cluster.folder_of(vm)}")
     idle = (folder for folder in leftovers.folders(cluster) if f"vm-{folder.name}" not in known)
     return [f"folder:{folder}" for folder in idle], notes
 
@@ -123,7 +130,7 @@ def _plan_step(
     """
     missing = (gone & set(step.disks)) | (frozen if step.reads_storage else set())
     if missing:
-        return {"later": f"what is on {', '.join(sorted(missing))}"}
+        return {"later": f"the contents of {', '.join(sorted(missing))}"}
     try:
         planned = dict(__salt__[step.function](spec=document, **step.arguments))
         images = _missing_images(step, document, planned) if step.function == DOMAIN else []
@@ -176,10 +183,10 @@ def _kept(spec: Any, cluster: ClusterSpec) -> list[str]:
 
 @user_errors
 def acts_for_cluster(spec: dict[str, Any] | None = None) -> bool:
-    """Tell whether this node's highstate does what is done once for the cluster. Changes nothing.
+    """Return whether this node's highstate runs the cluster-wide steps. Changes nothing.
 
-    That is the first node which is neither in standby nor in maintenance. One that is just offline
-    keeps its turn: in a new cluster it may be about to format the disks.
+    These steps run on the first node that is neither in standby nor in maintenance. An offline
+    node keeps the role, because in a new cluster it may be about to format the disks.
 
     CLI Example:
 
@@ -195,7 +202,7 @@ def acts_for_cluster(spec: dict[str, Any] | None = None) -> bool:
 
 @user_errors
 def versions() -> dict[str, str]:
-    """Return what this host runs: its system and kernel, Salt, Python, and the cluster's packages.
+    """Return the versions of the operating system, kernel, Salt, Python and cluster packages.
 
     Changes nothing, and needs no pillar.
 
@@ -209,7 +216,7 @@ def versions() -> dict[str, str]:
     try:
         platform = _platform().name
     except KvmhaError:
-        platform = "none that is supported"
+        platform = "unsupported"
     return {
         "platform": platform,
         "system": " ".join(str(__grains__.get(key, "")) for key in ("osfullname", "osrelease")),
@@ -229,18 +236,25 @@ def node(
     seconds: float = look_tool.SECONDS,
     thorough: bool = False,
 ) -> dict[str, Any]:
-    """Return what this node sees of the cluster and of itself, as plain data of ``NodeSeen``.
+    """Return this node's view of the cluster and of itself.
 
-    Three programs at the same time; none, and no disk, is waited for longer than ``seconds``.
-    What cannot be seen is named in ``errors``. ``light`` touches no shared disk, for looks in a
-    row. The DC tells also what operators left behind. With ``drift`` each node tells where it
-    differs from the pillar in what is cheap to compare (corosync.conf, /etc/hosts, firewalld,
-    sbd, what the cluster services run with; on the DC the CIB), with ``drift=all`` also libvirt's
-    settings and, on the DC, every VM's disks and XML. ``thorough`` asks also each fencing device
-    and reads what others wrote, which may take minutes. Safe at any time.
+    Changes nothing, except that it writes a test block to each mounted filesystem of the pillar
+    to check that it responds. Safe at any time.
 
-    Changes nothing; without ``light`` a block of our own is written on each mounted filesystem of
-    the pillar, to see whether it answers.
+    light
+        Do not access shared disks (boolean), for frequent polling. Default: ``False``.
+    drift
+        ``True`` compares corosync.conf, /etc/hosts, firewalld, sbd, the running settings of the
+        cluster services and, on the DC, the CIB with the pillar. ``all`` adds libvirt's settings
+        and, on the DC, every VM's disks and XML. Default: ``False``.
+    seconds
+        Timeout in seconds for each program and disk. Three programs run in parallel.
+    thorough
+        Also query each fencing device and read the other nodes' test files (boolean). This can
+        take minutes. Default: ``False``.
+
+    In the result, ``errors`` lists the parts that could not be checked. The DC also reports
+    manual changes by operators, such as bans.
 
     CLI Example:
 
@@ -274,10 +288,10 @@ def node(
 def explain(
     spec: dict[str, Any] | None = None, vm: str = "", always: bool = False
 ) -> dict[str, Any]:
-    """Return why ``vm`` runs where it does, by the scheduler's scores; plain ``Explanation``.
+    """Explain the placement of a VM from the scheduler's scores. Changes nothing.
 
-    Only the DC answers, others say ``{"dc": name}``; with ``always`` every node. ``vm`` is a VM
-    or a resource. Changes nothing.
+    ``vm`` (string) is the name of a VM or resource. Only the DC returns an explanation, unless
+    ``always=True``. Other nodes return ``{"dc": name}``.
 
     CLI Example:
 
@@ -318,10 +332,9 @@ def _plans(
 
 @user_errors
 def readiness(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the settings on which a drill depends, as they are in force here. Changes nothing.
+    """Return the active settings that drills depend on. Changes nothing.
 
-    ``kvmha.drills.readiness`` judges them: fencing, quorum, timeouts, constraints. Passwords are
-    not among them.
+    The result covers fencing, quorum, timeouts and constraints, and contains no passwords.
 
     CLI Example:
 

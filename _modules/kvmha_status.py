@@ -9,7 +9,7 @@ __virtualname__ = "kvmha_status"
 
 def __virtual__():
     if __opts__.get("__role") != "master":
-        return False, "kvmha_status is for the master"
+        return False, "kvmha_status is only available on the master"
     return loadable(__virtualname__, __version__)
 
 

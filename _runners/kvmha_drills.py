@@ -1,4 +1,4 @@
-"""Drills of the cluster, and their reports."""
+"""Run drills and report their results."""
 
 import sys
 from typing import Any
@@ -23,10 +23,12 @@ def __virtual__():
 
 @typed
 def prove_failover(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
-    """Cut the power of the host of ``validate.vm``, and see the VM come up on another one.
+    """Test failover: fence the host of ``validate.vm`` and wait for the VM to start elsewhere.
 
-    ``test=True`` names that host and its VMs; ``confirm=CLUSTERNAME`` does it. The exit status is 1
-    when the VM did not come back, or the cluster did not become whole.
+    ``test=True`` shows the host and its VMs. ``confirm=CLUSTERNAME`` runs the test. ``minion``
+    (string) is the minion whose pillar describes the cluster.
+
+    The exit status is 1 if the VM did not come back or the cluster did not recover.
 
     CLI Example:
 
@@ -54,15 +56,27 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Run the drill ``name``: faults on purpose, what follows held against what was predicted.
+    """Run a drill: inject faults and compare the cluster's reaction with the prediction.
 
-    Returns its plan, ``problems``, the ``path`` of its record and, with ``--out=json`` and the
-    like, the whole of the record.
-    ``test=True`` shows the plan. ``confirm=CLUSTERNAME`` runs it, on a healthy cluster only, and
-    interrupts what the plan names. ``fencing=off`` is for drills that stop everything first and
-    fence nobody. A node that says nothing for ``silent`` seconds is taken for away: say more
-    than 5 on hosts that are slow to answer. The exit status is 1 unless all was as predicted
-    and is healed.
+    The cluster must be healthy. The plan lists everything that the drill interrupts.
+
+    name
+        Name of the drill (string), as listed by ``kvmha.drills``.
+    confirm
+        Name of the cluster (string). Required to run the drill.
+    fencing
+        Set to ``off`` for drills that stop all resources and disable fencing.
+    test
+        Only show the plan (boolean). Default: ``False``.
+    silent
+        Seconds without a response until a node counts as down. Increase it for slow hosts.
+        Default: 5.
+    minion
+        Minion whose pillar describes the cluster (string).
+
+    Returns the plan, ``problems`` and the ``path`` of the record, and with an outputter such as
+    ``--out=json`` the whole record. The exit status is 1 unless every step went as predicted and
+    the cluster is healed.
 
     CLI Example:
 
@@ -86,7 +100,7 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
 
 @typed
 def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, Any]:
-    """List the drills: what each proves, and what this cluster lacks to run it.
+    """List the drills, what each proves, and any requirements that this cluster does not meet.
 
     Changes nothing.
 
@@ -103,12 +117,19 @@ def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, 
 def report(
     drill: str = "", path: str = "", junit: str = "", now: bool = False, minion: str = ""
 ) -> dict[str, Any]:
-    """Tell what a drill showed, and write it as a page or for CI. Asks no node.
+    """Summarise a drill on standard error, and optionally write an HTML or JUnit report.
 
-    ``drill`` is its id (the newest without), ``path`` where one HTML file goes that loads nothing,
-    ``junit`` where JUnit XML goes: both for ``salt-run`` alone, not for salt-api. Tells the drill
-    in a few lines on standard error. The exit status is that of the telling: 0 for a drill that
-    failed, too. With ``now`` the nodes are asked, and the page shows the cluster as it stands.
+    drill
+        ID of the record (string). Default: the latest drill.
+    path
+        Path for a self-contained HTML report. Not available through salt-api.
+    junit
+        Path for JUnit XML. Not available through salt-api.
+    now
+        Query the nodes and report the current state of the cluster instead (boolean). Default:
+        ``False``, which contacts no node.
+
+    The exit status is 0 if the report was created, even if the drill failed.
 
     CLI Example:
 

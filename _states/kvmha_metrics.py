@@ -1,4 +1,4 @@
-"""Figures of the cluster for Prometheus, on a node."""
+"""Manage the Prometheus metrics of a node."""
 
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
@@ -12,11 +12,10 @@ def __virtual__():
 
 
 def managed(name, spec=None, allow="reload"):
-    """Ensure this node writes its figures, and runs the exporter, as ``monitoring`` says.
+    """Ensure that this node writes metrics and runs the exporter as set in ``monitoring``.
 
-    Safe at any time. Without ``monitoring`` in the pillar nothing is written, and what was set
-    up before is taken out. On a platform without ha_cluster_exporter that is said, and no
-    failure.
+    Safe at any time. Without ``monitoring`` in the pillar, any earlier setup is removed. If the
+    platform has no ha_cluster_exporter, the state reports that and succeeds.
 
     .. code-block:: yaml
 

@@ -9,11 +9,11 @@ from kvmha.drills.schema import FAULTS, Drill, Step
 
 _NEEDS = {
     "links": "two links",
-    "sbd": "SBD's disks",
+    "sbd": "SBD disks",
     "san": "shared storage",
     "dlm": "DLM",
     "vm": "a VM",
-    "migration": "a VM that moves live",
+    "migration": "a VM with live migration",
 }
 
 
@@ -24,10 +24,10 @@ def page(drills: Iterable[Drill]) -> str:
         "",
         "# Drills",
         "",
-        "How to run them: [how-to](../how-to/drills.md). `salt-run kvmha.drills` tells which of",
-        "them a cluster can run.",
+        "See [how to run a drill](../how-to/drills.md). `salt-run kvmha.drills` lists the",
+        "drills that your cluster can run.",
         "",
-        "| drill | what it proves | needs | what is done, between a look and the healing |",
+        "| Drill | Proves | Requires | Steps between baseline and healing |",
         "| --- | --- | --- | --- |",
     ]
     for drill in drills:
@@ -37,7 +37,7 @@ def page(drills: Iterable[Drill]) -> str:
         done = [step for step in drill.steps if step.fault or step.leave]
         steps = "; ".join(map(_describe_step, done))
         lines.append(f"| `{drill.name}` | {drill.proves} | {', '.join(needs) or '-'} | {steps} |")
-    lines += ["", "## Faults", "", "| `fault` | what happens |", "| --- | --- |"]
+    lines += ["", "## Faults", "", "| `fault` | Effect |", "| --- | --- |"]
     lines += [f"| `{name}` | {about} |" for name, about in FAULTS.items()]
     return "\n".join(lines) + "\n"
 

@@ -258,7 +258,7 @@ def interrupted():
     )  # fmt: skip
     return _record(
         "lose_link", steps, looks(14.0, ("db1", (0, H1))), verdict="interrupted", healed=False,
-        problems=("ha-host2 does not answer: its dead-man timer ends by itself within 120 s",),
+        problems=("ha-host2 does not respond: its dead-man timer ends by itself within 120 s",),
     )  # fmt: skip
 
 

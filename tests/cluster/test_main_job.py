@@ -66,7 +66,7 @@ def test_preflight_names_all_that_is_wrong_with_the_hosts_at_once(story: Story) 
     assert status != 0
     for expected in (
         "ha-host1: its minion does not respond",
-        "ha-host2: calls itself elsewhere",
+        "ha-host2: the host name is elsewhere",
         f"ha-host2: has no {link}",
         "clocks: ha-host3 is at least",
     ):

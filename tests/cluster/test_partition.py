@@ -18,7 +18,7 @@ def test_partition3_is_planned_and_touches_nothing(story: Story) -> None:
     before = story.daemons()
     found = drill(story, "partition3", "test=True", "fencing=off")
     assert found["problems"] == []
-    assert any("everything is stopped until the end: web1" in line for line in found["plan"])
+    assert any("everything is stopped until the drill ends: web1" in line for line in found["plan"])
     assert story.daemons() == before
 
 

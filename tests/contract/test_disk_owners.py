@@ -143,4 +143,4 @@ def test_one_disk_for_sbd_and_a_filesystem_is_refused_whatever_the_consent(
     with pytest.raises(Refused, match=r"is the disk of a filesystem in storage\.filesystems"):
         sbd.plan_devices(Runner(), spec)
     facts = {spec.nodes[0].name: host_facts.disks(spec)}
-    assert f"{device} and {other} are one disk" in " ".join(texts(check_disks(spec, facts)))
+    assert f"{device} and {other} are the same disk" in " ".join(texts(check_disks(spec, facts)))

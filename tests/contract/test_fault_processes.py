@@ -52,7 +52,7 @@ def test_only_the_program_of_that_name_is_killed(here, tmp_path):
         finally:
             for process in (daemon, other, pretender):
                 process.kill()
-    with pytest.raises(KvmhaError, match="no process of dlm_controld runs on ha-host1"):
+    with pytest.raises(KvmhaError, match="dlm_controld is not running on ha-host1"):
         processes.prepare_kill(here, {"daemon": DAEMON})
 
 
@@ -121,7 +121,7 @@ def test_a_disk_that_cannot_fail_here_is_told(here, tmp_path):
 def test_nothing_is_made_without_a_timer(here, tmp_path):
     spec = here.spec
     arguments = {"fault": "cut", "arguments": {"peers": "ha-host2"}, "folder": tmp_path}
-    with pytest.raises(Refused, match="no timer would heal this node of drill friday"):
+    with pytest.raises(Refused, match="no timer is armed for drill friday on this node"):
         inject.inject(here.runner, spec, "ha-host1", drill="friday", **arguments)
     state = State("friday", 1e9, "kvmha-drill-heal-none")  # a timer that systemd does not have
     DeadMan(here.runner, tmp_path).add(state, Made("cut", {}, {}))
@@ -134,8 +134,8 @@ def test_a_drill_does_not_heal_another(here, tmp_path):
     man = DeadMan(here.runner, tmp_path)
     man.add(State("friday", 1e9, "none"), Made("cut", {}, {}))
     answer = inject.heal(here.runner, "monday", tmp_path)
-    assert answer == {"drill": "", "faults": [], "said": "drill friday is under way here"}
-    with pytest.raises(Refused, match="drill friday is under way"):
+    assert answer == {"drill": "", "faults": [], "said": "drill friday is in progress on this node"}
+    with pytest.raises(Refused, match="drill friday is in progress"):
         inject.arm(here.runner, "monday", 60, tmp_path)
     assert inject.heal(here.runner, "", tmp_path)["faults"] == ["cut"]
     assert inject.heal(here.runner, "", tmp_path) == {"drill": "", "faults": [], "said": ""}

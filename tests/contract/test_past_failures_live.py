@@ -66,7 +66,9 @@ def test_fencer_that_failed_and_runs_again_is_a_note_with_the_command_that_clear
         past = fail(1, until="Started")
         problems, (note,) = judged(spec, past)
         assert problems == []
-        assert note.message.startswith("fencing-x runs well, but failed before: fencing-x_monitor")
+        assert note.message.startswith(
+            "fencing-x is running, but failed earlier: fencing-x_monitor"
+        )
         node.run(note.hint.partition("on a node: ")[2].split())
         eventually(lambda: str(pacemaker.status(node)["failures"] or ""), timeout=30)
         present = fail(99, until="Stopped")

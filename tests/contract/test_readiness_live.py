@@ -54,8 +54,8 @@ def test_what_runs_is_judged_not_what_is_written(node, example, tmp_path):
     assert observed["cmap"]["runtime.votequorum.two_node"] == "1"
     assert observed["cmap"]["runtime.votequorum.ev_barrier"] == "3"
     problems = readiness.problems(spec, {"ha-host1": observed})
-    assert any("runs with two_node, and the cluster has 3 nodes" in line for line in problems)
-    assert any("its corosync.conf says no" in line for line in problems)
+    assert any("runs with two_node, but the cluster has 3 nodes" in line for line in problems)
+    assert any("but corosync.conf disables it" in line for line in problems)
     # Nothing is configured there: neither fencing nor its disk.
     assert "no device can fence ha-host3" in problems
     assert "there is no fencing device (hint: pacemaker.configured, part fencing)" in problems
@@ -86,9 +86,9 @@ def test_the_header_on_a_disk_is_judged(example, changed, tmp_path):
         observed = observe(Runner(), spec, first=False, sbd_config=str(tmp_path / "sbd"))
         problems = "\n".join(readiness.problems(spec, {"ha-host1": observed}))
         assert f"{device}: msgwait 6s is less than 2 * watchdog 5s" in problems
-        assert f"{device}: the watchdog bites after 5s, wanted are 15s" in problems
+        assert f"{device}: the watchdog fires after 5s, expected at least 15s" in problems
         disks.run("sbd", "-d", device, "-1", "15", "-4", "30", "create")
         observed = observe(Runner(), spec, first=False, sbd_config=str(tmp_path / "sbd"))
         assert device not in "\n".join(readiness.problems(spec, {"ha-host1": observed})).replace(
-            f"the pillar of {device}", ""
+            f"the pillar lists {device}", ""
         )

@@ -52,7 +52,7 @@ def test_a_hung_daemon_is_named(story):
     node = story.lab.node(min(idle))
     node.run("virsh list && systemctl kill --kill-whom=main --signal=STOP libvirtd")
     try:
-        assert f"{node.name}: libvirt cannot be seen" in run(story, "status", 1)
+        assert f"{node.name}: cannot check libvirt" in run(story, "status", 1)
     finally:
         node.run("systemctl kill --kill-whom=main --signal=CONT libvirtd")
 

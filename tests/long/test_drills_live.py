@@ -18,7 +18,7 @@ from tests.cluster.story import Story, background
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.timeout(5400)]
 
 # This lab has one link: the refusal is what can be seen. With two: test_links_live.py.
-LACKING = {"lose_link": "it needs two links"}
+LACKING = {"lose_link": "requires two links"}
 # A drill by which nothing happens for a minute or so.
 QUIET = {
     "name": "quiet",

@@ -94,7 +94,7 @@ def test_a_look_at_every_fault_changes_nothing(breadth, vm):
     ):
         told = call(breadth, node, "inject", DRILL, *words, "test=True")
         assert isinstance(told, dict) and told["does"], told
-        assert call(breadth, node, "inject", DRILL, *words).startswith("ERROR: no timer would heal")
+        assert call(breadth, node, "inject", DRILL, *words).startswith("ERROR: no timer is armed")
     after = breadth.lab.node(node).run(f"{RULES}; dmsetup table; ls /run/kvmha", check=False).stdout
     assert re.sub(r"^drill$\n?", "", after, flags=re.M) == re.sub(
         r"^drill$\n?", "", before, flags=re.M

@@ -47,7 +47,7 @@ def test_updates_stop_at_a_problem_and_are_continued(story: Story) -> None:
     before, booted = starts(story, "db1"), boots(story)
     command = "patch confirm=alpha allow=resource_restart"
     assert "stopped at ha-host1" in run(story, command, 1)
-    assert "all is well" in run(story, "status")
+    assert ": healthy " in run(story, "status")
     first.run("touch /root/mended")
     kill_at(story, "ha-host2: installing updates", *f"kvmha.{command}".split())
     run(story, command)
@@ -76,7 +76,7 @@ def test_the_cluster_stops_and_starts_and_nobody_is_fenced(story: Story) -> None
     assert "salt-run kvmha.start confirm=alpha" in run(story, "deploy", 1)
     kill_at(story, "waiting for all nodes", "kvmha.start", "confirm=alpha")
     run(story, "start confirm=alpha")
-    assert "all is well" in run(story, "status")
+    assert ": healthy " in run(story, "status")
     assert (starts(story, "db1") - 1, boots(story)) == (before, booted)
 
 

@@ -57,7 +57,7 @@ def test_figures_come_stay_and_go(breadth: Story) -> None:
         timeout=90,
     )
     told = managed(breadth, exporter=True)
-    assert "no package of ha_cluster_exporter" in str(told["comment"]) and told["result"] is True
+    assert "no ha_cluster_exporter package" in str(told["comment"]) and told["result"] is True
     assert not breadth.succeeds(NODE, f"test -e {FILE}")
     assert not breadth.succeeds(NODE, "systemctl cat kvmha-metrics.timer")
     assert managed(breadth)["changes"] == {}

@@ -134,7 +134,7 @@ FAULTS = {
     "msgwait too short": (short_msgwait, "msgwait 6s is less than"),
     "missing order": (
         lambda story: without(story, ORDER),
-        "no order says that vm-db1 starts after",
+        "no order constraint ensures that vm-db1 starts after",
     ),
 }
 

@@ -58,7 +58,10 @@ def test_an_sls_file_gives_arguments_to_both_names(run, name):
 @pytest.mark.parametrize("name", ["kvmha_orders.unmove", "kvmha_drill_cluster.clear"])
 def test_an_sls_file_can_ask_what_would_be(run, name):
     answer = run(name, vms=["web1"], confirm="alpha", test=True)["changes"]["ret"]
-    assert answer["would"] == "lets ['web1'] move again: the cluster may do so at once"
+    assert (
+        answer["would"]
+        == "clears the move constraints of ['web1']: the cluster may move them immediately"
+    )
 
 
 def test_name_of_a_look_fences_nobody(functions):

@@ -140,7 +140,7 @@ def test_a_new_cluster_waits_for_all_nodes_and_one_in_use_for_none(
     joined = states_of(make_opts("ha-host1", pillar, test=False))["kvmha.members_present"]
     alone = joined("joined", spec=pillar["kvmha"])
     assert alone["result"] is False
-    assert "ha-host1: corosync does not run" in alone["comment"]
+    assert "ha-host1: corosync is not running" in alone["comment"]
     dummy = '<resources><primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>'
     (tmp_path / "cib.xml").write_text(EMPTY.replace("<resources/>", f"{dummy}</resources>"))
     monkeypatch.setenv("CIB_file", str(tmp_path / "cib.xml"))  # crm_mon shows that one

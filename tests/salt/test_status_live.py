@@ -18,7 +18,7 @@ def test_text_is_for_people_and_data_for_programs(salt):
     shown = salt.run("salt-run", "kvmha.status", SILENT)
     assert shown.returncode == 1
     assert "    cluster alpha: " in shown.stdout
-    assert "ha-host3: no answer over Salt" in shown.stdout
+    assert "ha-host3: no response over Salt" in shown.stdout
     assert "lockspaces:" not in shown.stdout, "the data is for --out alone"
     asked = salt.run("salt-run", "kvmha.status", SILENT, "--out=json")
     assert asked.returncode == 1
@@ -44,7 +44,7 @@ def test_a_silent_node_is_waited_for_and_no_longer_than_was_said(salt):
 def test_nobody_can_explain_where_nothing_runs(salt):
     shown = salt.run("salt-run", "kvmha.explain", "web1")
     assert shown.returncode == 1
-    assert "nobody can explain web1: ha-host1: " in shown.stdout
+    assert "cannot explain the placement of web1: ha-host1: " in shown.stdout
     assert "Traceback" not in shown.stderr
 
 

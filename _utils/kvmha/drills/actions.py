@@ -93,15 +93,15 @@ def node_of(text: str, spec: ClusterSpec, snapshot: Snapshot) -> str:
     elif selection.kind == "host":
         vm = vm_of(selection.value, spec)
         match = next(iter(snapshot.hosts(vm)), "")
-        why = f"{vm} runs nowhere"
+        why = f"{vm} is not running"
     elif selection.kind == "place" and selection.value not in names:
         match = names[int(selection.value) - 1] if 1 <= int(selection.value) <= len(names) else ""
-        why = f"there are {len(names)} nodes"
+        why = f"the cluster has {len(names)} nodes"
     else:
         match = selection.value if selection.value in names else ""
         why = f"nodes are {', '.join(names)}"
     if not match:
-        raise KvmhaError(f"no node is '{text}': {why}")
+        raise KvmhaError(f"no node matches '{text}': {why}")
     return next(name for name in names if name != match) if selection.negated else match
 
 
@@ -114,7 +114,7 @@ def vm_of(text: str, spec: ClusterSpec) -> str:
         names, text = [vm.name for vm in spec.vms if vm.migrate], "1"
     if text.isdecimal() and 1 <= int(text) <= len(names):
         return names[int(text) - 1]
-    raise KvmhaError(f"no VM is '{text}'", hint=f"VMs are {', '.join(names) or 'none'}")
+    raise KvmhaError(f"no VM matches '{text}'", hint=f"VMs are {', '.join(names) or 'none'}")
 
 
 def following(

@@ -9,7 +9,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.drills.record import Record
 from kvmha.health.snapshot import Snapshot
 
-NO_ANSWER = "no answer"  # reported for a node that is silent
+NO_ANSWER = "no response"  # reported for a node that is silent
 
 
 class NoAnswer(KvmhaError):

@@ -62,7 +62,7 @@ class Run:
         except _InvariantBroken:
             self._set_verdict("broken")
         except KeyboardInterrupt:
-            self._add_problem("it was interrupted by a signal")
+            self._add_problem("interrupted by a signal")
         except KvmhaError as error:
             self._add_problem(str(error))
             self._set_verdict("failed")
@@ -81,13 +81,13 @@ class Run:
         if self.setting.fencing:
             return
         limits = self.setting.timing
-        self.backend.say("all resources are stopped; then nobody is fenced until the drill ends")
+        self.backend.say("stopping all resources, then disabling fencing until the drill ends")
         self._fail_if(self.backend.stop_all(limits.stop + _RESERVE))
         missing = self._watch(
             lambda: expectations.still_running(self.setting, self.snapshots[-1]), limits.stop
         )
         if missing:
-            raise KvmhaError(f"fencing stays on: {missing}", hint="nothing was cut")
+            raise KvmhaError(f"fencing was not disabled: {missing}", hint="no fault was injected")
         self._fail_if(self.backend.fencing_off(limits.step + _RESERVE))
 
     def _arm(self, seconds: float) -> None:
@@ -96,7 +96,7 @@ class Run:
         lost = {*self.standing.lost, *self._silent_nodes()}
         failures = [f"{node}: {why}" for node, why in problems.items() if node not in lost]
         if failures:
-            hint = "no fault is made without one"
+            hint = "faults require a timer on every node"
             raise KvmhaError(f"no dead-man timer: {'; '.join(failures)}", hint=hint)
 
     # --- steps -----------------------------------------------------------------------------
@@ -119,7 +119,7 @@ class Run:
             faults = self.backend.in_force() if step.leave else ()
             return "; ".join(filter(None, [difference, *faults]))
 
-        verdict: expectations.Verdict = (BROKEN, ("the step did not end",))
+        verdict: expectations.Verdict = (BROKEN, ("the step did not finish",))
         try:
             remaining = self._watch(missing, limit + (_RESERVE if step.leave else 0.0))
             verdict = expected.verdict(remaining, self.snapshots[-1])
@@ -241,8 +241,8 @@ class Run:
             problems = self._heal_despite_signal()
         except (Exception, KeyboardInterrupt) as error:
             problems = [
-                f"healing ended: {str(error) or type(error).__name__} (hint: the nodes' dead-man"
-                " timers take all faults away)"
+                f"healing aborted: {str(error) or type(error).__name__} (hint: the nodes' "
+                "dead-man timers will remove all faults)"
             ]
         for problem in problems:
             self._add_problem(problem)
@@ -266,7 +266,7 @@ class Run:
         try:
             return self._heal_nodes()
         except KeyboardInterrupt:
-            self.backend.say("a signal: it is healing; after that it ends")
+            self.backend.say("signal received: the drill ends when healing is complete")
             return self._heal_nodes()
 
     def _heal_nodes(self) -> list[str]:
@@ -294,9 +294,9 @@ class Run:
         failed = self.snapshots[-1].failed
         if not failed:
             return []
-        self.backend.say(f"  Pacemaker forgets the failures of {', '.join(failed)}")
+        self.backend.say(f"  cleaning up the failures of {', '.join(failed)}")
         why = self.backend.forget(failed)
-        return [f"failed actions are remembered: {why}"] if why else []
+        return [f"cannot clean up failed actions: {why}"] if why else []
 
     def _wait_for(self, missing: Callable[[], list[str]], limit: float) -> list[str]:
         """Observe until nothing is missing, or ``limit`` seconds are over; what breaks is noted.
@@ -310,7 +310,7 @@ class Run:
             if not problems or self.backend.clock() - began >= limit:
                 return problems
             if problems != reported:
-                self.backend.say(f"  not whole yet: {'; '.join(problems)}")
+                self.backend.say(f"  not recovered yet: {'; '.join(problems)}")
                 reported = problems
             self.backend.pause(self.setting.timing.interval)
 

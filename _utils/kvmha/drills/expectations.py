@@ -86,13 +86,13 @@ class Expectations:
         limits, snapshot = self._setting.timing, snapshots[-1]
         self.down = down_in(snapshots, self._setting.names)
         if self._action and elapsed < self._patience(self._action):
-            return "what follows had no time to show yet"
+            return "the fault has not had time to take effect"
         self.observations += 1
         # Without a fault nobody is to be fenced; who was away may well have come back.
         down = self.down if self._action else None
         matches = matching(self.outcomes, snapshot, down)
         self.matched += bool(matches)
-        problems = [] if matches else [f"seen: {mismatch(snapshot, self.down)}"]
+        problems = [] if matches else [f"observed: {mismatch(snapshot, self.down)}"]
         problems += self._unserved(snapshot)
         self._away = [] if problems else self._not_back(snapshot)
         problems += [f"{name} has not come back" for name in self._away]
@@ -100,7 +100,7 @@ class Expectations:
         required = limits.steady if self._action else 1
         if self.streak >= required:
             return ""
-        return "; ".join(problems) or f"it stands so in {self.streak} of {required} looks"
+        return "; ".join(problems) or f"stable for {self.streak} of {required} checks"
 
     def verdict(self, missing: str, snapshot: Snapshot) -> Verdict:
         """Return the verdict and why, when the wait ended with ``missing``.
@@ -113,8 +113,8 @@ class Expectations:
             return AS_PREDICTED, tuple(filter(None, (mismatch(snapshot, self.down), missing)))
         restless = len(self.outcomes) > 1 and self.matched and not self._unserved(snapshot)
         if restless and self._action and self._action.cuts:
-            message = f"corosync forms it again and again: an outcome in {self.matched} of"
-            return AS_PREDICTED, (f"{message} {self.observations} looks",)
+            message = f"the membership keeps re-forming: a predicted outcome in {self.matched} of"
+            return AS_PREDICTED, (f"{message} {self.observations} checks",)
         predicted = " or ".join(map(outcome_text, self.outcomes))
         return NOT_PREDICTED, (missing, f"predicted: {predicted}")
 
@@ -152,19 +152,19 @@ class Expectations:
 
 def not_joined(setting: Setting, snapshot: Snapshot) -> list[str]:
     """Return in sentences which nodes are not together; empty when all are."""
-    problems = [f"{node.name} does not answer" for node in snapshot.nodes if not node.answered]
+    problems = [f"{node.name} does not respond" for node in snapshot.nodes if not node.answered]
     everybody = tuple(sorted(setting.names))
     for node in snapshot.nodes:
         if node.answered and (tuple(sorted(node.members)) != everybody or not node.quorate):
             members = ", ".join(node.members) or "nobody"
             problems.append(
-                f"{node.name} sees {members}{'' if node.quorate else ', and no quorum'}"
+                f"{node.name} sees {members}{'' if node.quorate else ', without quorum'}"
             )
         away = [name for name in everybody if node.pacemaker and name not in node.online]
         if node.answered and not node.pacemaker:
-            problems.append(f"{node.name}: Pacemaker does not run")
+            problems.append(f"{node.name}: Pacemaker is not running")
         elif node.answered and away:
-            problems.append(f"{node.name}: in Pacemaker {', '.join(away)} is not online")
+            problems.append(f"{node.name}: not online in Pacemaker: {', '.join(away)}")
     return problems
 
 
@@ -187,7 +187,7 @@ def still_running(setting: Setting, snapshot: Snapshot) -> str:
     problems = []
     for node in snapshot.nodes:
         if not node.answered:
-            problems.append(f"{node.name} does not answer")
+            problems.append(f"{node.name} does not respond")
         blind = [(part, why) for part, why in node.errors.items() if part in _TELLING]
         problems += [f"{node.name}: {part}: {why}" for part, why in blind]
         runs = [vm for vm in setting.terms.vms if node.domains.get(vm) in ("running", "paused")]
@@ -208,5 +208,5 @@ def where(setting: Setting, snapshot: Snapshot) -> dict[str, str]:
 def step_text(step: Step) -> str:
     """Return what a step without a fault does."""
     if step.heal:
-        return "all faults are taken away"
-    return "nobody touches the nodes" if step.leave else "nothing is done"
+        return "remove all faults"
+    return "wait for the nodes to heal themselves" if step.leave else "observe only"

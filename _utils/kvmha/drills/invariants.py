@@ -20,11 +20,11 @@ from kvmha.schema.cluster import ClusterSpec
 
 NAMES = (
     "at most one partition has quorum",
-    "without quorum nothing runs beyond the grace of no-quorum-policy",
+    "without quorum, nothing runs longer than no-quorum-policy allows",
     "no VM runs twice",
     "no address is held twice",
     "no disk has two writers",
-    "what a guest has said is not lost",
+    "no guest output is lost",
 )
 _QUORUM, _GRACE, _VM, _ADDRESS, _DISK, _OUTPUT = NAMES
 
@@ -141,7 +141,7 @@ def _without_quorum(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Br
         spent = snapshots[-1].time - since
         first = next(snapshot for snapshot in snapshots if snapshot.time == since).node(node.name)
         for resource in _forbidden(terms, node, first, spent):
-            evidence = f"{node.name} has no quorum for {spent:.0f} s and runs {resource}"
+            evidence = f"{node.name} still runs {resource} after {spent:.0f} s without quorum"
             yield _GRACE, (node.name, resource), evidence
 
 
@@ -248,7 +248,8 @@ def _lost_output(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Broke
             yield (
                 _OUTPUT,
                 (vm,),
-                f"{vm} had said {most} bytes {now.time - when:.0f} s ago, and {count} now",
+                f"the serial log of {vm} had {most} bytes {now.time - when:.0f} s ago, but has "
+                f"{count} now",
             )
 
 

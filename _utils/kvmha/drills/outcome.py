@@ -52,7 +52,7 @@ def place_problems(
     for vm in vms:
         hosts = snapshot.hosts(vm)
         if not hosts:
-            problems.append(f"{vm} runs nowhere")
+            problems.append(f"{vm} is not running")
         elif not moves and list(hosts) != [places.get(vm, hosts[0])]:
             problems.append(f"{vm} moved from {places[vm]} to {', '.join(hosts)}")
     return problems
@@ -93,7 +93,7 @@ def mismatch(snapshot: Snapshot, down: Collection[str]) -> str:
     if silent:
         text += f"; silent: {', '.join(silent)}"
     if down:
-        text += f"; ended: {', '.join(sorted(down))}"
+        text += f"; down: {', '.join(sorted(down))}"
     if unclean := _unclean(snapshot):
         text += f"; unclean: {', '.join(sorted(unclean))}"
     return text

@@ -15,8 +15,8 @@ from kvmha.drills.schema import Step
 from kvmha.health.snapshot import Snapshot
 
 FENCING_OFF = (
-    "nobody is fenced while it lasts, so all VMs and all storage are stopped first: say"
-    " fencing=off to have that, or run a drill with fencing"
+    "this drill disables fencing, so it stops all VMs and all storage first: pass fencing=off to "
+    "accept that, or choose a drill with fencing"
 )
 
 
@@ -43,9 +43,9 @@ def refusals(
     if not setting.fencing and fencing != "off":
         problems.append(FENCING_OFF)
     if not setting.fencing and setting.spec.fencing.diskless:
-        problems.append("diskless SBD resets who has no quorum, whatever Pacemaker is told")
+        problems.append("diskless SBD resets nodes without quorum even if fencing is disabled")
     if setting.fencing and fencing == "off":
-        problems.append("fencing stays on in this drill: fencing=off is for one that says so")
+        problems.append("this drill keeps fencing enabled: omit fencing=off")
     problems += [
         *_quorum_problems(setting, snapshot),
         *expectations.not_whole(setting, snapshot),
@@ -57,7 +57,7 @@ def refusals(
     except KvmhaError as error:
         problems.append(str(error))
     if not problems and confirm != name:
-        confirmation = f"confirm={confirm} is not" if confirm else "it is not confirmed by"
+        confirmation = f"confirm={confirm} is not" if confirm else "confirm the drill with"
         problems.append(f"{confirmation} the cluster's name (hint: confirm={name})")
     return list(dict.fromkeys(problems))
 
@@ -88,11 +88,11 @@ def text(setting: Setting, snapshot: Snapshot) -> list[str]:
     for number, plan in enumerate(steps, 1):
         action = plan.action.text() if plan.action else expectations.step_text(plan.step)
         lines.append(f"{number}. {plan.step.name}: {action}")
-        lines += [f"   may follow: {outcome_text(outcome)}" for outcome in plan.outcomes]
+        lines += [f"   allowed outcome: {outcome_text(outcome)}" for outcome in plan.outcomes]
     limits = setting.timing
     lines.append(
-        f"each step has {limits.step:.0f} s, healing {limits.heal:.0f} s; every node heals itself"
-        " when the master does not"
+        f"timeouts: {limits.step:.0f} s per step, {limits.heal:.0f} s for healing; every node "
+        "heals itself if the master fails"
     )
     return lines
 
@@ -101,20 +101,20 @@ def interrupted(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) 
     """Return what a drill would interrupt, as sentences: nodes, VMs, addresses."""
     terms = setting.terms
     if not setting.fencing:
-        stopped = ", ".join((*terms.vms, *terms.addresses)) or "nothing that runs"
-        return [f"everything is stopped until the end: {stopped}, and all storage"]
+        stopped = ", ".join((*terms.vms, *terms.addresses)) or "no running VM"
+        return [f"everything is stopped until the drill ends: {stopped}, and all storage"]
     nodes = _may_end(steps)
-    lines = [f"{name} may be fenced or start anew" for name in setting.names if name in nodes]
+    lines = [f"{name} may be fenced or reboot" for name in setting.names if name in nodes]
     for vm in terms.vms:
         hosts = [host for host in snapshot.hosts(vm) if host in nodes]
-        lines += [f"{vm}, on {host}, may be away and run elsewhere" for host in hosts]
+        lines += [f"{vm}, on {host}, may go down and restart elsewhere" for host in hosts]
     for address in terms.addresses:
         holders = [host for host in snapshot.holders(address) if host in nodes]
         lines += [f"{address}, on {host}, may move" for host in holders]
     for plan in steps:
         if plan.action and plan.action.moves and "vm" in plan.action.arguments:
             lines.append(f"{plan.action.arguments['vm']}: {plan.action.fault}")
-    return list(dict.fromkeys(lines)) or ["nothing, if the cluster does as it should"]
+    return list(dict.fromkeys(lines)) or ["nothing, if the cluster behaves as expected"]
 
 
 def _may_end(steps: Sequence[Planned]) -> set[str]:
@@ -130,16 +130,17 @@ def _quorum_problems(setting: Setting, snapshot: Snapshot) -> Iterator[str]:
     double = quorum.split_brain(rules)
     if double and not (setting.terms.both and setting.fencing):
         partitions = partitions_text(double)
-        yield f"as the pillar has it, two partitions can have quorum at once: {partitions}"
+        yield f"with this pillar, two partitions can have quorum at once: {partitions}"
     for node in snapshot.nodes:
         if node.expected_votes not in (0, rules.expected):
             difference = (
-                f"{node.name} expects {node.expected_votes} votes, the pillar {rules.expected}"
+                f"{node.name} expects {node.expected_votes} votes, but the pillar defines "
+                f"{rules.expected}"
             )
-            yield f"{difference}: another partition than predicted may have quorum"
+            yield f"{difference}: the prediction of quorum may be wrong"
 
 
 def _drift_problems(snapshot: Snapshot) -> Iterator[str]:
     for node in snapshot.nodes:
         for part, changes in getattr(node, "drift", {}).items():
-            yield f"{node.name}: {part} is not as the pillar has it: {'; '.join(changes)}"
+            yield f"{node.name}: {part} differs from the pillar: {'; '.join(changes)}"

@@ -33,7 +33,7 @@ def problems(spec: ClusterSpec, answers: Answers) -> list[str]:
     for node in spec.nodes:
         answer = answers.get(node.name)
         if answer is None or "error" in answer:
-            reasons.append(f"{node.name}: {answer['error'] if answer else 'does not answer'}")
+            reasons.append(f"{node.name}: {answer['error'] if answer else 'does not respond'}")
             continue
         lines = [*answer["errors"].values(), *_membership(spec, answer), *_sbd(spec, answer)]
         reasons += [f"{node.name}: {line}" for line in lines]
@@ -51,7 +51,7 @@ def problems(spec: ClusterSpec, answers: Answers) -> list[str]:
 def _membership(spec: ClusterSpec, answer: Mapping[str, Any]) -> Iterator[str]:
     cmap = answer["cmap"]
     if not cmap:
-        yield "corosync does not run (hint: journalctl -b -u corosync there)"
+        yield "corosync is not running (hint: run journalctl -b -u corosync on the node)"
         return
     built = corosync_conf.build(spec)
     quorum = next(iter(built.sections("quorum")), None)
@@ -60,15 +60,15 @@ def _membership(spec: ClusterSpec, answer: Mapping[str, Any]) -> Iterator[str]:
     configured = answer["conf"].get("two_node", "0") == "1"
     if runs and not desired:
         yield (
-            f"corosync runs with two_node, and the cluster has {len(spec.nodes)} nodes: one vote"
-            " alone has quorum (hint: take it out of corosync.conf: corosync.managed)"
+            f"corosync runs with two_node, but the cluster has {len(spec.nodes)} nodes: a single "
+            "vote gives quorum (hint: apply corosync.managed to remove it from corosync.conf)"
         )
     if desired and not runs:
-        yield "corosync runs without two_node: the loss of one node stops both (hint: reload it)"
+        yield "corosync runs without two_node: losing one node stops both (hint: reload corosync)"
     if runs != configured:
         yield (
-            f"corosync runs {'with' if runs else 'without'} two_node, its corosync.conf says"
-            f" {'yes' if configured else 'no'} (hint: corosync-cfgtool -R)"
+            f"corosync runs {'with' if runs else 'without'} two_node, but corosync.conf "
+            f"{'enables' if configured else 'disables'} it (hint: corosync-cfgtool -R)"
         )
     yield from _votes(spec, cmap)
 
@@ -80,13 +80,14 @@ def _votes(spec: ClusterSpec, cmap: Mapping[str, str]) -> Iterator[str]:
     desired = quorum.expected_votes or _all_votes(spec)
     if expected < desired and not quorum.allow_downscale:
         yield (
-            f"corosync expects {expected} votes, the cluster has {desired}: both halves of it could"
-            " have quorum (hint: corosync.quorum.expected_votes, then corosync.managed)"
+            f"corosync expects {expected} votes, but the cluster has {desired}: two partitions "
+            "could have quorum (hint: check corosync.quorum.expected_votes, then apply "
+            "corosync.managed)"
         )
     elif expected > desired:
         yield (
-            f"corosync expects {expected} votes, the cluster has {desired}: quorum is lost too"
-            " early (hint: a node that was removed? corosync.managed)"
+            f"corosync expects {expected} votes, but the cluster has {desired}: quorum is lost "
+            "too early (hint: if a node was removed, apply corosync.managed)"
         )
 
 
@@ -106,16 +107,19 @@ def _sbd(spec: ClusterSpec, answer: Mapping[str, Any]) -> Iterator[str]:
         return
     settings = answer["settings"]
     for disk in spec.fencing.disks:
-        yield from _disk(spec, disk, answer["disks"].get(disk, {"error": f"{disk} is not seen"}))
+        yield from _disk(spec, disk, answer["disks"].get(disk, {"error": f"{disk} was not found"}))
     if spec.fencing.diskless:
         yield from _watchdog_problems(
-            spec, int(settings.get("SBD_WATCHDOG_TIMEOUT") or 5), "the settings"
+            spec, int(settings.get("SBD_WATCHDOG_TIMEOUT") or 5), "SBD configuration"
         )
     listed = {path.strip() for path in settings.get("SBD_DEVICE", "").split(";") if path.strip()}
     if listed != set(spec.fencing.disks):
         desired = ", ".join(spec.fencing.disks) or "none"
         configured = ", ".join(sorted(listed)) or "none"
-        yield f"sbd is told of the disks {configured}, the pillar of {desired} (hint: sbd.managed)"
+        yield (
+            f"sbd is configured with the disks {configured}, but the pillar lists {desired} "
+            "(hint: sbd.managed)"
+        )
     delay, least = settings.get("SBD_DELAY_START", "no"), timeouts.derive(spec).delay_start
     short = delay.isdigit() and 1 < int(delay) < least // 1000
     if short or delay in ("no", "false", "off", "0", ""):
@@ -133,9 +137,9 @@ def _disk(spec: ClusterSpec, disk: str, observed: Mapping[str, Any]) -> Iterator
     yield from _watchdog_problems(spec, watchdog, disk)
     if msgwait < 2 * watchdog:
         yield (
-            f"{disk}: msgwait {msgwait}s is less than 2 * watchdog {watchdog}s: a node is taken"
-            " for off before its watchdog has bitten (hint: consent.overwrite, then"
-            " sbd.initialized)"
+            f"{disk}: msgwait {msgwait}s is less than 2 * watchdog {watchdog}s: a node is "
+            "considered fenced before its watchdog has fired (hint: set consent.overwrite, then "
+            "apply sbd.initialized)"
         )
     desired = header(spec)
     if 2 * watchdog <= msgwait < desired.msgwait:
@@ -146,8 +150,8 @@ def _watchdog_problems(spec: ClusterSpec, watchdog: int, where: str) -> Iterator
     desired = header(spec).watchdog
     if watchdog < max(desired, _WATCHDOG_LEAST):
         yield (
-            f"{where}: the watchdog bites after {watchdog}s, wanted are"
-            f" {max(desired, _WATCHDOG_LEAST)}s: slow storage would fence a healthy node"
+            f"{where}: the watchdog fires after {watchdog}s, expected at least "
+            f"{max(desired, _WATCHDOG_LEAST)}s: slow storage would fence a healthy node"
         )
 
 

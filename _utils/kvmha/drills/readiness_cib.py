@@ -43,7 +43,7 @@ def problems(spec: ClusterSpec, text: str) -> list[str]:
 
 def _fencing(root: Any, properties: dict[str, str], spec: ClusterSpec) -> Iterator[str]:
     if not _is_true(properties.get("stonith-enabled", "true")):
-        yield f"stonith-enabled is false: nobody is fenced, a VM can run twice (hint: {_MEND})"
+        yield f"stonith-enabled is false: without fencing, a VM can run twice (hint: {_MEND})"
     devices = root.xpath("configuration/resources//primitive[@class='stonith']")
     if not devices and not spec.fencing.diskless:
         yield f"there is no fencing device (hint: {_MEND}, part fencing)"
@@ -57,8 +57,8 @@ def _fencing(root: Any, properties: dict[str, str], spec: ClusterSpec) -> Iterat
         )
     elif not spec.fencing.diskless and _ms(properties.get("stonith-watchdog-timeout", "0")) != 0:
         yield (
-            f"stonith-watchdog-timeout is {properties['stonith-watchdog-timeout']} beside fencing"
-            " devices: a node is taken for off without having been fenced"
+            f"stonith-watchdog-timeout is {properties['stonith-watchdog-timeout']} although "
+            "fencing devices exist: a node is considered down without having been fenced"
         )
 
 
@@ -73,8 +73,8 @@ def _policy(properties: dict[str, str]) -> Iterator[str]:
     policy = properties.get("no-quorum-policy", "stop").lower()
     if policy in ("ignore", "suicide"):
         yield (
-            f"no-quorum-policy is {policy}: a partition without quorum goes on (hint: freeze or"
-            f" stop; {_MEND})"
+            f"no-quorum-policy is {policy}: a partition without quorum keeps running resources "
+            f"(hint: use freeze or stop; {_MEND})"
         )
 
 
@@ -88,7 +88,7 @@ def _maintenance(root: Any, properties: dict[str, str]) -> Iterator[str]:
         for pair in node.iterfind("instance_attributes/nvpair"):
             name, value = pair.get("name"), pair.get("value") or ""
             if name in ("maintenance", "standby") and value.lower() not in ("false", "off", "no"):
-                yield f"{node.get('uname')} is in {name}: it takes nothing over"
+                yield f"{node.get('uname')} is in {name}: it cannot take over resources"
     for resource in root.xpath("configuration/resources//*[self::primitive or self::clone]"):
         for name, bad in (("is-managed", "false"), ("maintenance", "true")):
             if _meta(resource, name) == bad:
@@ -107,14 +107,15 @@ def _constraints(root: Any, spec: ClusterSpec) -> Iterator[str]:
         needs = _needs(constraint)
         if needs is None or needs[0] not in tops or needs[1] not in tops:
             if needs is not None and needs[0] in tops:
-                yield f"{needs[0]} stands on {needs[1]}, which the CIB has not (hint: {_MEND})"
+                yield f"{needs[0]} depends on {needs[1]}, which is not in the CIB (hint: {_MEND})"
             continue
         pair = (tops[needs[0]], tops[needs[1]])
         have = orders if constraint.kind == "order" else colocations
         if pair not in have and needs not in inner:
-            relation = "starts after" if constraint.kind == "order" else "runs where there is"
+            relation = "starts after" if constraint.kind == "order" else "runs with"
             yield (
-                f"no {constraint.kind} says that {needs[0]} {relation} {needs[1]} (hint: {_MEND})"
+                f"no {constraint.kind} constraint ensures that {needs[0]} {relation} {needs[1]} "
+                f"(hint: {_MEND})"
             )
 
 

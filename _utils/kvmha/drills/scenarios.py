@@ -30,93 +30,93 @@ _CUTS = (
 SHIPPED: tuple[Drill, ...] = (
     Drill(
         name="partition3",
-        proves="Whatever links fail among three nodes, at most one partition has quorum.",
+        proves="At most one partition has quorum, whichever links fail among three nodes.",
         steps=(_BASELINE, *_CUTS, _HEAL),
         fencing="off",
         nodes=3,
     ),
     Drill(
         name="partition3_fencing",
-        proves="A node that is cut off is fenced, starts anew and joins again by itself.",
+        proves="A node that is cut off is fenced, reboots and rejoins automatically.",
         steps=(_BASELINE, *_CUTS, _HEAL),
         nodes=3,
     ),
     _single_fault(
         "isolate",
-        "A host that nobody hears is fenced, and its VMs run elsewhere.",
+        "An isolated host is fenced, and its VMs restart elsewhere.",
         Step(name="isolate a host", fault="isolate", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "lose_link",
-        "One of two links is enough: nobody leaves, nothing moves.",
+        "Losing one of two links affects neither membership nor VMs.",
         Step(name="lose link 0", fault="link_down", node="1", links=(0,)),
         needs=("links",),
     ),
     _single_fault(
         "lose_sbd_disk",
-        "A host that loses SBD's disks stays while the cluster has quorum.",
+        "A host that loses its SBD disks stays up while the cluster has quorum.",
         Step(name="lose SBD's disks", fault="sbd_disk_loss", node="not dc"),
         needs=("sbd",),
     ),
     _single_fault(
         "lose_san",
-        "A host without its storage is fenced or stops its VMs; they run elsewhere.",
+        "A host that loses its storage is fenced or stops its VMs, which restart elsewhere.",
         Step(name="lose the SAN", fault="san_loss", node="host-of:1"),
         needs=("san", "vm"),
     ),
-    _kill("corosync", "A host without membership is fenced, and its VMs run elsewhere."),
-    _kill("pacemakerd", "Pacemaker comes back by itself, or its host is fenced; no VM runs twice."),
-    _kill("sbd", "A host without SBD has it again at once, or is reset by its watchdog.",
+    _kill("corosync", "A host whose corosync dies is fenced, and its VMs restart elsewhere."),
+    _kill("pacemakerd", "Pacemaker restarts, or its host is fenced; no VM runs twice."),
+    _kill("sbd", "SBD restarts immediately, or the watchdog resets the host.",
           needs=("sbd",)),
-    _kill("libvirtd", "VMs outlive the daemon that started them, or are started anew."),
+    _kill("libvirtd", "VMs survive a crash of the libvirt daemon, or are restarted."),
     _kill("dlm_controld", "A host that lost its lock manager is fenced: no lock is held twice.",
           needs=("dlm",)),
     _single_fault(
         "freeze",
-        "A host that stands still is fenced before its VMs start elsewhere.",
+        "A frozen host is fenced before its VMs start elsewhere.",
         Step(name="freeze a host", fault="freeze", node="host-of:1",
              arguments={"seconds": 600}),
         needs=("vm",),
     ),
     _single_fault(
         "power_off",
-        "VMs of a host that lost its power run elsewhere.",
+        "The VMs of a host that loses power restart elsewhere.",
         Step(name="power a host off", fault="power_off", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "crash_dc",
-        "The cluster goes on without its coordinator: another is elected.",
+        "The cluster elects a new DC when the current one crashes.",
         Step(name="crash the DC", fault="crash", node="dc"),
     ),
     _single_fault(
         "fill_filesystem",
-        "A full filesystem makes no host and no VM move.",
+        "A full filesystem affects neither membership nor VM placement.",
         Step(name="fill the filesystem", fault="fill", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "clock_jump",
-        "A clock that jumps an hour makes nobody leave and nothing move.",
+        "A clock jump of one hour affects neither membership nor VM placement.",
         Step(name="set a clock back an hour", fault="clock_jump", node="not dc",
              arguments={"seconds": -3600}),
     ),
     _single_fault(
         "restart_libvirtd",
-        "A restart of libvirtd, as by an update, does nothing to VMs.",
+        "Restarting libvirtd, as an update does, does not affect VMs.",
         Step(name="restart libvirtd", fault="restart", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "kill_guest",
-        "A VM whose process dies is started again.",
+        "A VM whose process dies is restarted.",
         Step(name="kill a guest", fault="kill_guest", node="host-of:1", arguments={"vm": "1"}),
         needs=("vm",),
     ),
     Drill(
         name="lose_master",
-        proves="Faults heal though the Salt master is gone in the middle of a drill.",
+        proves="Faults are healed even if the Salt master fails during a drill.",
         steps=(
             _BASELINE,
             # Not from one peer alone: while corosync forms its membership again and again,
@@ -129,7 +129,7 @@ SHIPPED: tuple[Drill, ...] = (
     ),
     Drill(
         name="migration_storm",
-        proves="VMs that move again and again run once, and lose nothing.",
+        proves="A VM that migrates repeatedly never runs twice and loses no output.",
         steps=(
             _BASELINE,
             *(
@@ -153,21 +153,21 @@ def lacking(spec: ClusterSpec, drill: Drill) -> list[str]:
     """Return why the cluster of ``spec`` cannot run ``drill``, in sentences; empty: it can."""
     problems = []
     if len(spec.nodes) < drill.nodes:
-        problems.append(f"it needs {drill.nodes} nodes, the cluster has {len(spec.nodes)}")
+        problems.append(f"requires {drill.nodes} nodes, but the cluster has {len(spec.nodes)}")
     return [*problems, *(_NEEDS[need][1] for need in drill.needs if not _NEEDS[need][0](spec))]
 
 
 _NEEDS: dict[str, tuple[Callable[[ClusterSpec], bool], str]] = {
     "links": (
         lambda spec: min(len(node.links) for node in spec.nodes) > 1,
-        "it needs two links, nodes[].links has one",
+        "requires two links, but nodes[].links has one",
     ),
-    "sbd": (lambda spec: bool(spec.fencing.disks), "it needs SBD with disks, fencing.sbd has none"),
+    "sbd": (lambda spec: bool(spec.fencing.disks), "requires SBD disks, but fencing.sbd has none"),
     "san": (
         lambda spec: bool(spec.storage.filesystems or spec.storage.volume_groups),
-        "it needs shared storage, storage has none",
+        "requires shared storage, but the pillar defines none",
     ),
-    "dlm": (lambda spec: spec.storage.uses_dlm, "it needs DLM, which nothing in storage uses"),
-    "vm": (lambda spec: bool(spec.vms), "it needs a VM, vms has none"),
-    "migration": (lambda spec: spec.moves, "it needs a VM that moves live, none says migrate"),
+    "dlm": (lambda spec: spec.storage.uses_dlm, "requires DLM, but no storage uses it"),
+    "vm": (lambda spec: bool(spec.vms), "requires a VM, but vms is empty"),
+    "migration": (lambda spec: spec.moves, "requires live migration, but no VM sets migrate"),
 }

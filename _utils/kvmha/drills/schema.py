@@ -1,4 +1,4 @@
-"""Faults that are made on purpose, and what they prove: the words of ``drills``."""
+"""Pillar keys of ``drills``: failure scenarios and what they prove."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from kvmha.schema.fields import field
 
 # What each fault does, for the reference page and for people; who makes them is kvmha_fault.
 FAULTS = {
-    "cut": "no packet passes between the node and its `peers`, on `links` or on all",
-    "isolate": "no packet of the cluster reaches the node or leaves it",
-    "link_down": "the node's `links` carry nothing",
-    "sbd_disk_loss": "the node reads and writes no disk of SBD's",
-    "san_loss": "the node reads and writes no shared disk",
-    "kill": "`daemon` is killed",
-    "freeze": "the node stands still for `seconds` (30), and goes on as if nothing had been",
-    "power_off": "the node loses its power",
-    "crash": "the kernel of the node ends at once, and boots again",
-    "fill": "`filesystem`, the first where none is named, is full",
-    "clock_jump": "the node's clock jumps by `seconds`",
-    "restart": "`unit` of libvirt is restarted, its daemon where none is named",
-    "kill_guest": "the process of VM `vm` is killed",
-    "migrate": "VM `vm` is moved to the node",
+    "cut": "drops all packets between the node and its `peers`, on `links` (default: all)",
+    "isolate": "drops all cluster traffic to and from the node",
+    "link_down": "drops all cluster traffic on the node's `links`",
+    "sbd_disk_loss": "fails the node's I/O to the SBD disks",
+    "san_loss": "fails the node's I/O to all shared disks",
+    "kill": "kills `daemon`",
+    "freeze": "freezes the node for `seconds` (default: 30), then resumes it",
+    "power_off": "powers the node off",
+    "crash": "crashes the node, which then reboots",
+    "fill": "fills `filesystem` (default: the first)",
+    "clock_jump": "shifts the node's clock by `seconds`",
+    "restart": "restarts the libvirt `unit` (default: the main daemon)",
+    "kill_guest": "kills the QEMU process of `vm`",
+    "migrate": "moves `vm` to the node",
 }
 # What a fault has to be told, beside where it is.
 NEEDED = {
@@ -59,43 +59,46 @@ def selector(text: str) -> Selector:
 
 @vocabulary(frozen=True)
 class Step:
-    """``drills[].steps[]``: one thing that is done, or a wait, and a look at what follows."""
+    """``drills[].steps[]``: one action or wait, followed by a check of the outcome."""
 
-    name: str = field("text", "What it is, for people.", example="cut 1 from 3")
+    name: str = field("text", "Name of the step in plans and reports.", example="cut 1 from 3")
     fault: str = field(
         "text",
-        "What is done; empty: nothing.",
+        "Fault to inject. Empty means no fault.",
         default="",
         choices=("", *FAULTS),
         example="cut",
     )
     node: str = field(
         "word",
-        "Where: a node's name, its place (`1`), `dc`, `not dc`, `host-of:VM` or `not host-of:VM`;"
-        " a VM by its place too (`host-of:1`).",
+        "Target node: a node name, a position in `nodes` (`1`), `dc`, `not dc`, `host-of:VM` or "
+        "`not host-of:VM`. A VM can also be specified by position (`host-of:1`).",
         default="",
         example="1",
     )
     peers: tuple[str, ...] = field(
-        "word", "Nodes at the other end of a cut, said as `node`.", many=True, default=(),
+        "word", "Nodes at the other end of a cut, specified like `node`.", many=True, default=(),
         example=["3"],
     )  # fmt: skip
     links: tuple[int, ...] = field(
-        "integer", "Links that it is about; none: all.", many=True, default=(), example=[0]
+        "integer", "Numbers of the affected links; none: all.", many=True, default=(), example=[0]
     )
     arguments: Mapping[str, Scalar] = field(
-        "scalars", "What else the fault is told.", default=dict, example={"daemon": "corosync"}
+        "scalars",
+        "Additional arguments of the fault.",
+        default=dict,
+        example={"daemon": "corosync"},
     )
-    heal: bool = field("boolean", "Take all faults away.", default=False, example=True)
+    heal: bool = field("boolean", "Remove all faults.", default=False, example=True)
     leave: bool = field(
         "boolean",
-        "Touch nothing, as if the master were gone, until the nodes have healed themselves.",
+        "Simulate a failed master: wait until the nodes have healed themselves.",
         default=False,
         example=True,
     )
     wait: int | None = field(
         "duration",
-        "Longest wait for the cluster to stand; unsaid: what the timeouts imply.",
+        "Maximum time to wait for the cluster to settle. Default: derived from the timeouts.",
         default=None,
         example="5min",
     )
@@ -103,24 +106,26 @@ class Step:
 
 @vocabulary(frozen=True)
 class Drill:
-    """``drills[]``: a scenario of one's own, for ``salt-run kvmha.drill NAME``."""
+    """``drills[]``: a custom drill, run with ``salt-run kvmha.drill NAME``."""
 
-    name: str = field("name", "Its name.", example="cut13")
+    name: str = field("name", "Name of the drill.", example="cut13")
     proves: str = field(
-        "text", "What a run that passes has shown.", example="Two of three go on without the third."
+        "text",
+        "Statement that a successful run proves, shown in plans and reports.",
+        example="Two of three nodes keep running without the third.",
     )
-    steps: tuple[Step, ...] = field("object", "What is done, in order.", many=True, of=Step)
+    steps: tuple[Step, ...] = field("object", "Steps of the drill, in order.", many=True, of=Step)
     fencing: str = field(
         "text",
-        "`off`: everything that runs is stopped first, then nobody is fenced while it lasts.",
+        "`off` stops all resources first, then disables fencing until the drill ends.",
         default="on",
         choices=("on", "off"),
         example="on",
     )
-    nodes: int = field("integer", "Nodes that it needs at least.", default=2, minimum=2, example=3)
+    nodes: int = field("integer", "Minimum number of nodes.", default=2, minimum=2, example=3)
     needs: tuple[str, ...] = field(
         "text",
-        "What the cluster has to have.",
+        "Cluster features that the drill requires.",
         many=True,
         default=(),
         choices=("links", "sbd", "san", "dlm", "vm", "migration"),

@@ -37,7 +37,7 @@ def arm(runner: Runner, seconds: float) -> None:
             *("--timer-property=AccuracySec=1s", "--property=Restart=on-failure"),
             *("--property=RestartSec=5s", "/bin/sh", "-c", undo),
         ],
-        hint="a drill without fencing needs systemd's timers",
+        hint="a drill without fencing requires systemd timers",
     )
 
 
@@ -53,7 +53,7 @@ def disable_fencing(runner: Runner) -> None:
     """
     query = runner.run(_attribute("--name", _STOP, "--query", "--quiet"), ok=None)
     if query.stdout.strip() != "true":
-        raise KvmhaError(f"{_STOP} is not set", hint="fencing may be off while nothing runs")
+        raise KvmhaError(f"{_STOP} is not set", hint="stop all resources before disabling fencing")
     runner.run(_attribute("--name", _FENCING, "--update", "false"))
 
 

@@ -45,7 +45,7 @@ def observe(
         try:
             return reader()
         except (KvmhaError, OSError) as error:
-            errors[part] = f"{part} cannot be seen: {error}"
+            errors[part] = f"cannot check {part}: {error}"
             return empty
 
     names = [node.name for node in spec.nodes]

@@ -36,12 +36,11 @@ def read(folder: Path, drill: str = "") -> str:
     """
     ids = known(folder)
     if not ids:
-        raise KvmhaError(
-            f"no drill is recorded in {folder}", hint="salt-run kvmha.drill makes a record"
-        )
+        raise KvmhaError(f"no drill is recorded in {folder}", hint="run salt-run kvmha.drill first")
     if drill and drill not in ids:
         raise KvmhaError(
-            f"drill {drill!r} is not recorded in {folder}", hint=f"there are {', '.join(ids[-9:])}"
+            f"drill {drill!r} is not recorded in {folder}",
+            hint=f"latest records: {', '.join(ids[-9:])}",
         )
     path = folder / f"{drill or ids[-1]}.json"
     try:

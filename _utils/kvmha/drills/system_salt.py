@@ -67,7 +67,7 @@ class OverSalt:
         for node, answer in self.call("kvmha_fault.status", {}, ()).items():
             for fault in (answer or {}).get("faults", ()):
                 if fault.get("in_force") is not False:
-                    faults.append(f"{node}: {fault['fault']} is still in force")
+                    faults.append(f"{node}: {fault['fault']} is still active")
         return faults
 
     def stop_all(self, seconds: float) -> str:

@@ -13,30 +13,35 @@ from kvmha.schema.rules import rule
 
 @rule()
 def drill_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want a name per drill: it is run by it."""
+    """Require a unique name for each drill."""
     hint = "give every drill its own name"
     yield from repeated_in("drills", spec.drills, hint=hint, code="DRILL_NAME_DUPLICATE")
 
 
 @rule("drills")
 def steps_do_one_thing(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want each step to make one fault, told all that it needs, or to heal, or to leave alone."""
+    """Require each step to have at most one action, and each fault its required arguments."""
     for place, step in _steps(spec):
         if bool(step.fault) + step.heal + step.leave > 1:
-            hint = "one of fault, heal, leave; none of them: a look"
-            yield Problem(place, "does more than one thing", hint, "STEP_UNCLEAR")
+            hint = "set only one of fault, heal and leave, or none to just observe"
+            yield Problem(place, "has more than one action", hint, "STEP_UNCLEAR")
         if step.fault and not step.node:
-            yield Problem(f"{place}.node", "is missing", "a node, dc, host-of:VM", "STEP_NOWHERE")
+            yield Problem(
+                f"{place}.node",
+                "is missing",
+                "specify a node name, dc or host-of:VM",
+                "STEP_NOWHERE",
+            )
         for key in NEEDED.get(step.fault, ()):
             if not (getattr(step, key, ()) or key in step.arguments):
                 where = f"{place}.{key}" if hasattr(step, key) else f"{place}.arguments.{key}"
-                message = f"is missing, and {step.fault} needs it"
+                message = f"is required by the fault {step.fault}"
                 yield Problem(where, message, "see docs/how-to/drills.md", "STEP_INCOMPLETE")
 
 
 @rule("drills", "nodes", "nodes[].name", "vms", "vms[].name")
 def steps_name_nodes(spec: ClusterSpec) -> Iterator[Problem]:
-    """Want the nodes and VMs of a step to exist."""
+    """Require the nodes and VMs of a step to exist."""
     nodes, vms = [node.name for node in spec.nodes], [vm.name for vm in spec.vms if vm.present]
     for place, step in _steps(spec):
         selectors = [(f"{place}.node", step.node)] if step.node else []

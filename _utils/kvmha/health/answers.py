@@ -26,7 +26,7 @@ def readable(observations: Observations, check: Callable[[Observations], Any]) -
         try:
             check(views)
         except _NONSENSE as error:
-            return f"its answer makes no sense: {type(error).__name__}: {error}"
+            return f"invalid response: {type(error).__name__}: {error}"
         return ""
 
     known: dict[str, Any] = {}
@@ -42,9 +42,9 @@ def readable(observations: Observations, check: Callable[[Observations], Any]) -
 
 def silent(observations: Observations) -> list[Problem]:
     """Return a problem for every node that did not answer."""
-    hint = "is the host up, and salt-minion running?"
+    hint = "check that the host is up and salt-minion is running"
     return [
-        Problem(node, "its minion does not answer", hint)
+        Problem(node, "its minion does not respond", hint)
         for node, answer in observations.items()
         if answer is None
     ]

@@ -29,8 +29,8 @@ def check(spec: ClusterSpec, memory: Mapping[str, int]) -> list[Problem]:
             largest = max(hosts, key=lambda host: memory[host])
             if vm.memory > memory[largest]:
                 text = (
-                    f"its {size(vm.memory)} of memory are more than any host has that it may run"
-                    f" on: {largest} has {rounded_size(memory[largest])}"
+                    f"needs {size(vm.memory)} of memory, but the largest host it may run on, "
+                    f"{largest}, has {rounded_size(memory[largest])}"
                 )
                 problems.append(Problem(vm.name, text, "vms[].memory"))
     return problems
@@ -53,10 +53,10 @@ def notes(spec: ClusterSpec, memory: Mapping[str, int]) -> list[Problem]:
         if homeless:
             names = ", ".join(f"{vm.name} ({size(vm.memory)})" for vm in homeless)
             text = (
-                f"without {node.name} there may be no memory for {names}: the other hosts have"
-                f" {rounded_size(sum(remaining.values()))}"
+                f"if {node.name} fails, there may not be enough memory for {names}: the other "
+                f"hosts have {rounded_size(sum(remaining.values()))}"
             )
-            listed.append(Problem("", text, "smaller VMs, or more memory"))
+            listed.append(Problem("", text, "shrink the VMs or add memory"))
     return listed
 
 
@@ -83,8 +83,8 @@ def _overstated(spec: ClusterSpec, memory: Mapping[str, int]) -> Iterator[Proble
     for node in spec.nodes:
         if node.capacity and node.capacity.memory > memory.get(node.name, node.capacity.memory):
             text = (
-                f"its capacity says {size(node.capacity.memory)} of memory, it has"
-                f" {rounded_size(memory[node.name])}"
+                f"capacity.memory is {size(node.capacity.memory)}, but the host has "
+                f"{rounded_size(memory[node.name])}"
             )
             yield Problem(node.name, text, "nodes[].capacity")
 

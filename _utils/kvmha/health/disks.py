@@ -25,7 +25,7 @@ def check_disks(
     for node, node_facts in facts.items():
         gone = [path for path in missing(spec, node_facts) if (node, path) not in without]
         if gone and not node_facts.get("pending"):
-            hint = "is the LUN mapped to this host?"
+            hint = "check that the LUN is mapped to this host"
             yield Problem(node, f"has no {', '.join(gone)}", hint, "DISK_MISSING")
     growing = device_sizes(spec)  # a node that still sees the old size is about to read it again
     for path in paths(spec):
@@ -36,7 +36,7 @@ def check_disks(
         }
         for node, view in views.items():
             if view["kind"] == "other":
-                yield Problem(node, f"{path} is no block device", code="DISK_MISSING")
+                yield Problem(node, f"{path} is not a block device", code="DISK_MISSING")
         blocks = {node: view for node, view in views.items() if view["kind"] == "block"}
         sizes = {node: view["size"] for node, view in blocks.items()}
         if not sizes or not min(sizes.values()) < growing.get(path, 0) <= max(sizes.values()):
@@ -44,8 +44,8 @@ def check_disks(
         serials = {node: view["serial"] for node, view in blocks.items() if view["serial"]}
         wwids = {node: view["wwid"] for node, view in blocks.items() if view.get("wwid")}
         # The same truth twice, mostly: one line is enough.
-        problems = list(_different(path, serials, "is its serial"))
-        yield from problems or _different(path, wwids, "is its WWID")
+        problems = list(_different(path, serials, "serial numbers"))
+        yield from problems or _different(path, wwids, "WWIDs")
     yield from _doubled(spec, facts)
 
 
@@ -59,8 +59,8 @@ def check_initiators(spec: ClusterSpec, facts: Mapping[str, Facts]) -> Iterator[
             nodes.setdefault(node_facts["initiator"], []).append(node)
     for name, same in nodes.items():
         if len(same) > 1:
-            hint = "set storage.iscsi.initiator_prefix, which makes a name for each node"
-            text = f"have one iSCSI initiator name, {name}"
+            hint = "set storage.iscsi.initiator_prefix to generate a name for each node"
+            text = f"use the same iSCSI initiator name, {name}"
             yield Problem(", ".join(same), text, hint, "INITIATOR_SHARED")
 
 
@@ -97,14 +97,16 @@ def _doubled(spec: ClusterSpec, facts: Mapping[str, Facts]) -> Iterator[Problem]
             identity = view.get("wwid") or view.get("number") or path
             other = first.setdefault((identity, view.get("size", 0)), path)
             if other != path:
-                nodes.setdefault(f"{other} and {path} are one disk, {identity}", []).append(node)
+                nodes.setdefault(f"{other} and {path} are the same disk, {identity}", []).append(
+                    node
+                )
     for description, names in nodes.items():
-        hint = "name another disk for one of them"
+        hint = "specify a different disk for one of them"
         yield Problem(", ".join(names), description, hint, "DISK_TWICE")
 
 
 def _different(path: str, values: Mapping[str, Any], meaning: str) -> Iterator[Problem]:
     if len(set(values.values())) > 1:
         listed = ", ".join(f"{node}: {value}" for node, value in values.items())
-        text = f"{path} is not one disk: {listed} {meaning}"
+        text = f"{path} is not the same disk on all nodes: {listed} ({meaning})"
         yield Problem("", text, "use a name from /dev/disk/by-id", "DISK_DIFFERS")

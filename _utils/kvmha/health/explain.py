@@ -13,11 +13,11 @@ from kvmha.pacemaker.cib.read import Reading
 from kvmha.pacemaker.format_scores import Scores, parse
 
 _POLICIES = {
-    "freeze": "what runs goes on, nothing is started",
-    "stop": "everything is stopped",
-    "demote": "what is promoted is demoted, the rest is stopped",
-    "suicide": "the nodes here are fenced",
-    "fence": "the nodes here are fenced",
+    "freeze": "active resources keep running, but none are started",
+    "stop": "all resources are stopped",
+    "demote": "promoted resources are demoted, all others are stopped",
+    "suicide": "its nodes are fenced",
+    "fence": "its nodes are fenced",
 }
 
 
@@ -46,12 +46,14 @@ def explain(cib: Any, simulation: Any, vm: str) -> Explanation:
     name = next((name for name in (f"vm-{vm}", vm) if reading.resource(name) is not None), "")
     if not name:
         known = [resource for resource in scores.now if resource.startswith("vm-")]
-        hint = f"there are {', '.join(known)}; " if known else ""
+        hint = f"choose from {', '.join(known)}; " if known else ""
         hint += "salt-run kvmha.deploy adds a VM that is new in the pillar"
         return Explanation(vm, f"the cluster has no resource vm-{vm} (hint: {hint})")
     inside = reading.primitives(name)
     if inside != [name]:
-        return Explanation(name, f"{name} holds others: ask about {', '.join(inside)}")
+        return Explanation(
+            name, f"{name} contains other resources: specify one of {', '.join(inside)}"
+        )
     now, then = scores.now.get(name, ()), scores.then.get(name, ())
     reasons = tuple(_everywhere(reading, scores, name))
     nodes = tuple(on_node(reading, scores, name, node) for node in reading.nodes())
@@ -63,15 +65,15 @@ def explain(cib: Any, simulation: Any, vm: str) -> Explanation:
 def _headline(name: str, now: Sequence[str], then: Sequence[str], lost: bool) -> str:
     here, there = " and ".join(now), " and ".join(then)
     if lost:
-        text = f"{name} ran on {here} when that was last seen"
-        return text if now == then or not then else f"{text}, and is to start on {there}"
+        text = f"{name} was last seen on {here}"
+        return text if now == then or not then else f"{text}, and will start on {there}"
     if now and now == then:
         return f"{name} runs on {here}"
     if now and then:
         return f"{name} runs on {here}, and the cluster is about to move it to {there}"
     if now:
         return f"{name} runs on {here}, and the cluster is about to stop it"
-    return f"{name} is about to start on {there}" if then else f"{name} does not run"
+    return f"{name} is about to start on {there}" if then else f"{name} is not running"
 
 
 def _because(
@@ -87,7 +89,7 @@ def _because(
     if not then:
         firsts = {node.bars[0] if node.bars else "" for node in nodes}
         common = firsts.pop() if len(firsts) == 1 else ""
-        return f": on every node {common}" if common else ": no node may run it"
+        return f": on every node, {common}" if common else ": no node may run it"
     chosen = next((node for node in nodes if node.name == then[0]), None)
     if chosen is None or len(reading.chain(name)) > 1:
         return ""  # of clones and groups the scores are not the primitive's own
@@ -104,9 +106,9 @@ def _choice(reading: Reading, chosen: NodeReason, others: Sequence[int]) -> str:
         return "; ".join(chosen.wishes)
     if chosen.score == best:
         free = reading.option("placement-strategy", "default") in ("balanced", "minimal")
-        tie = "the one with most room" if free else "one that has less to run"
+        tie = "the one with the most free capacity" if free else "one with fewer resources"
         same = sum(score == best for score in others) + 1
-        return f"{same} nodes are as good, and the scheduler takes {tie}"
+        return f"{same} nodes have the same score, and the scheduler picks {tie}"
     return f"its score is {score_text(chosen.score)}, the next best is {score_text(best)}"
 
 
@@ -115,26 +117,27 @@ def _everywhere(reading: Reading, scores: Scores, name: str) -> Iterator[str]:
     if reading.root.get("have-quorum") == "0":
         policy = reading.option("no-quorum-policy", "stop")
         effect = _POLICIES.get(policy, "the policy is obsolete")
-        yield f"there is no quorum here, and no-quorum-policy is {policy}: {effect}"
+        yield f"this partition has no quorum, and no-quorum-policy is {policy}: {effect}"
     role, by = reading.meta(name, "target-role")
     if role.lower() == "stopped":
         yield f"it was stopped on purpose: target-role is Stopped{_set_by(by, name)}"
     for option, text in (
         ("stop-all-resources", "all resources were stopped on purpose: stop-all-resources"),
-        ("maintenance-mode", "the cluster is in maintenance: nothing is started, moved or stopped"),
+        (
+            "maintenance-mode",
+            "the cluster is in maintenance mode: nothing is started, moved or stopped",
+        ),
     ):
         if _is_true(reading.option(option)):
             yield text
     managed, by = reading.meta(name, "is-managed")
     if managed and not _is_true(managed):
-        yield (
-            f"it is unmanaged, the cluster leaves it alone: is-managed is false{_set_by(by, name)}"
-        )
+        yield (f"it is unmanaged: is-managed is false{_set_by(by, name)}")
     if _is_true(reading.meta(name, "maintenance")[0]):
-        yield "it is in maintenance: the cluster leaves it alone"
+        yield "it is in maintenance mode, so the cluster does not manage it"
     unclean = [node for node, flags in scores.states.items() if flags.get("unclean")]
     if unclean:
-        yield f"{' and '.join(unclean)} must be fenced before what ran there is started elsewhere"
+        yield f"{' and '.join(unclean)} must be fenced before resources can be recovered elsewhere"
     yield from _waits(reading, scores, name)
 
 
@@ -148,10 +151,13 @@ def _waits(reading: Reading, scores: Scores, name: str) -> Iterator[str]:
         if pair.any_of:
             any_of.setdefault(pair.any_of, []).append(pair.other)
         elif not _runs(reading, scores, pair.other):
-            yield f"it needs {pair.other}, which runs nowhere ({pair.id})"
+            yield f"it needs {pair.other}, which is not running ({pair.id})"
     for identity, bases in any_of.items():
         if not any(_runs(reading, scores, base) for base in bases):
-            yield f"it starts after one of {', '.join(bases)}, and none of them runs ({identity})"
+            yield (
+                f"it starts after one of {', '.join(bases)}, but none of them is running "
+                f"({identity})"
+            )
 
 
 def _runs(reading: Reading, scores: Scores, name: str) -> bool:
@@ -159,7 +165,7 @@ def _runs(reading: Reading, scores: Scores, name: str) -> bool:
 
 
 def _set_by(by: str, name: str) -> str:
-    return "" if by == name else f", by {by}"
+    return "" if by == name else f", set by {by}"
 
 
 def _is_true(value: str) -> bool:

@@ -56,8 +56,8 @@ def _state(scores: Scores, node: str) -> Iterator[str]:
         ("unclean", "the node must be fenced first"),
         ("pending", "the node is joining"),
         ("standby", "the node is in standby"),
-        ("standby_onfail", "the node is in standby, since something failed there"),
-        ("maintenance", "the node is in maintenance"),
+        ("standby_onfail", "the node is in standby after a resource failure"),
+        ("maintenance", "the node is in maintenance mode"),
         ("shutdown", "the node is shutting down"),
     ):
         if flags.get(flag):
@@ -70,15 +70,15 @@ def _bans(reading: Reading, name: str, node: str) -> Iterator[str]:
             yield _ban(wish, name)
     allowed = any(wish.score >= 0 for wish in reading.wishes(name, node))
     if reading.option("symmetric-cluster") == "false" and not allowed:
-        yield "symmetric-cluster is false, and no location allows it there"
+        yield "symmetric-cluster is false, and no location constraint allows the node"
 
 
 def _ban(wish: Wish, name: str) -> str:
     if wish.id.startswith("cli-ban-"):
-        return f"an operator banned it from there ({wish.id}; {_CLEAR} {name} lifts it)"
+        return f"an operator banned it from the node ({wish.id}; undo with {_CLEAR} {name})"
     if wish.id.startswith("cli-prefer-"):
-        return f"an operator moved it elsewhere ({wish.id}; {_CLEAR} {name} ends that)"
-    return f"it is ruled out there ({wish.id})"
+        return f"an operator moved it elsewhere ({wish.id}; undo with {_CLEAR} {name})"
+    return f"a location constraint excludes the node ({wish.id})"
 
 
 def _failures(reading: Reading, name: str, node: str) -> Iterator[str]:
@@ -87,13 +87,13 @@ def _failures(reading: Reading, name: str, node: str) -> Iterator[str]:
     if not count or not threshold or count < threshold:
         return
     failure = reading.failure(name, node)
-    often = "for good" if count >= INFINITY else f"{count} times"
+    often = "fatally" if count >= INFINITY else f"{count} times"
     reason = f" ({failure})" if failure else ""
     end = reading.meta(name, "failure-timeout")[0]
     until = f"for {end}, or until" if end and end != "0" else "until"
     limit = "" if threshold >= INFINITY else f", migration-threshold is {threshold}"
     clean = f"crm_resource --cleanup --resource {name} --node {node}"
-    yield f"{name} failed there {often}{reason}{limit}: not tried again {until} {clean}"
+    yield f"{name} failed there {often}{reason}{limit}: no retry {until} you run {clean}"
 
 
 def _missing(reading: Reading, scores: Scores, name: str, node: str) -> Iterator[str]:
@@ -109,7 +109,7 @@ def _missing(reading: Reading, scores: Scores, name: str, node: str) -> Iterator
                 because = f": {reasons}" if reasons else ""
                 yield f"{pair.other} is not started there ({pair.id}){because}"
         elif pair.score <= -INFINITY and _is_there(reading, scores, pair.other, node):
-            yield f"{pair.other} is there, and they are kept apart ({pair.id})"
+            yield f"it must not share the node with {pair.other} ({pair.id})"
 
 
 def _colocations_of(reading: Reading, name: str) -> Iterator[Pair]:
@@ -135,8 +135,8 @@ def _room(reading: Reading, scores: Scores, name: str, node: str) -> Iterator[st
     for attribute, needed in reading.utilization(name).items():
         if left.get(attribute, 0) < needed:
             yield (
-                f"there is no room: it needs {attribute} {needed},"
-                f" {left.get(attribute, 0)} of {has.get(attribute, 0)} are left"
+                f"not enough capacity: it needs {attribute} {needed}, but "
+                f"{left.get(attribute, 0)} of {has.get(attribute, 0)} are free"
             )
 
 
@@ -144,14 +144,14 @@ def _wishes(reading: Reading, scores: Scores, name: str, node: str) -> Iterator[
     """Yield what counts with a finite score, or draws it there."""
     stick = number(reading.meta(name, "resource-stickiness")[0])
     if stick and node in scores.now.get(name, ()):
-        yield f"it runs there already, and stays (resource-stickiness {score_text(stick)})"
+        yield f"it prefers its current node (resource-stickiness {score_text(stick)})"
     for wish in reading.wishes(name, node):
         if wish.score > -INFINITY and wish.score:
             yield _wish(wish, name)
     for pair in _colocations_of(reading, name):
         if 0 < abs(pair.score) < INFINITY and _is_there(reading, scores, pair.other, node):
-            verb = "drawn to" if pair.score > 0 else "kept away from"
-            yield f"it is {verb} {pair.other}, which is there ({pair.id}, {pair.score})"
+            verb = "prefers to run with" if pair.score > 0 else "avoids"
+            yield f"it {verb} {pair.other}, which is there ({pair.id}, {pair.score})"
     count = reading.failcount(name, node)
     if count and not any(_failures(reading, name, node)):
         yield f"it failed there {count} times"
@@ -159,6 +159,6 @@ def _wishes(reading: Reading, scores: Scores, name: str, node: str) -> Iterator[
 
 def _wish(wish: Wish, name: str) -> str:
     if wish.id.startswith("cli-prefer-"):
-        return f"an operator moved it there ({wish.id}; {_CLEAR} {name} ends that)"
+        return f"an operator moved it there ({wish.id}; undo with {_CLEAR} {name})"
     verb = "prefers" if wish.score > 0 else "avoids"
     return f"it {verb} the node ({wish.id}, {score_text(wish.score)})"

@@ -47,10 +47,10 @@ def joined(vm: str, answers: Answers) -> dict[str, Any]:
     silent = [name for name, answer in answers.items() if answer is None]
     parts = []
     for name in order:
-        head = "" if len(order) == 1 else f"{name} says:\n"
+        head = "" if len(order) == 1 else f"According to {name}:\n"
         parts.append(head + text(serialize.from_dict(Explanation, explained[name])))
     if silent:
-        parts.append(f"no answer: {', '.join(silent)}\n")
+        parts.append(f"no response: {', '.join(silent)}\n")
     explanations = [{**explained[name], "by": name} for name in order]
     return {"vm": vm, "text": "".join(parts), "explanations": explanations, "silent": silent}
 
@@ -82,7 +82,7 @@ def _wrap(sentence: str, first: str, indent: str) -> list[str]:
 
 def _unexplained_text(vm: str, answers: Answers) -> str:
     reasons = [
-        f"{name}: {'no answer' if answer is None else answer.get('error', 'no Pacemaker')}"
+        f"{name}: {'no response' if answer is None else answer.get('error', 'no Pacemaker')}"
         for name, answer in answers.items()
     ]
-    return f"nobody can explain {vm}: {'; '.join(reasons)}"
+    return f"cannot explain the placement of {vm}: {'; '.join(reasons)}"

@@ -122,7 +122,7 @@ def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[
     results = readable(proofs).values()
     if any(proof.cluster == fingerprint(spec) for proof in results):
         return ()
-    hint = f"{command(spec)}; with test=True it shows who would be interrupted"
+    hint = f"{command(spec)}; add test=True to see which VMs it would interrupt"
     code = "FAILOVER_UNPROVEN"
     if results:
         proof = max(results, key=lambda proof: proof.date)
@@ -130,10 +130,10 @@ def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[
         changed = [part for part in _PARTS if proof.parts.get(part, "") != now[part]]
         subject = f"{', '.join(changed)} in the pillar" if proof.parts else "the pillar"
         when = f" of {proof.date}" if proof.date else ""
-        text = f"the proof of a failover{when} is old: {subject} changed since"
+        text = f"the failover test{when} is out of date: {subject} changed since"
         return (Problem("", text, hint, code),)
     if spec.validate.failover and spec.vms:
-        return (Problem("", "no failover was ever proven", hint, code),)
+        return (Problem("", "failover has never been tested", hint, code),)
     return ()
 
 
@@ -142,17 +142,17 @@ def impact(spec: ClusterSpec, vm: str, running: Mapping[str, Sequence[str]]) -> 
     hosts = running.get(vm, ())
     if not hosts:
         return (
-            f"the host of {vm}, once that runs, is fenced: its power is cut, then it boots",
-            f"{vm} is away {_away(spec)}",
+            f"once {vm} runs, its host is fenced: it loses power and reboots",
+            f"{vm} is down {_away(spec)}",
         )
-    fenced = [f"{host} is fenced: its power is cut, then it boots" for host in hosts]
+    fenced = [f"{host} is fenced: it loses power and reboots" for host in hosts]
     away = [name for name, where in running.items() if set(where) & set(hosts)]
-    return (*fenced, *(f"{name} is away {_away(spec)}" for name in away))
+    return (*fenced, *(f"{name} is down {_away(spec)}" for name in away))
 
 
 def _away(spec: ClusterSpec) -> str:
     """Return how long a VM is away whose host is fenced on purpose."""
     derived = timeouts.derive(spec)
     certain = derived.msgwait or derived.watchdog_fencing
-    length = f"about {certain // 1000} s" if certain else "as long as its fencing device takes"
-    return f"{length}, and until it has booted on another node"
+    length = f"about {certain // 1000} s" if certain else "as long as fencing takes"
+    return f"for {length}, plus its boot time on another node"

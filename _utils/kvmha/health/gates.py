@@ -44,7 +44,7 @@ GATES = {
     "disks": Gate(
         ("answers", "disks"),
         lambda deadlines: deadlines.answer,
-        "every shared disk to be on every node",
+        "every shared disk to be visible on every node",
     ),
     "quorate": Gate(
         _MEMBERS,
@@ -54,12 +54,12 @@ GATES = {
     "fencing": Gate(
         _FENCING,
         lambda deadlines: deadlines.resources,
-        "the fencing resource to run and every node to be known to the SBD disks",
+        "the fencing resource to run and every node to have a slot on the SBD disks",
     ),
     "storage": Gate(
         _STORAGE,
         lambda deadlines: deadlines.resources,
-        "every filesystem to be mounted on every node, and to answer",
+        "every filesystem to be mounted and responding on every node",
     ),
     "vms": Gate(
         _VMS,
@@ -84,4 +84,4 @@ def gate(name: str) -> Gate:
     try:
         return GATES[name]
     except KeyError:
-        raise KvmhaError(f"there is no gate {name!r}", hint=", ".join(GATES)) from None
+        raise KvmhaError(f"unknown check {name!r}", hint=", ".join(GATES)) from None

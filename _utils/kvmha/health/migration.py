@@ -53,7 +53,7 @@ def table(spec: ClusterSpec, observations: Observations) -> list[str]:
     """Return the matrix as lines of text, one for each VM, one column for each node."""
     rows = matrix(spec, observations)
     if not rows:
-        return ["no VM moves live (vms[].migrate)"]
+        return ["no VM uses live migration (vms[].migrate)"]
     facts = dict(answers.values(observations, _ASPECT))
     nodes = [node.name for node in spec.nodes]
     cells = [["vm", *nodes]]
@@ -81,13 +81,16 @@ def _missing(vm: Vm, node: str, facts: Mapping[str, Facts]) -> Iterator[str]:
     """Yield what ``node`` itself lacks: the XML, what it names, memory."""
     vm_facts = facts[node]["vms"][vm.name]
     if vm_facts["xml"] not in ("", "absent"):
-        yield f"its domain XML cannot be read: {vm_facts['xml']}"
+        yield f"cannot read the domain XML: {vm_facts['xml']}"
     elif vm_facts["xml"] and _anywhere(vm, facts, lambda view: view["xml"] == ""):
-        yield "its domain XML is not there (hint: is the filesystem mounted? see: crm_mon -1r)"
+        yield (
+            "the domain XML is missing (hint: check with crm_mon -1r that the filesystem is "
+            "mounted)"
+        )
     for path, there in vm_facts["disks"].items():
         # What is nowhere is still to be made.
         if not there and _anywhere(vm, facts, lambda view, path=path: view["disks"].get(path)):
-            yield f"its disk {path} is not there (hint: is it mounted, is the LUN mapped?)"
+            yield f"disk {path} is missing (hint: check the mount or the LUN mapping)"
     for kind, hint in _NAMED.items():
         for name, there in vm_facts[f"{kind}s"].items():
             if not there:
@@ -95,15 +98,15 @@ def _missing(vm: Vm, node: str, facts: Mapping[str, Facts]) -> Iterator[str]:
     free = facts[node]["memory"]
     if not vm_facts["runs"] and free and vm.memory > free:
         yield (
-            f"needs {size(vm.memory)} of memory, free are {rounded_size(free)}"
-            f" (hint: move or shrink other VMs, or vms[].avoid: [{node}])"
+            f"needs {size(vm.memory)} of memory, but only {rounded_size(free)} are free (hint: "
+            f"move or shrink other VMs, or set vms[].avoid: [{node}])"
         )
 
 
 _NAMED = {
-    "bridge": "make it as on the other nodes, see: ip link",
-    "network": "virsh net-start, or params start_resources",
-    "pool": "virsh pool-start, or params start_resources",
+    "bridge": "create it as on the other nodes; see: ip link",
+    "network": "run virsh net-start, or set start_resources in params",
+    "pool": "run virsh pool-start, or set start_resources in params",
 }
 
 
@@ -115,9 +118,9 @@ def _cpu(vm: Vm, node: str, facts: Mapping[str, Facts]) -> Iterator[str]:
         return
     cpu = facts[node]["cpus"].get(vm_facts["virttype"], {})
     if "error" in cpu:
-        yield f"its CPUs are not known: {cpu['error']}"
+        yield f"cannot determine the host's CPU models: {cpu['error']}"
     elif mode == "custom" and model and model not in cpu["models"]:
-        yield f"its processor cannot be the model {model} (hint: name an older one)"
+        yield f"the host does not support CPU model {model} (hint: specify an older model)"
     elif mode != "custom":
         yield from _host_cpu(vm, node, facts, mode)
 
@@ -133,11 +136,13 @@ def _host_cpu(vm: Vm, node: str, facts: Mapping[str, Facts], mode: str) -> Itera
         exact = mode == "host-passthrough" and other_cpu["host_model"] != cpu["host_model"]
         if lacks or exact:
             difference = (
-                f"lacks {', '.join(lacks)}" if lacks else f"is of the model {cpu['host_model']}"
+                f"lacks {', '.join(lacks)}"
+                if lacks
+                else f"is a different model, {cpu['host_model']}"
             )
             yield (
-                f"with {mode}, as {other} has it, its processor {difference}"
-                " (hint: name a CPU model that all nodes have)"
+                f"cannot migrate from {other} with {mode}: this host's CPU {difference} (hint: "
+                "specify a CPU model that all nodes support)"
             )
 
 
@@ -146,7 +151,7 @@ def _unreachable(vm: Vm, node: str, facts: Mapping[str, Facts]) -> Iterator[str]
     for other, node_facts in facts.items():
         reason = node_facts["peers"].get(node)
         if reason and other not in vm.avoid:
-            yield f"{other} cannot send it there: {reason}"
+            yield f"cannot migrate from {other}: {reason}"
 
 
 def _anywhere(vm: Vm, facts: Mapping[str, Facts], holds: Any) -> bool:

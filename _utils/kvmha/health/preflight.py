@@ -44,7 +44,9 @@ def check(
 def notes(spec: ClusterSpec, observations: Mapping[str, Mapping[str, Any] | None]) -> list[str]:
     """Return what is worth to know before starting, and speaks not against it."""
     facts = _valid(observations)
-    gone = [f"{node}: has no {path}, as SBD lives without" for node, path in spared(spec, facts)]
+    gone = [
+        f"{node}: has no {path}; SBD keeps working without it" for node, path in spared(spec, facts)
+    ]
     return [
         *(str(warning) for warning in warnings(spec)),
         *sorted(gone),
@@ -57,7 +59,7 @@ def notes(spec: ClusterSpec, observations: Mapping[str, Mapping[str, Any] | None
 def in_use(observations: Mapping[str, Mapping[str, Any] | None]) -> list[str]:
     """Return what shows that hosts were in use before the run: something may be in production."""
     facts = _valid(observations)
-    unknown = [f"{node}: it is not known" for node in observations if node not in facts]
+    unknown = [f"{node}: state unknown" for node in observations if node not in facts]
     return unknown + [
         f"{node}: {line}" for node, node_facts in facts.items() for line in node_facts["in_use"]
     ]
@@ -79,24 +81,24 @@ def _memory(facts: Mapping[str, Facts]) -> dict[str, int]:
 
 def _version(_spec: ClusterSpec, node: Node, facts: Facts) -> Iterator[str]:
     if facts["version"] != kvmha.__version__:
-        hint = "salt-run saltutil.sync_all, and upgrade what was installed by pip"
+        hint = "run salt-run saltutil.sync_all, and upgrade any copy installed with pip"
         if is_managed_server():
             hint = f"salt {node.minion_id} saltutil.sync_all, then restart its minion"
-        yield f"has kvmha {facts['version']}, the master {kvmha.__version__} (hint: {hint})"
+        yield f"has kvmha {facts['version']}, but the master has {kvmha.__version__} (hint: {hint})"
 
 
 def _hostname(_spec: ClusterSpec, node: Node, facts: Facts) -> Iterator[str]:
     if facts["hostname"] != node.name:
         yield (
-            f"calls itself {facts['hostname']} (hint: nodes[].name must be what `uname -n` prints"
-            " there; Pacemaker knows nodes by it)"
+            f"the host name is {facts['hostname']} (hint: set nodes[].name to the output of "
+            "`uname -n`, which Pacemaker uses as the node name)"
         )
 
 
 def _addresses(_spec: ClusterSpec, node: Node, facts: Facts) -> Iterator[str]:
     for number, address in enumerate(node.links):
         if address not in facts["addresses"]:
-            yield f"has no address {address}, that of link {number} (hint: see `ip address`)"
+            yield f"has no address {address} for link {number} (hint: see `ip address`)"
 
 
 def _watchdog(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
@@ -105,14 +107,14 @@ def _watchdog(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
         return
     if users := facts.get("watchdog_users"):
         yield (
-            f"{sbd.watchdog_device} is in use by {', '.join(users)} (hint: SBD wants it for"
-            " itself; switch that program's watchdog off (corosync: resources.watchdog_device,"
-            " systemd: RuntimeWatchdogSec), or name another in fencing.sbd.watchdog_device)"
+            f"{sbd.watchdog_device} is in use by {', '.join(users)} (hint: SBD needs exclusive "
+            "access; disable that program's watchdog (corosync: resources.watchdog_device, "
+            "systemd: RuntimeWatchdogSec), or change fencing.sbd.watchdog_device)"
         )
     if where := facts.get("watchdog_denied"):
         yield (
-            f"{sbd.watchdog_module} would not be loaded at boot: {where} forbids it (hint: take"
-            " it out there, or name another in fencing.sbd.watchdog_module)"
+            f"{sbd.watchdog_module} would not be loaded at boot: {where} blocks it (hint: remove "
+            "that entry, or change fencing.sbd.watchdog_module)"
         )
     if facts["watchdog"]:
         return
@@ -123,9 +125,8 @@ def _watchdog(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
         )
     elif not facts.get("watchdog_module", True):
         yield (
-            f"has no {sbd.watchdog_device}, and its kernel no module {sbd.watchdog_module}"
-            " (hint: install the kernel's package that carries it, or name another in"
-            " fencing.sbd.watchdog_module)"
+            f"has no {sbd.watchdog_device} and no kernel module {sbd.watchdog_module} (hint: "
+            "install the package that provides the module, or change fencing.sbd.watchdog_module)"
         )
 
 
@@ -133,14 +134,17 @@ def _kvm(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
     names = [vm.name for vm in spec.vms if vm.type == "kvm"]
     if names and not facts["kvm"]:
         yield (
-            f"has no /dev/kvm, which {', '.join(names)} need (hint: switch virtualisation on in"
-            " its firmware; vms[].type: qemu emulates, slowly)"
+            f"has no /dev/kvm, required by {', '.join(names)} (hint: enable virtualisation in the "
+            "firmware, or set vms[].type: qemu for slow emulation)"
         )
 
 
 def _adopted(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
     if spec.as_found and not facts["in_use"]:
-        yield f"is new, and would lack: {', '.join(spec.as_found)} (hint: empty as_found first)"
+        yield (
+            f"is a new node and would not be configured with: {', '.join(spec.as_found)} (hint: "
+            "empty as_found first)"
+        )
 
 
 def _refused(_spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
@@ -167,7 +171,7 @@ def _corosync(spec: ClusterSpec, facts: Mapping[str, Facts]) -> list[Problem]:
     }
     if len(set(versions.values())) > 1:
         listed = ", ".join(f"{node} has {version}" for node, version in versions.items())
-        hint = "upgrade all nodes, with the cluster stopped"
+        hint = "stop the cluster and upgrade all nodes"
         return [Problem("", f"corosync 2 and 3 cannot form one cluster: {listed}", hint)]
     return [
         Problem("", str(problem))
@@ -185,8 +189,8 @@ def _locks(spec: ClusterSpec, facts: Mapping[str, Facts]) -> list[Problem]:
     is_new = not running and speaks.get(spec.nodes[0].name) and initial(spec)
     if "sctp" not in running and not is_new:
         return []
-    hint = "`modprobe sctp` there says why: its package is missing, or /etc/modprobe.d forbids it"
-    text = "its kernel has no SCTP, by which DLM uses all links"
+    hint = "run `modprobe sctp` there: the module is not installed, or /etc/modprobe.d blocks it"
+    text = "the kernel has no SCTP, which DLM needs to use several links"
     return [Problem(node, text, hint) for node, can in speaks.items() if not can]
 
 
@@ -199,8 +203,8 @@ def _clocks(spec: ClusterSpec, facts: Mapping[str, Facts], window: float) -> lis
     if apart * 1000 <= spec.time.max_skew:
         return []
     allowed = duration(spec.time.max_skew)
-    text = f"{slow} is at least {apart:.0f} s behind {fast}, allowed are {allowed}"
-    return [Problem("clocks", text, "set time.servers, or mend the clock")]
+    text = f"{slow} is at least {apart:.0f} s behind {fast}; the limit is {allowed}"
+    return [Problem("clocks", text, "set time.servers, or correct the clock")]
 
 
 def _pending_disks(spec: ClusterSpec, facts: Mapping[str, Facts]) -> Iterator[str]:
@@ -209,6 +213,6 @@ def _pending_disks(spec: ClusterSpec, facts: Mapping[str, Facts]) -> Iterator[st
         if paths and node_facts.get("pending"):
             waits = ", ".join(node_facts["pending"])
             yield (
-                f"{node}: {', '.join(paths)}: not there yet; looked for again after"
-                f" configuration, which brings {waits}"
+                f"{node}: {', '.join(paths)}: not found yet; checked again after configuring "
+                f"{waits}"
             )

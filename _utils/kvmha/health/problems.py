@@ -88,7 +88,11 @@ def notes(status: Status) -> tuple[Problem, ...]:
         for device in devices
     }
     unproven = [
-        Problem("", f"{device} was never seen to fence {', '.join(nodes)}", code="FENCING_UNPROVEN")
+        Problem(
+            "",
+            f"no record that {device} has ever fenced {', '.join(nodes)}",
+            code="FENCING_UNPROVEN",
+        )
         for device, nodes in never.items()
         if nodes
     ]
@@ -100,8 +104,8 @@ def _locks_on_one_link(status: Status) -> Iterator[Problem]:
     several = any(link.number for link in status.links)
     names = [node.name for node in status.snapshot.nodes if node.locks_over == "tcp"]
     if several and names:
-        text = "DLM speaks TCP, over link 0 alone: without that link shared storage stands still"
-        hint = "docs/how-to/filesystems.md has the way to SCTP"
+        text = "DLM uses TCP on link 0 only: shared storage hangs if that link fails"
+        hint = "switch to SCTP: see docs/how-to/filesystems.md"
         yield Problem("", text, hint, "LOCKS_ON_ONE_LINK")
 
 
@@ -116,6 +120,6 @@ def _unobserved(
             known |= {"heartbeats", "moves", "proofs", "test files"}  # read from there
         for subject, reason in node.errors.items():
             if subject not in known and (needs is None or subject in needs):
-                what = "nothing" if subject == EVERYTHING else subject
-                text = f"{what} can be seen" if subject == EVERYTHING else f"{what} cannot be seen"
+                what = "the node" if subject == EVERYTHING else subject
+                text = f"cannot check {what}"
                 yield Problem(node.name, f"{text}: {short(reason, 200)}", code="UNOBSERVED")

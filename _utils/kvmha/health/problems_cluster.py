@@ -18,7 +18,7 @@ def silent(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the nodes that do not answer."""
     names = [node.name for node in status.snapshot.nodes if not node.answered]
     if names:
-        yield Problem(", ".join(names), "no answer over Salt", code="NODE_SILENT")
+        yield Problem(", ".join(names), "no response over Salt", code="NODE_SILENT")
 
 
 def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -26,8 +26,8 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     nodes = status.snapshot.nodes
     for node in nodes:
         if node.answered and not (node.corosync or node.held or node.is_unobserved("corosync")):
-            hint = "journalctl -b -u corosync -u sbd there"
-            yield Problem(node.name, "corosync does not run", hint, "COROSYNC_STOPPED")
+            hint = "run journalctl -b -u corosync -u sbd on the node"
+            yield Problem(node.name, "corosync is not running", hint, "COROSYNC_STOPPED")
     if len(status.partitions) > 1:
         yield _partitioned(status.partitions)
     else:
@@ -35,24 +35,24 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         away = [node.name for node in spec.nodes if node.name not in members]
         away = [name for name in away if not status.snapshot.reason_of(name)]
         if away and members:
-            yield Problem(", ".join(away), "no member of the cluster", code="NODE_AWAY")
+            yield Problem(", ".join(away), "not a member of the cluster", code="NODE_AWAY")
     for node in nodes:
         if node.corosync and not node.quorate:
             yield Problem(node.name, status.quorum[node.name], code="NO_QUORUM")
         has_all = len(node.members) == len(spec.nodes)
         if spec.corosync.quorum.device.model and has_all and node.votes < node.expected_votes:
             hint = (
-                "corosync-qdevice-tool -s there; is TCP 5403 of the qnetd server open, and tls the"
-                " same?"
+                "run corosync-qdevice-tool -s on the node; check that TCP port 5403 of the qnetd "
+                "server is open and that tls matches"
             )
-            yield Problem(node.name, "sees no vote of the qdevice", hint, "QDEVICE_SILENT")
+            yield Problem(node.name, "gets no vote from the qdevice", hint, "QDEVICE_SILENT")
 
 
 def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the members that the pillar does not have: they may run VMs, and have old votes."""
     members = {name for node in status.snapshot.nodes for name in node.members}
     for name in sorted(members - {node.name for node in spec.nodes}):
-        text = "still runs in the cluster, but is not in nodes any more"
+        text = "is still a cluster member, but no longer listed in nodes"
         yield Problem(name, text, "salt-run kvmha.plan shows its removal", "NODE_UNLISTED")
 
 
@@ -68,7 +68,7 @@ def erased(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for node in status.snapshot.trusted:
         orphans = {name for name, states in node.troubles.items() if "orphaned" in states}
         if orphans and orphans == set(node.resources):
-            text = "the CIB has no resources, and Pacemaker stops all that ran: was it erased?"
+            text = "the CIB has no resources and may have been erased: Pacemaker stops all of them"
             yield Problem("", text, "docs/how-to/backup.md#the-cib-was-erased", "CIB_ERASED")
 
 
@@ -76,9 +76,9 @@ def _partitioned(partitions: tuple[Partition, ...]) -> Problem:
     listed = " | ".join(map(cluster_text, partitions))
     names = [name for part in partitions for name in part.members]
     if len(names) != len(set(names)):
-        text = f"{len(partitions)} memberships overlap: corosync is forming one anew: {listed}"
+        text = f"{len(partitions)} memberships overlap while corosync forms a new one: {listed}"
         return Problem("", text, code="MEMBERSHIP_FORMING")
-    hint = "do the links carry UDP 5405 both ways, and is the authkey the same?"
+    hint = "check that the links pass UDP port 5405 both ways and that the authkeys match"
     return Problem("", f"{len(partitions)} partitions: {listed}", hint, "PARTITIONED")
 
 
@@ -96,7 +96,7 @@ def pacemaker(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             continue
         if not node.pacemaker:
             if not node.is_unobserved("pacemaker"):
-                yield Problem(node.name, "Pacemaker does not run", code="PACEMAKER_STOPPED")
+                yield Problem(node.name, "Pacemaker is not running", code="PACEMAKER_STOPPED")
         elif not node.dc:
             yield Problem(node.name, "Pacemaker has no DC", code="NO_DC")
     for part in status.partitions:
@@ -109,7 +109,7 @@ def pacemaker(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         yield from _flagged(node, "pending", "NODE_PENDING")
         away = [name for name in node.members if _is_offline(status, node, name)]
         if away:
-            text = f"{', '.join(away)} offline in Pacemaker, says {node.name}"
+            text = f"{', '.join(away)} offline in Pacemaker, reported by {node.name}"
             yield Problem("", text, code="NODE_OFFLINE")
 
 
@@ -122,7 +122,7 @@ def _is_offline(status: Status, observer: ObservedNode, name: str) -> bool:
 def _flagged(node: ObservedNode, flag: str, code: str) -> Iterator[Problem]:
     names = [name for name, flags in node.flags.items() if flag in flags]
     if names:
-        yield Problem("", f"{', '.join(names)} {flag}, says {node.name}", code=code)
+        yield Problem("", f"{', '.join(names)} {flag}, reported by {node.name}", code=code)
 
 
 def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -135,7 +135,7 @@ def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem("", f"ring {link.number} has a fault on {first}", code="LINK_DOWN")
         elif any({first, second} <= set(part.members) for part in status.partitions):
             says = ", ".join(link.broken)
-            text = f"link {link.number} between {first} and {second} is down, says {says}"
+            text = f"link {link.number} between {first} and {second} is down, reported by {says}"
             yield Problem("", text, code="LINK_DOWN")
 
 
@@ -144,20 +144,20 @@ def fencing(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for node in status.snapshot.trusted:
         names = ("stonith_enabled", "fencing_enabled")  # until, and since Pacemaker 3.0.2
         if any(node.options.get(name) is False for name in names):
-            yield Problem("", "fencing is turned off", "stonith-enabled", "FENCING_OFF")
+            yield Problem("", "fencing is disabled", "stonith-enabled", "FENCING_OFF")
         yield from _flagged(node, "unclean", "NODE_UNCLEAN")
     if any(node.pacemaker for node in status.snapshot.nodes):
         for device in status.devices:
             if not device.nodes:
-                text = f"fencing device {device.resource} is active nowhere"
+                text = f"fencing device {device.resource} is not active on any node"
                 yield Problem("", text, code="FENCING_DEVICE_DOWN")
     for node in status.snapshot.nodes:
         if node.corosync and node.sbd is False:
-            hint = "journalctl -b -u sbd there"
-            yield Problem(node.name, "sbd does not run", hint, "SBD_STOPPED")
+            hint = "run journalctl -b -u sbd on the node"
+            yield Problem(node.name, "sbd is not running", hint, "SBD_STOPPED")
         if _is_lost(spec, node):
             yield from _unreadable(spec, node)
-            text = f"{node.name} can fence nobody over SBD: too few of its disks are left"
+            text = f"{node.name} cannot fence with SBD: too few SBD disks are readable"
             yield Problem("", text, code="SBD_DISKS_LOST")
         yield from _slots(node, {other.name for other in status.snapshot.nodes})
 
@@ -199,7 +199,7 @@ def _slots(node: ObservedNode, judged: set[str]) -> Iterator[Problem]:
             yield Problem("", text, code="SBD_SLOT_MISSING")
         for name, message in slots.items():
             if message != "clear" and name in judged:
-                text = f"SBD slot of {name} on {disk} says {message}"
+                text = f"SBD slot of {name} on {disk} holds the message {message}"
                 yield Problem("", text, code="SBD_MESSAGE")
 
 
@@ -215,7 +215,7 @@ def files(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem(", ".join(missing), f"has no {path}", "run a highstate", "CONFIG_DIFFERS")
         elif len(set(by_node.values())) > 1:
             listed = ", ".join(f"{name} {digest[:12]}" for name, digest in by_node.items())
-            text = f"{path} is not the same everywhere: {listed}"
+            text = f"{path} differs between nodes: {listed}"
             yield Problem("", text, "run a highstate", "CONFIG_DIFFERS")
 
 
@@ -230,4 +230,4 @@ def faults(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 def drift(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the parts of nodes that are not as the pillar says, where they were compared."""
     for where in status.drift:
-        yield Problem("", f"{where} is not as the pillar says", code="DRIFT")
+        yield Problem("", f"{where} differs from the pillar", code="DRIFT")

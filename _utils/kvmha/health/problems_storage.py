@@ -46,7 +46,7 @@ def storage(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for node in status.snapshot.nodes:
         for mount, reason in node.failing_mounts.items():
             text = f"filesystem {mount}: {short(reason, 200)}"
-            yield Problem(node.name, text, "see dmesg and dlm_tool ls there", "STORAGE_DOWN")
+            yield Problem(node.name, text, "run dmesg and dlm_tool ls on the node", "STORAGE_DOWN")
     up = {
         node.name
         for node in status.snapshot.nodes
@@ -74,10 +74,10 @@ def _single(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         resource = f"fs-{kinds[store.name].name}"
         label, hint = f"{store.name} ({store.kind})", f"see crm_mon -1r for {resource}"
         if len(store.nodes) > 1:
-            text = f"{label} IS MOUNTED ON {' AND '.join(store.nodes)}: its files are in danger"
-            yield Problem("", text, "unmount all but one at once", "MOUNTED_TWICE")
+            text = f"{label} IS MOUNTED ON {' AND '.join(store.nodes)}: risk of data corruption"
+            yield Problem("", text, "immediately unmount it on all nodes but one", "MOUNTED_TWICE")
         elif not store.nodes and is_seen and not status.snapshot.is_stopped(resource):
-            yield Problem("", f"{label} is mounted nowhere", hint, "NOT_MOUNTED")
+            yield Problem("", f"{label} is not mounted on any node", hint, "NOT_MOUNTED")
 
 
 def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Problem]:
@@ -95,7 +95,7 @@ def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Pr
             text = f"volume {volume.name} is not active on {away}"
         elif not volume.shared and len(active) != 1:
             where = f"on {', '.join(active)}" if active else "nowhere"
-            text = f"volume {volume.name} is active {where}, not on one node"
+            text = f"volume {volume.name} is active {where}; expected exactly one node"
         else:
             continue
         yield Problem("", text, f"see crm_mon -1r for {resource}", "VOLUME_INACTIVE")
@@ -111,6 +111,6 @@ def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             if read != writer.test_files[name].get(writer.name):
                 text = f"{name} lacks the file that {writer.name} wrote"
                 if read:
-                    text = f"{name} shows other content than {writer.name} wrote"
-                hint = f"see dmesg of both for dlm and {name}"
+                    text = f"the test file on {name} differs from what {writer.name} wrote"
+                hint = f"check dmesg on both nodes for dlm and {name}"
                 yield Problem(reader.name, text, hint, "STORAGE_INCOHERENT")

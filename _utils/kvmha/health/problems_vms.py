@@ -21,8 +21,8 @@ def twice(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield what runs in two places at once: the worst that can be."""
     for vm in status.vms:
         if len(vm.nodes) > 1:
-            text = f"{vm.name} RUNS ON {' AND '.join(vm.nodes)}: its disks are in danger"
-            hint = "destroy all but one at once, with virsh destroy"
+            text = f"{vm.name} RUNS ON {' AND '.join(vm.nodes)}: risk of data corruption"
+            hint = "immediately run virsh destroy on all hosts but one"
             yield Problem("", text, hint, "VM_TWICE")
     for place in status.addresses:
         if len(place.nodes) > 1:
@@ -43,7 +43,7 @@ def places(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             continue
         label = f"address {place.address}" if place.address else place.name
         if not any(place.resource in node.resources for node in status.snapshot.nodes):
-            outside = f", and is {_on(place.nodes)} without it" if place.nodes else ""
+            outside = f", but is active {_on(place.nodes)}" if place.nodes else ""
             text = f"{label} is not in the cluster yet{outside}"
             yield Problem("", text, "salt-run kvmha.plan shows what is missing", NOT_DEPLOYED)
         elif not place.nodes and not place.believed:
@@ -51,16 +51,20 @@ def places(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                 subject = place.resource if place.address else place.name
                 code = "ADDRESS_DOWN" if place.address else "VM_DOWN"
                 hint = f"salt-run kvmha.explain {subject}"
-                yield Problem("", f"{label} runs nowhere", hint, code)
+                yield Problem("", f"{label} is not running", hint, code)
         elif set(place.nodes) != set(place.believed):
-            text = f"{label} is {_on(place.nodes)}, but Pacemaker has it {_on(place.believed)}"
+            text = f"{label} is {_on(place.nodes)}, but Pacemaker reports it {_on(place.believed)}"
             yield Problem("", text, code="MISPLACED")
         elif not place.address and place.name in status.snapshot.node(place.nodes[0]).moving:
-            text = f"a disk of {label} is being moved: do not migrate or resume it"
-            yield Problem("", text, "if that was cut short: salt-run kvmha.deploy", "DISK_MOVING")
+            text = f"a disk of {label} is being moved: do not migrate or resume the VM"
+            yield Problem(
+                "", text, "if the move was interrupted, run salt-run kvmha.deploy", "DISK_MOVING"
+            )
         elif not place.address and place.nodes == status.snapshot.paused(place.name):
             text = f"{label} is paused on {place.nodes[0]}"
-            hint = f"virsh resume {place.name} there; if it pauses again, is its disk full?"
+            hint = (
+                f"run virsh resume {place.name} there; if it pauses again, check for full storage"
+            )
             yield Problem("", text, hint, "VM_PAUSED")
 
 
@@ -86,34 +90,34 @@ def resources(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     outlooks = _outlooks(status)
     for failure in status.failures:
         name, outlook = outlooks.get(failure, ("", ACTION_FAILED))
-        hint = f"mend the cause, then crm_resource --cleanup{f' --resource {name}' if name else ''}"
+        hint = f"fix the cause, then crm_resource --cleanup{f' --resource {name}' if name else ''}"
         if outlook == ACTION_FAILED:
             yield Problem("", f"failed: {failure}", hint, ACTION_FAILED)
         elif outlook == GIVEN_UP:
             hosts = ", ".join(status.snapshot.active_on(name))
-            limit = f"it runs on {hosts}, and may run nowhere else"
-            end = limit if hosts else "it is not tried again"
+            limit = f"it runs on {hosts}, but cannot fail over"
+            end = limit if hosts else "Pacemaker will not retry"
             yield Problem("", f"failed: {failure}; {end}", hint, GIVEN_UP)
 
 
 def past_failures(status: Status) -> Iterator[Problem]:
     """Yield what has failed once and runs well by now: Pacemaker goes on listing it."""
     notes = {
-        FAILED_BEFORE: ("but failed before", "clear that"),
-        KEPT_OFF: ("but is kept off the node where it failed", "let it return"),
+        FAILED_BEFORE: ("but failed earlier", "clear the failure"),
+        KEPT_OFF: ("but is banned from the node where it failed", "lift the ban"),
     }
     for failure, (name, outlook) in _outlooks(status).items():
         if outlook in notes:
             text, purpose = notes[outlook]
-            hint = f"{purpose} on a node: crm_resource --cleanup --resource {name}"
-            yield Problem("", f"{name} runs well, {text}: {failure}", hint, outlook)
+            hint = f"to {purpose}, run on a node: crm_resource --cleanup --resource {name}"
+            yield Problem("", f"{name} is running, {text}: {failure}", hint, outlook)
 
 
 def unlisted(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the VMs that run though the pillar does not have them."""
     for vm, hosts in snapshot.places.items():
         if all(vm != other.name for other in (*spec.vms, *spec.former_vms)):
-            text = f"{vm} runs {_on(hosts)}, and is not in the pillar"
+            text = f"{vm} runs {_on(hosts)}, but is not in the pillar"
             is_managed = snapshot.active_on(f"vm-{vm}")
             page = "changes.md#remove-a-vm" if is_managed else "adopt-vm.md"
             yield Problem("", text, f"docs/how-to/{page}", code="VM_UNLISTED")
@@ -123,7 +127,7 @@ def restarts_pending(status: Status) -> Iterator[Problem]:
     """Yield the VMs that run with less than is written for them."""
     for node in status.snapshot.nodes:
         for vm, changes in node.pending.items():
-            text = f"restart pending: {vm} takes at its next start: {', '.join(changes)}"
+            text = f"restart pending: the next start of {vm} applies: {', '.join(changes)}"
             hint = restart_command(vm)
             yield Problem("", text, hint, "RESTART_PENDING")
 
@@ -142,5 +146,7 @@ def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Pro
     for vm in spec.vms:
         last, beat = before.heartbeat(vm.name) or 0, now.heartbeat(vm.name)
         if (beat is None or beat <= last) and not now.is_stopped(f"vm-{vm.name}"):
-            told = "nothing" if beat is None else beat
-            yield Problem(vm.name, f"its heartbeat stands at {told}", code="NO_HEARTBEAT")
+            told = "none" if beat is None else beat
+            yield Problem(
+                vm.name, f"the heartbeat is not advancing (last value: {told})", code="NO_HEARTBEAT"
+            )

@@ -18,12 +18,13 @@ from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.devices import of_kind, paths
 
 _NAMED = (
-    "No passwords or keys are in this report. Names of hosts and virtual machines, addresses and"
-    " disks are: anonymous=True replaces them."
+    "This report contains no passwords or keys. It does contain the names of hosts and VMs, "
+    "addresses and disks: use anonymous=True to replace them."
 )
 _REPLACED = (
-    "No passwords or keys are in this report, and names of hosts and virtual machines, addresses"
-    " and disks are replaced. Read it before you send it: texts of your own are as you wrote them."
+    "This report contains no passwords or keys. The names of hosts and VMs, addresses and disks "
+    "have been replaced. Review it before you send it: free text, such as descriptions, is "
+    "unchanged."
 )
 _ADDRESS = re.compile(r"(?<![\w.:-])(?:\d+(?:\.\d+){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]*\w)(?![\w-])")
 _MAC = re.compile(r"(?:[0-9a-f]{2}:){5}[0-9a-f]{2}", re.IGNORECASE)
@@ -60,7 +61,7 @@ def text(
         "Problems": "\n".join(content.get("problems", ())),
         "Nodes": "\n".join(_nodes(content.get("nodes", {}))),
         "Pillar, without secrets": _yaml(content.get("pillar")),
-        "Derived from it": "\n".join(content.get("derived", ())),
+        "Derived values": "\n".join(content.get("derived", ())),
         "Plan: what a deployment would do": content.get("plan", ""),
         "Status": content.get("status", ""),
     }
@@ -80,7 +81,7 @@ def _nodes(answers: Mapping[str, Mapping[str, Any] | None]) -> Iterator[str]:
     }
     for node, answer in answers.items():
         if node not in versions:
-            yield f"{node}: {answer['error'] if answer else 'no answer'}"
+            yield f"{node}: {answer['error'] if answer else 'no response'}"
     rows = []
     for name in dict.fromkeys(name for answer in versions.values() for name in answer):
         by_version: dict[str, list[str]] = {}

@@ -23,8 +23,8 @@ def read(path: Path) -> dict[str, NodeFencing]:
         data = json.loads(text) if text else {}
         return {node: serialize.from_dict(NodeFencing, proof) for node, proof in data.items()}
     except (OSError, ValueError, TypeError, AttributeError) as error:
-        hint = "mend it, or remove it: what it knew of fencing is lost then"
-        raise KvmhaError(f"the fencing ledger {path} cannot be read: {error}", hint=hint) from None
+        hint = "fix the file, or delete it and lose the recorded history"
+        raise KvmhaError(f"cannot read the fencing history {path}: {error}", hint=hint) from None
 
 
 def write(path: Path, proofs: Mapping[str, NodeFencing]) -> None:
@@ -34,4 +34,4 @@ def write(path: Path, proofs: Mapping[str, NodeFencing]) -> None:
         if files.read(path) != text:
             files.write(path, text)
     except OSError as error:
-        raise KvmhaError(f"the fencing ledger cannot be kept: {error}") from None
+        raise KvmhaError(f"cannot save the fencing history: {error}") from None

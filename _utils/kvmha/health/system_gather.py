@@ -63,6 +63,4 @@ def _read_node(name: str, answer: Mapping[str, Any] | None) -> ObservedNode:
             ObservedNode, {**printable.data(answer, printable.line), "name": name}
         )
     except (TypeError, ValueError, AttributeError) as error:  # one node must not blind the rest
-        return ObservedNode(
-            name, answered=True, errors={EVERYTHING: f"its answer makes no sense: {error}"}
-        )
+        return ObservedNode(name, answered=True, errors={EVERYTHING: f"invalid response: {error}"})

@@ -16,7 +16,7 @@ from kvmha.health.status import LinkState, Place, Status
 
 WIDTH = 96  # salt-run indents by four
 _MOST_PLACES = 12  # VMs with a line each; above that a line for each host
-_SILENT = "no answer"
+_SILENT = "no response"
 _OUT = "out of service"
 
 
@@ -24,13 +24,13 @@ def text(status: Status) -> str:
     """Return the whole status as lines of at most 96 characters, but for words of others."""
     parts = [
         [_title(status)],
-        _bulleted("wrong", status.problems, "!"),
+        _bulleted("Problems", status.problems, "!"),
         _nodes(status),
         _partitions(status) if len(status.partitions) > 1 else [],
         [*_links(status), *_fencing(status), *_storage(status)],
         _places(status),
-        _bulleted("drift from the pillar", _drift(status), "-"),
-        _bulleted("to know", status.notes, "-"),
+        _bulleted("Drift from the pillar", _drift(status), "-"),
+        _bulleted("Notes", status.notes, "-"),
     ]
     return "\n".join("\n".join(lines) for lines in parts if lines) + "\n"
 
@@ -54,10 +54,10 @@ def _title(status: Status) -> str:
     nodes = status.snapshot.nodes
     answered = sum(node.answered for node in nodes)
     count = len(status.problems)
-    verdict = "all is well" if not count else f"{count} problem{'s' * (count != 1)}"
+    verdict = "healthy" if not count else f"{count} problem{'s' * (count != 1)}"
     return (
-        f"cluster {status.cluster}: {verdict}"
-        f"   {answered} of {len(nodes)} nodes answer   {utc(status.snapshot.time)}"
+        f"cluster {status.cluster}: {verdict}   {answered} of {len(nodes)} nodes respond   "
+        f"{utc(status.snapshot.time)}"
     )
 
 
@@ -74,7 +74,7 @@ def _bulleted(title: str, lines: Sequence[str], mark: str) -> list[str]:
 
 
 def _nodes(status: Status) -> list[str]:
-    rows: list[Sequence[str]] = [("", "members it sees", "quorum", "DC", "state", "up")]
+    rows: list[Sequence[str]] = [("", "members seen", "quorum", "DC", "state", "uptime")]
     rows += [_node(status, node) for node in status.snapshot.nodes]
     return ["", *table(rows)]
 
@@ -86,7 +86,7 @@ def _node(status: Status, node: ObservedNode) -> tuple[str, ...]:
     names = {other.name for other in status.snapshot.nodes}
     is_complete = names <= set(node.members)
     members = f"all {len(names)}" if is_complete else ", ".join(node.members) or "none"
-    stopped = "unknown" if node.is_unobserved("corosync") else "corosync does not run"
+    stopped = "unknown" if node.is_unobserved("corosync") else "corosync is not running"
     quorum = status.quorum.get(node.name, stopped)
     dc = node.dc or ("unknown" if node.is_unobserved("pacemaker") else "none")
     return (node.name, members, quorum, dc, _state(status, node), age(node.uptime))
@@ -155,7 +155,7 @@ def _fencing(status: Status) -> Iterator[str]:
     now = status.snapshot.time
     proofs = [("  last fenced", "", "")]
     for proof in status.ledger:
-        ago = f"{age(now - proof.time)} ago" if proof.time else "never seen"
+        ago = f"{age(now - proof.time)} ago" if proof.time else "no record"
         proofs.append((f"    {proof.node}", ago, _devices(proof, now)))
     yield from table(proofs)
 
@@ -167,7 +167,7 @@ def _devices(proof: NodeFencing, now: float) -> str:
     known = [
         f"{device} {age(now - proof.proven[device])} ago"
         if device in proof.proven
-        else f"{device} never seen"
+        else f"{device} (no record)"
         for device in proof.devices
     ]
     by = known if len(known) > 1 else proof.devices
@@ -210,11 +210,11 @@ def _places(status: Status) -> list[str]:
                 )  # fmt: skip
         lines = [f"{len(status.vms)} VMs", *lines]
     elif status.vms:
-        rows = [("VM", "on", "for Pacemaker on", "heartbeat")]
+        rows = [("VM", "host (libvirt)", "host (Pacemaker)", "heartbeat")]
         rows += [(*_row(status, vm, vm.name), _beat(vm)) for vm in status.vms]
         lines = table(rows)
     if status.addresses:
-        rows = [("address", "on", "for Pacemaker on", "tier")]
+        rows = [("address", "host", "host (Pacemaker)", "tier")]
         rows += [(*_row(status, place, place.address), place.name) for place in status.addresses]
         lines += table(rows)
     return ["", *lines] if lines else []
@@ -222,7 +222,7 @@ def _places(status: Status) -> list[str]:
 
 def _row(status: Status, place: Place, name: str) -> tuple[str, str, str]:
     hidden = not place.nodes and is_hidden(status, place)
-    return f"  {name}", "not seen" if hidden else _hosts(place.nodes), _hosts(place.believed)
+    return f"  {name}", "unknown" if hidden else _hosts(place.nodes), _hosts(place.believed)
 
 
 def _hosts(nodes: Sequence[str]) -> str:

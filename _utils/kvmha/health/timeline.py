@@ -117,5 +117,5 @@ def _moves(before: Sample, now: Sample) -> Iterator[Event]:
 def _answers(before: Sample, now: Sample) -> Iterator[Event]:
     for name, answered in sorted(now.answers.items()):
         if before.answers.get(name, False) != answered:
-            text = "answers" if answered else "does not answer"
+            text = "responds" if answered else "does not respond"
             yield Event(now.time, name, text, bad=not answered)

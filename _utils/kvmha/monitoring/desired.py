@@ -99,7 +99,7 @@ def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:
         changes.append(Change(Action.DELETE, f"file:{former}", "figures", None))
     notes: tuple[str, ...] = ()
     if here.spec.monitoring.exporter and not here.exporter:
-        notes = (f"{here.platform.name} has no package of ha_cluster_exporter: it is left out",)
+        notes = (f"{here.platform.name} has no ha_cluster_exporter package: skipping the exporter",)
     base = repr(sorted((path, _shown(text)) for path, text in existing.items() if path != former))
     return Plan(tuple(changes), _shown(base) or "", notes)
 

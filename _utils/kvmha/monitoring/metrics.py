@@ -43,12 +43,12 @@ def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
         *_pacemaker(spec, observed),
         *_fencing(observed),
         _gauges(
-            "kvmha_drift_changes", "Changes that the pillar wants, by part.", "part",
+            "kvmha_drift_changes", "Changes needed to match the pillar, by part.", "part",
             observed.drift,
         ),
         Metric(
             "kvmha_failover_seconds",
-            "How long the last proven failover of a VM took, by phase.",
+            "Duration of the last failover test of a VM, by phase.",
             tuple(
                 Sample(getattr(result, phase), {"vm": vm, "phase": _phase(phase)})
                 for vm, result in failover_result.readable(observed.proofs).items()
@@ -56,10 +56,10 @@ def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
             ),
         ),
         _gauges(
-            "kvmha_collect_error", "1 for each part that could not be seen.", "part",
+            "kvmha_collect_error", "1 for each part that could not be collected.", "part",
             dict.fromkeys(observed.errors, 1),
         ),
-        _gauge("kvmha_collect_seconds", "How long it took to see all of this.", observed.seconds),
+        _gauge("kvmha_collect_seconds", "Time taken to collect these metrics.", observed.seconds),
     ]  # fmt: skip
 
 
@@ -78,17 +78,17 @@ def _gauges(name: str, text: str, label: str, values: Mapping[str, float]) -> Me
 def _membership(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     corosync = observed.corosync
     runs = bool(corosync.get("running"))
-    yield _gauge("kvmha_nodes_configured", "Nodes that the pillar names.", len(spec.nodes))
+    yield _gauge("kvmha_nodes_configured", "Nodes listed in the pillar.", len(spec.nodes))
     yield _gauge("kvmha_corosync_up", "Whether corosync runs on this node.", runs)
     if not runs:
         return
     yield _gauge("kvmha_quorate", "Whether this node's partition has quorum.", corosync["quorate"])
     yield _gauge("kvmha_votes", "Votes of this node's partition.", corosync["votes"])
-    yield _gauge("kvmha_expected_votes", "Votes that there should be.", corosync["expected_votes"])
+    yield _gauge("kvmha_expected_votes", "Expected votes.", corosync["expected_votes"])
     members = sorted(str(member) for member in corosync["members"])
     yield _gauge("kvmha_members", "Members of this node's partition.", len(members))
     # Partitions of the cluster: count(count by (members) (kvmha_partition)).
-    yield _gauges("kvmha_partition", "1, with the members of this node's partition.", "members", {
+    yield _gauges("kvmha_partition", "Partition members, as a label. Always 1.", "members", {
         ",".join(members): 1
     })  # fmt: skip
     yield Metric(
@@ -115,11 +115,11 @@ def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
         return
     nodes = pacemaker["nodes"]
     online = sum(flags["online"] for flags in nodes.values())
-    yield _gauge("kvmha_nodes_online", "Nodes that Pacemaker has online.", online)
+    yield _gauge("kvmha_nodes_online", "Nodes that are online in Pacemaker.", online)
     yield _gauge("kvmha_dc", "Whether this node is the DC.", pacemaker["dc"] == observed.node)
     yield Metric(
         "kvmha_node_flag",
-        "Whether Pacemaker has a node in standby, maintenance, pending or unclean.",
+        "Whether Pacemaker reports a node as standby, maintenance, pending or unclean.",
         tuple(
             Sample(flags[flag], {"node": name, "flag": flag})
             for name, flags in nodes.items()
@@ -130,19 +130,19 @@ def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     yield _gauge("kvmha_vms", "VMs that Pacemaker runs on this node.", len(here))
     yield Metric(
         "kvmha_vm_active",
-        "Whether Pacemaker runs the VM on this node; above 1 in sum, it runs twice.",
+        "Whether Pacemaker runs the VM on this node. A sum above 1 means that it runs twice.",
         tuple(Sample(vm.name in here, {"vm": vm.name}) for vm in spec.vms),
     )
     yield _gauge("kvmha_failed_actions", "Failed actions.", len(pacemaker["failures"]))
     fenced = dict(_fenced(pacemaker["fencing_history"]))
     yield _gauges(
         "kvmha_fenced_timestamp_seconds",
-        "When a node was last fenced with success.",
+        "Time of the last successful fencing of a node.",
         "node",
         fenced,
     )
     failed = sum(event.get("status") == "failed" for event in pacemaker["fencing_history"])
-    yield _gauge("kvmha_fencing_failures", "Fencings in the history that failed.", failed)
+    yield _gauge("kvmha_fencing_failures", "Failed actions in the fencing history.", failed)
 
 
 def _hosts(pacemaker: Mapping[str, Any], resource: str) -> list[str]:
@@ -165,13 +165,13 @@ def _fenced(history: list[Mapping[str, str]]) -> Iterator[tuple[str, float]]:
 def _fencing(observed: Observed) -> Iterator[Metric]:
     yield _gauges(
         "kvmha_sbd_device_ok",
-        "Whether this node can read a disk of SBD.",
+        "Whether this node can read an SBD disk.",
         "device",
         {path: not error for path, (error, _) in observed.disks.items()},
     )
     yield Metric(
         "kvmha_sbd_slot_clear",
-        "Whether a node's slot on a disk of SBD holds no message.",
+        "Whether a node's slot on an SBD disk is clear.",
         tuple(
             Sample(message == "clear", {"device": path, "node": node})
             for path, (_, slots) in observed.disks.items()

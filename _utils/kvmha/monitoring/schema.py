@@ -1,4 +1,4 @@
-"""Figures for Prometheus: the words of ``monitoring``."""
+"""Pillar keys of ``monitoring``: Prometheus metrics."""
 
 from __future__ import annotations
 
@@ -8,30 +8,30 @@ from kvmha.schema.fields import field
 
 @vocabulary(frozen=True)
 class Monitoring:
-    """``monitoring``: figures for Prometheus. Nothing is written unless it is switched on."""
+    """``monitoring``: Prometheus metrics. Disabled by default."""
 
     metrics: bool = field(
         "boolean",
-        "Write the cluster's figures on every node into a file for node_exporter.",
+        "Write cluster metrics on every node to a file for node_exporter's textfile collector.",
         default=False,
         example=True,
     )
     interval: int = field(
         "duration",
-        "How often the figures are written.",
+        "Interval between updates of the metrics.",
         default=60_000,
         example="60s",
         minimum=10_000,
     )
     path: str = field(
         "path",
-        "Path of the file. Default: kvmha.prom in the folder that node_exporter reads.",
+        "Path of the metrics file. Default: kvmha.prom in node_exporter's textfile directory.",
         default="",
         example="/var/lib/prometheus/node-exporter/kvmha.prom",
     )
     exporter: bool = field(
         "boolean",
-        "Run ha_cluster_exporter on every node, if the platform has it.",
+        "Run ha_cluster_exporter on every node, if the platform provides it.",
         default=False,
         example=True,
     )

@@ -106,7 +106,7 @@ def write(runner: Runner, config: Path) -> str:
     """
     text = files.read(config)
     if text is None:
-        raise KvmhaError(f"there is no {config}", hint="the state kvmha_metrics.managed writes it")
+        raise KvmhaError(f"{config} does not exist", hint="apply the state kvmha_metrics.managed")
     settings = json.loads(text)
     # It was valid when it was saved.
     spec = without_former(read_cluster(merge(settings["spec"]))[0])

@@ -37,7 +37,7 @@ def between(
     looks = [sample(snapshot, vips or {}) for snapshot in (before, now) if snapshot is not None]
     changes = [event for event in events(looks) if before is None or event.time == now.time]
     silent = [node.name for node in now.nodes if not node.answered] if before is None else []
-    changes += [Event(now.time, name, "does not answer", bad=True) for name in silent]
+    changes += [Event(now.time, name, "does not respond", bad=True) for name in silent]
     changes += _partitions(before, now)
     for node in now.nodes:
         last = before.node(node.name) if before else ObservedNode(node.name)
@@ -53,7 +53,7 @@ def _partitions(before: Snapshot | None, now: Snapshot) -> Iterator[Event]:
     if now.partitions != old:
         listed = " | ".join(map(partition_text, now.partitions))
         is_lost = not all(part.quorate for part in now.partitions)
-        yield Event(now.time, "membership", listed or "nobody tells one", bad=is_lost)
+        yield Event(now.time, "membership", listed or "not reported by any node", bad=is_lost)
 
 
 def partition_text(partition: Partition) -> str:
@@ -71,16 +71,16 @@ def _node_changes(old: ObservedNode, new: ObservedNode) -> Iterator[tuple[str, b
     for daemon in ("corosync", "pacemaker"):
         was, runs = getattr(old, daemon), getattr(new, daemon)
         if was != runs and (not runs or old.answered):
-            yield f"{daemon} {'runs' if runs else 'does not run'}", not runs
+            yield f"{daemon} {'is running' if runs else 'is not running'}", not runs
     yield from _links(old, new)
     if old.answered and new.uptime < old.uptime:
-        yield f"has booted {new.uptime:.0f} s ago", False
+        yield f"booted {new.uptime:.0f} s ago", False
     for name in sorted({*old.flags, *new.flags}):
         gone = set(old.flags.get(name, ())) - set(new.flags.get(name, ()))
         come = set(new.flags.get(name, ())) - set(old.flags.get(name, ()))
         if new.name == new.dc and (gone or come):
             states = [*(f"is {flag}" for flag in sorted(come)), *(f"not {flag}" for flag in gone)]
-            yield f"says {name} {', '.join(states)}", bool(come)
+            yield f"reports {name} {', '.join(states)}", bool(come)
     for aspect, reason in new.errors.items():
         if aspect not in old.errors:
             yield f"{aspect}: {reason}", True

@@ -66,7 +66,7 @@ class Watch:
             return []
         was, self.drill = self.drill, None if over else record
         known = 0 if is_new or before is None else before[1]
-        lines = [(f"began: {record.proves}", False)] if is_new else []
+        lines = [(f"started: {record.proves}", False)] if is_new else []
         lines += [
             (f"{step.name}: {step.action}: {step.verdict}", step.verdict in WRONG)
             for step in record.steps[known:]
@@ -152,7 +152,7 @@ def _screen(title: str, out: TextIO) -> Iterator[Show]:
         )
         now = watch.last
         if now is not None:
-            heading = f"{title}   {utc(now.time, _CLOCK)} UTC   Ctrl-C ends"
+            heading = f"{title}   {utc(now.time, _CLOCK)} UTC   Ctrl-C quits"
             live.update(
                 frame.Frame(heading, now, watch.places, tuple(log), _drill(watch)), refresh=True
             )
@@ -169,8 +169,8 @@ def _rich(out: TextIO) -> tuple[Any, Any, Any]:
         frame = import_module("kvmha.watch.frame")
     except ImportError:
         raise KvmhaError(
-            "a screen needs the Python library rich, which is not installed here",
-            hint="salt-pip install rich; or pipe the output: then events are plain lines",
+            "the full-screen view requires the Python library rich, which is not installed",
+            hint="run salt-pip install rich, or pipe the output to get one line per event",
         ) from None
     console = rich[0].Console(file=out)
     live = rich[1].Live(
@@ -188,4 +188,4 @@ def _drill(watch: Watch) -> str:
         return ""
     step = record.steps[-1] if record.steps else None
     progress = f"{record.scenario}, step {len(record.steps)}"
-    return f"{progress}: {step.name}: {step.verdict}" if step else f"{record.scenario}, begins"
+    return f"{progress}: {step.name}: {step.verdict}" if step else f"{record.scenario}, starting"

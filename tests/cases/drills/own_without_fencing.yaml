@@ -8,9 +8,9 @@ drills:
       - {name: heal, heal: true}
 plan:
   - "own on gamma: One of three alone has no quorum."
-  - "interrupts: everything is stopped until the end: db1, ap1, and all storage"
+  - "interrupts: everything is stopped until the drill ends: db1, ap1, and all storage"
   - "1. isolate: isolate on ha-host2"
-  - "   may follow: {ha-host1, ha-host3} with quorum; {ha-host2} without quorum"
-  - "2. heal: all faults are taken away"
-  - "   may follow: {ha-host1, ha-host2, ha-host3} with quorum"
-  - "each step has 67 s, healing 967 s; every node heals itself when the master does not"
+  - "   allowed outcome: {ha-host1, ha-host3} with quorum; {ha-host2} without quorum"
+  - "2. heal: remove all faults"
+  - "   allowed outcome: {ha-host1, ha-host2, ha-host3} with quorum"
+  - "timeouts: 67 s per step, 967 s for healing; every node heals itself if the master fails"

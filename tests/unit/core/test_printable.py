@@ -73,7 +73,7 @@ def test_one_node_that_talks_nonsense_does_not_hide_the_others(example, answer):
     snapshot = system_gather.snapshot(spec, {first: answer, second: {"dc": FAKED}}, 0.0)
     assert snapshot.nodes[1].dc == "lost The cluster is up."
     assert snapshot.nodes[0].name == first
-    assert "makes no sense" in snapshot.nodes[0].errors["look"]
+    assert "invalid response" in snapshot.nodes[0].errors["look"]
 
 
 def test_a_failure_cannot_add_lines_to_the_summary():

@@ -107,7 +107,7 @@ def test_changed_pillar_makes_a_proof_old_and_says_by_what(example, changed):
     proofs = proven(example("lab"))
     assert doubts(load(example("lab")), proofs) == ()
     (line,) = doubts(load(changed(example("lab"), {"corosync.token": "12s"})), proofs)
-    assert "of 2026-12-01 is old: corosync in the pillar changed since" in line.message
+    assert "of 2026-12-01 is out of date: corosync in the pillar changed since" in line.message
     assert "salt-run kvmha.prove_failover confirm=alpha" in line.hint
 
 
@@ -118,15 +118,15 @@ def test_keys_of_a_later_release_make_no_proof_old(example):
 
 def test_missing_proof_is_told_where_the_pillar_asks_for_one(example, changed):
     (line,) = doubts(load(example("lab")), {})
-    assert line.message == "no failover was ever proven"
+    assert line.message == "failover has never been tested"
     assert doubts(load(changed(example("lab"), {"validate.failover": False})), {}) == ()
 
 
 def test_impact_of_a_proof_names_the_host_and_all_its_vms(example):
     spec = load(example("lab"))
     lines = impact(spec, "web1", {"web1": ["ha-host1"], "db1": ["ha-host1"], "x": ["ha-host2"]})
-    assert lines[0] == "ha-host1 is fenced: its power is cut, then it boots"
-    assert [line.partition(" is away about ")[0] for line in lines[1:]] == ["web1", "db1"]
+    assert lines[0] == "ha-host1 is fenced: it loses power and reboots"
+    assert [line.partition(" is down for about ")[0] for line in lines[1:]] == ["web1", "db1"]
 
 
 # --- report ------------------------------------------------------------------------------------

@@ -72,7 +72,7 @@ class Cluster:
         if "no timer" in self.wrong:
             reached = reached[1:]
         self.timers |= dict.fromkeys(reached, self.time + seconds)
-        return {name: "no answer" for name in self.names if name not in reached}
+        return {name: "no response" for name in self.names if name not in reached}
 
     def inject(self, node, fault, arguments):
         self._happens(fault)
@@ -115,7 +115,7 @@ class Cluster:
         for host in self.hosts.values():
             if not host.up and host.booted < self.time:
                 host.booted = self.time + BOOT  # somebody switches it on
-        return {name: "no answer" for name in self.names if not self._answers(name)}
+        return {name: "no response" for name in self.names if not self._answers(name)}
 
     def in_force(self):
         return [f"{name}: cut from {other}" for name, other in sorted(self.cuts)]
@@ -281,6 +281,6 @@ class Cluster:
             failed=self.failed,
             heartbeats=dict.fromkeys(self.vms, self.beats * 10),
             mounts=("/srv/vmstore",) if name in self.stuck else (),
-            errors={"storage at /srv/vmstore": "no answer"} if name in self.stuck else {},
+            errors={"storage at /srv/vmstore": "no response"} if name in self.stuck else {},
             uptime=self.time - host.booted,
         )

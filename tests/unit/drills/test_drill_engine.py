@@ -62,7 +62,7 @@ def test_lost_link_that_stops_storage_fails_its_drill(drill):
     assert record.healed
     lost = record.steps[1]
     assert lost.verdict == "not predicted"
-    assert "ha-host2: filesystem /srv/vmstore: no answer" in lost.why[0]
+    assert "ha-host2: filesystem /srv/vmstore: no response" in lost.why[0]
     assert lost.seconds < 300, "VMs wait as long as the drill does"
 
 
@@ -99,7 +99,7 @@ def test_fault_that_a_monitor_has_to_find_is_waited_for(drill):
     record, _ = drill("kill_dlm_controld")
     killed = record.steps[1]
     assert killed.verdict == "as predicted"
-    assert "ended: ha-host1" in killed.why[0]
+    assert "down: ha-host1" in killed.why[0]
     assert record.verdict == "passed"
 
 
@@ -107,7 +107,7 @@ def test_node_that_ends_before_it_can_answer_was_lost_by_the_fault(drill):
     """sbd takes its host along, sometimes before the minion has told that it was killed."""
     record, _ = drill("kill_sbd", wrong={"ends at once"})
     assert record.verdict == "passed", (record.problems, verdicts(record))
-    assert "ended: ha-host1" in record.steps[1].why[0]
+    assert "down: ha-host1" in record.steps[1].why[0]
     record, _ = drill("kill_sbd", wrong={"hears nothing"})
     assert record.verdict == "failed"
     assert record.steps[1].verdict == "not predicted"
@@ -135,7 +135,7 @@ def test_membership_that_never_rests_is_judged_by_its_rules(spec):
         assert missing
     verdict, why = expected.verdict(missing, looks[-1])
     assert verdict == "as predicted"
-    assert why == ("corosync forms it again and again: an outcome in 10 of 20 looks",)
+    assert why == ("the membership keeps re-forming: a predicted outcome in 10 of 20 checks",)
     isolated = Expectations(setting, outcomes[:1], action, {})
     assert isolated.missing(looks, 999.0)
     assert isolated.verdict("x", looks[-1])[0] == "not predicted"
@@ -191,7 +191,7 @@ def test_cluster_that_does_not_fence_is_found(drill):
 def test_fault_that_does_not_heal_is_reported(drill):
     record, cluster = drill("partition3", wrong=frozenset({"does not heal"}))
     assert record.verdict == "failed"
-    waits = [line for line in cluster.said if "not whole yet" in line]
+    waits = [line for line in cluster.said if "not recovered yet" in line]
     assert waits and len(waits) == len(set(waits))  # told when it changes, not at each look
     assert not record.healed
     assert any("cut from" in problem for problem in record.problems)
@@ -278,4 +278,4 @@ def test_step_that_names_nobody_is_told(drill, spec):
     step = Step(name="x", fault="freeze", node="ha-host9")
     record, _ = drill(dataclasses.replace(scenarios.SHIPPED[2], steps=(step,)))
     assert record.verdict == "failed"
-    assert "no node is 'ha-host9'" in record.problems[0]
+    assert "no node matches 'ha-host9'" in record.problems[0]

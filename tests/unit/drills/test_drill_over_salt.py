@@ -55,7 +55,7 @@ def test_backend_is_whole():
 
 def test_silent_and_failing_nodes_are_told_by_name():
     nodes = Nodes({"kvmha_fault.arm": {"n2": None, "n3": {"error": "no systemd-run"}}})
-    assert backend(nodes).arm(100) == {"n2": "no answer", "n3": "no systemd-run"}
+    assert backend(nodes).arm(100) == {"n2": "no response", "n3": "no systemd-run"}
 
 
 def test_fault_is_made_on_its_node_alone_with_its_arguments():
@@ -81,8 +81,8 @@ def test_move_is_pacemakers_and_leaves_nothing():
 
 def test_fencing_is_off_only_with_timers_on_every_node():
     nodes = Nodes({"kvmha_drill_cluster.arm": {"n3": None}})
-    assert backend(nodes).stop_all(60) == "n3: no answer"
-    assert backend(nodes).fencing_off(60) == "n3: no answer"
+    assert backend(nodes).stop_all(60) == "n3: no response"
+    assert backend(nodes).fencing_off(60) == "n3: no response"
     assert {function for function, _, _ in nodes.asked} == {"kvmha_drill_cluster.arm"}
 
 
@@ -117,7 +117,7 @@ def test_faults_in_force_are_told_with_their_node():
     cut = {"fault": "cut", "in_force": True}
     gone = {"fault": "fill", "in_force": False}
     nodes = Nodes({"kvmha_fault.status": {"n1": {"faults": [cut, gone]}, "n2": None}})
-    assert backend(nodes).in_force() == ["n1: cut is still in force"]
+    assert backend(nodes).in_force() == ["n1: cut is still active"]
 
 
 # --- records and signals -----------------------------------------------------------------------

@@ -54,17 +54,17 @@ def test_it_is_confirmed_by_the_clusters_name(confirm, spec):
 def test_unhealthy_cluster_is_refused_with_every_reason(spec):
     cluster = Cluster(NAMES, {"web1": None})
     cluster.hosts["ha-host3"].up = False
-    reasons = refused(spec, "isolate", cluster.observe(), health=["ha-host1: sbd does not run"])
-    for expected in ("ha-host3 does not answer", "web1 runs on no node", "sbd does not run"):
+    reasons = refused(spec, "isolate", cluster.observe(), health=["ha-host1: sbd is not running"])
+    for expected in ("ha-host3 does not respond", "web1 runs on no node", "sbd is not running"):
         assert any(expected in line for line in reasons), reasons
     assert not any("confirm" in line for line in reasons)
 
 
 def test_fencing_is_only_off_when_asked_for(spec):
     (why,) = refused(spec, "partition3")
-    assert "fencing=off" in why and "stopped first" in why
+    assert "fencing=off" in why and "all storage first" in why
     (why,) = refused(spec, "isolate", fencing="off")
-    assert "fencing stays on" in why
+    assert "keeps fencing enabled" in why
 
 
 def test_diskless_sbd_cannot_be_kept_from_resetting(example):
@@ -76,9 +76,9 @@ def test_diskless_sbd_cannot_be_kept_from_resetting(example):
 
 
 def test_what_a_cluster_lacks_is_told(spec, example):
-    assert refused(spec, "lose_link") == ["it needs two links, nodes[].links has one"]
+    assert refused(spec, "lose_link") == ["requires two links, but nodes[].links has one"]
     two = load(example("two_node"))
-    assert "it needs 3 nodes, the cluster has 2" in scenarios.lacking(
+    assert "requires 3 nodes, but the cluster has 2" in scenarios.lacking(
         two, scenarios.all_of(two)["partition3"]
     )
 
@@ -90,7 +90,7 @@ def test_wrong_votes_on_a_node_are_found(spec):
         spec, "isolate", replace(snapshot, nodes=(snapshot.nodes[0], odd, snapshot.nodes[2]))
     )
     assert reasons == [
-        "ha-host2 expects 2 votes, the pillar 3: another partition than predicted may have quorum"
+        "ha-host2 expects 2 votes, but the pillar defines 3: the prediction of quorum may be wrong"
     ]
 
 
@@ -126,24 +126,24 @@ def test_case_of_a_pillar_has_its_plan(path, example):
 def test_plan_names_steps_what_may_follow_and_what_it_interrupts(spec):
     shown = "\n".join(preflight.text(setting(spec, "isolate"), whole()))
     for expected in (
-        "isolate on alpha: A host that nobody hears is fenced",
-        "interrupts: ha-host2 may be fenced or start anew",
-        "interrupts: web1, on ha-host2, may be away and run elsewhere",
+        "isolate on alpha: An isolated host is fenced",
+        "interrupts: ha-host2 may be fenced or reboot",
+        "interrupts: web1, on ha-host2, may go down and restart elsewhere",
         "2. isolate a host: isolate on ha-host2",
-        "may follow: {ha-host1, ha-host3} with quorum; fenced: ha-host2",
-        "3. heal: all faults are taken away",
+        "allowed outcome: {ha-host1, ha-host3} with quorum; fenced: ha-host2",
+        "3. heal: remove all faults",
     ):
         assert expected in shown, shown
 
 
 def test_plan_without_fencing_says_that_everything_stops(spec):
     lines = preflight.text(setting(spec, "partition3"), whole())
-    assert "interrupts: everything is stopped until the end: web1, and all storage" in lines
+    assert "interrupts: everything is stopped until the drill ends: web1, and all storage" in lines
 
 
 def test_drill_that_does_nothing_to_nodes_says_so(spec):
     lines = preflight.text(setting(spec, "clock_jump"), whole())
-    assert "interrupts: nothing, if the cluster does as it should" in lines
+    assert "interrupts: nothing, if the cluster behaves as expected" in lines
 
 
 # --- scenarios and selectors -------------------------------------------------------------------
@@ -215,7 +215,7 @@ def test_selectors(text, name, spec):
 
 @check_all("text", ["7", "elsewhere", "host-of:web9", "host-of:migrating"])
 def test_selectors_of_nobody(text, spec):
-    with pytest.raises(KvmhaError, match=r"no (node|VM) is"):
+    with pytest.raises(KvmhaError, match=r"no (node|VM) matches"):
         node_of(text, spec, whole())
 
 
@@ -224,7 +224,7 @@ def test_dc_of_nobody_and_vm_that_runs_nowhere(spec):
     silent = replace(snapshot, nodes=tuple(replace(node, dc="") for node in snapshot.nodes))
     with pytest.raises(KvmhaError, match="has a DC"):
         node_of("dc", spec, silent)
-    with pytest.raises(KvmhaError, match="web1 runs nowhere"):
+    with pytest.raises(KvmhaError, match="web1 is not running"):
         node_of("host-of:1", spec, snapshot)
 
 

@@ -51,7 +51,7 @@ def test_a_record_comes_back_from_its_file(name):
 
 @pytest.mark.parametrize("text", ["", "[]", "{}", '{"id": "x"}', "null", '{"steps": 3}'])
 def test_what_is_no_record_is_refused(text):
-    with pytest.raises(KvmhaError, match="no record"):
+    with pytest.raises(KvmhaError, match="not a valid drill record"):
         report.loaded(text)
 
 
@@ -153,7 +153,7 @@ def test_lanes_show_each_thing_and_each_gap(name):
     record = RECORDS[name]()
     drawing = etree.fromstring(shapes.svg(lanes.drawn(record, "x")))
     drawn = [label.text for label in _of_class(drawing, "lane-name")]
-    assert [label for label in drawn if label != "cuts in force"] == lanes.watched(record)
+    assert [label for label in drawn if label != "active cuts"] == lanes.watched(record)
     gaps = sum(len(facts.gaps(record, lane)) for lane in lanes.watched(record))
     assert len(_of_class(drawing, "gap")) == gaps
     assert len(_of_class(drawing, "breach-line")) == len(record.breaches)
@@ -197,10 +197,10 @@ def test_the_page_says_who_was_fenced_and_is_back():
         predicted=(Outcome((Partition(THREE, True),)), *record.steps[1].predicted, again),
     )
     text = report.html(dataclasses.replace(record, steps=(record.steps[0], booted)))
-    assert "Fenced and back: ha-host2" in text and "and 1 more that the rules allow" in text
+    assert "Fenced and back: ha-host2" in text and "and 1 more allowed outcomes" in text
     document = lxml.html.document_fromstring(text)
     first, *_ = document.xpath("//*[@id='step-2']//*[@class='outcome']")
-    assert "this one came true" in first.text_content()
+    assert "matched" in first.text_content()
 
 
 def test_an_outcome_comes_as_far_as_nodes_answer():
@@ -221,14 +221,14 @@ def test_an_outcome_comes_as_far_as_nodes_answer():
 def test_a_cluster_as_it_stands_has_a_page_of_its_own():
     well = look(THREE, [THREE], {"db1": H1}, vips={VIP: H2})
     text = report.html_of_snapshot(well, "alpha", [VIP])
-    assert "Quorum: 3 of 3 nodes answer, all in one partition, DC ha-host1." in text
+    assert "Quorum: 3 of 3 nodes respond, all in one partition, DC ha-host1." in text
     document = lxml.html.document_fromstring(text)
     assert len(_of_class(document, "vip")) == 2  # the key's, and ha-host2's
     assert document.xpath("//div[@id='verdict']/@class") == ["banner good"]
     ill = look(THREE, [(H1,)], {}, silent=(H2, H3))
     text = report.html_of_snapshot(ill, "alpha")
-    assert "No quorum: 1 of 3 nodes answer" in text
-    assert "banner bad" in text and words.of_snapshot(ill, "alpha").count("does not answer") == 2
+    assert "No quorum: 1 of 3 nodes respond" in text
+    assert "banner bad" in text and words.of_snapshot(ill, "alpha").count("does not respond") == 2
     assert report.html_of_snapshot(Snapshot(0, (ObservedNode("a"),)), "alpha")
 
 

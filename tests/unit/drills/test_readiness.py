@@ -20,7 +20,7 @@ def test_each_planted_fault_is_told(folder, example, changed):
 
 
 def test_a_node_that_was_not_asked_is_told(example):
-    assert readiness.problems(load(example("lab")), {})[0] == "ha-host1: does not answer"
+    assert readiness.problems(load(example("lab")), {})[0] == "ha-host1: does not respond"
 
 
 def test_an_error_is_told_in_its_words(example):

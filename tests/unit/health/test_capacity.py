@@ -51,8 +51,8 @@ def test_loss_of_any_host_that_can_be_borne_is_no_note(spec):
 def test_note_names_the_host_and_what_has_no_room(spec):
     memory = {"ha-host1": 16 * GIB, "ha-host2": 8 * GIB, "ha-host3": 8 * GIB}
     assert texts(capacity.notes(spec, memory)) == [
-        "without ha-host1 there may be no memory for db1 (16GiB): the other hosts have 16.0GiB"
-        " (hint: smaller VMs, or more memory)"
+        "if ha-host1 fails, there may not be enough memory for db1 (16GiB):"
+        " the other hosts have 16.0GiB (hint: shrink the VMs or add memory)"
     ]
 
 
@@ -60,7 +60,7 @@ def test_avoided_hosts_do_not_count(example, changed):
     spec = load(changed(example("three_node"), {"vms[0].avoid": ["ha-host3"]}))
     memory = {"ha-host1": 8 * GIB, "ha-host2": 512 << 20, "ha-host3": 64 * GIB}
     (problem,) = texts(capacity.check(spec, memory))
-    assert problem.startswith("db1: its 16GiB of memory are more than any host has")
+    assert problem.startswith("db1: needs 16GiB of memory, but the largest host")
     assert "ha-host1 has 8.0GiB" in problem
 
 
@@ -69,7 +69,7 @@ def test_what_the_pillar_says_of_a_host_counts_and_not_what_it_has(example, chan
     spec = load(changed(example("placement"), small | {"nodes[2].capacity": {"memory": "8GiB"}}))
     memory = dict.fromkeys(("ha-host1", "ha-host2", "ha-host3"), 64 * GIB)
     assert [note.partition(":")[0] for note in texts(capacity.notes(spec, memory))] == [
-        f"without {node} there may be no memory for build (16GiB)"
+        f"if {node} fails, there may not be enough memory for build (16GiB)"
         for node in ("ha-host1", "ha-host2")
     ]
 
@@ -78,5 +78,5 @@ def test_a_host_that_has_less_than_is_said_of_it_is_told(example):
     spec = load(example("placement"))
     memory = {"ha-host1": 64 * GIB, "ha-host2": 32 * GIB}
     assert texts(capacity.check(spec, memory)) == [
-        "ha-host2: its capacity says 56GiB of memory, it has 32.0GiB (hint: nodes[].capacity)"
+        "ha-host2: capacity.memory is 56GiB, but the host has 32.0GiB (hint: nodes[].capacity)"
     ]

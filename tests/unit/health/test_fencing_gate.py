@@ -33,7 +33,7 @@ def test_fencing_works_without_one_of_three_disks_and_validation_tells_it(three,
 def test_fencing_does_not_work_without_two_of_three_disks(three, healthy):
     problems = lines(three, with_lost(healthy, 2), "fencing")
     assert f"ha-host1: SBD disk {DISKS[1]}: it is gone" in problems
-    assert "ha-host1 can fence nobody over SBD: too few of its disks are left" in problems
+    assert "ha-host1 cannot fence with SBD: too few SBD disks are readable" in problems
 
 
 def test_diskless_fencing_wants_sbd_itself(example, changed, healthy):
@@ -43,14 +43,14 @@ def test_diskless_fencing_wants_sbd_itself(example, changed, healthy):
     assert lines(spec, healthy, "fencing") == []
     healthy["ha-host2"]["sbd"] = False
     (problem,) = lines(spec, healthy, "fencing")
-    assert problem.startswith("ha-host2: sbd does not run")
+    assert problem.startswith("ha-host2: sbd is not running")
 
 
 def test_every_fencing_device_has_to_be_started(example, changed, healthy):
     ipmi = {"name": "ipmi1", "agent": "fence_ipmilan", "nodes": ["ha-host1"]}
     spec = load(changed(example("lab"), {"fencing.devices": [ipmi]}))
     problems = lines(spec, healthy, "fencing")
-    assert problems == ["fencing device fencing-ipmi1 is active nowhere"]
+    assert problems == ["fencing device fencing-ipmi1 is not active on any node"]
 
 
 def test_a_new_cluster_begins_with_all_disks_of_sbd(three, facts):
@@ -72,7 +72,7 @@ def test_a_new_cluster_begins_with_all_disks_of_sbd(three, facts):
     ("key", "value", "text"),
     [
         ("watchdog_users", ["systemd (pid 1)"], "is in use by systemd (pid 1)"),
-        ("watchdog_denied", "/etc/modprobe.d/no.conf", "/etc/modprobe.d/no.conf forbids it"),
+        ("watchdog_denied", "/etc/modprobe.d/no.conf", "/etc/modprobe.d/no.conf blocks it"),
     ],
 )
 def test_preflight_wants_the_watchdog_for_sbd_alone(spec, facts, key, value, text):
@@ -96,7 +96,7 @@ def test_a_qdevice_has_to_vote(example, changed, healthy):
     for answer in healthy.values():
         answer["expected_votes"] = 4
     (first, *_) = lines(spec, healthy, "quorate")
-    assert first.startswith("ha-host1: sees no vote of the qdevice")
+    assert first.startswith("ha-host1: gets no vote from the qdevice")
     for answer in healthy.values():
         answer["votes"] = 4
     assert lines(spec, healthy, "quorate") == []

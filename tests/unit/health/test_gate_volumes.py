@@ -25,13 +25,13 @@ CASES = [
     (
         {"db1": [], "images": ["ha-host2"]},
         [
-            "volume vg-vms/db1 is active nowhere, not on one node",
+            "volume vg-vms/db1 is active nowhere; expected exactly one node",
             "volume vg-vms/images is not active on ha-host1",
         ],
     ),
     (
         {"db1": BOTH, "images": BOTH},
-        ["volume vg-vms/db1 is active on ha-host1, ha-host2, not on one node"],
+        ["volume vg-vms/db1 is active on ha-host1, ha-host2; expected exactly one node"],
     ),
 ]
 

@@ -19,20 +19,20 @@ def test_every_gate_is_open_for_a_healthy_cluster(name, spec, healthy):
 @pytest.mark.parametrize("name", ALL)
 def test_every_gate_is_closed_by_a_silent_node(name, spec, healthy):
     healthy["ha-host3"] = None
-    assert "ha-host3: no answer over Salt" in lines(spec, healthy, name)
+    assert "ha-host3: no response over Salt" in lines(spec, healthy, name)
 
 
 @pytest.mark.parametrize("name", ALL)
 def test_every_gate_passes_on_the_words_of_a_node_that_failed(name, spec, healthy):
     healthy["ha-host2"] = {"error": "'kvmha_observe.node' is not available."}
-    text = "ha-host2: nothing can be seen: 'kvmha_observe.node' is not available."
+    text = "ha-host2: cannot check the node: 'kvmha_observe.node' is not available."
     assert text in lines(spec, healthy, name)
 
 
 @pytest.mark.parametrize("name", ALL)
 def test_every_gate_is_closed_where_the_pillar_is_another_one(name, spec, healthy):
     healthy["ha-host2"]["errors"] = {"pillar": "it differs", "log": "no such file"}
-    assert lines(spec, healthy, name) == ["ha-host2: pillar cannot be seen: it differs"]
+    assert lines(spec, healthy, name) == ["ha-host2: cannot check pillar: it differs"]
 
 
 @pytest.mark.parametrize("name", ALL)
@@ -41,8 +41,8 @@ def test_a_node_that_talks_nonsense_hides_no_other(name, spec, healthy):
     for key, nonsense in [("members", 5), ("disks", {SBD: 5}), ("votes", "x"), ("faults", [[]])]:
         answers = healthy | {"ha-host2": healthy["ha-host2"] | {key: nonsense}}
         found = lines(spec, answers, name)
-        assert "ha-host3: no answer over Salt" in found
-        assert any("ha-host2: nothing can be seen: its answer makes no" in line for line in found)
+        assert "ha-host3: no response over Salt" in found
+        assert any("ha-host2: cannot check the node: invalid response" in line for line in found)
 
 
 def test_unknown_gate_is_refused_naming_those_there_are():
@@ -73,14 +73,32 @@ def test_a_vm_that_an_operator_has_stopped_closes_no_gate(name, spec, healthy):
 # gate that it closes, and all that come after it; who sees it; what; the beginning of the line
 CLOSED = [
     ("disks", "ha-host3", ("disks", STORE, "kind"), "missing", f"ha-host3: has no {STORE}"),
-    ("disks", "ha-host3", ("disks", STORE, "size"), 2, f"{STORE} is not one disk"),
-    ("quorate", "ha-host1", ("corosync",), False, "ha-host1: corosync does not run"),
+    (
+        "disks",
+        "ha-host3",
+        ("disks", STORE, "size"),
+        2,
+        f"{STORE} is not the same disk on all nodes",
+    ),
+    ("quorate", "ha-host1", ("corosync",), False, "ha-host1: corosync is not running"),
     ("quorate", "ha-host1", ("quorate",), False, "ha-host1: 3 of 3 votes, 0 needed: no quorum"),
     ("quorate", "ha-host3", ("members",), ["ha-host3"], "2 memberships overlap"),
     ("quorate", "ha-host1", ("online",), ["ha-host1", "ha-host2"], "ha-host3 offline in Pacemaker"),
-    ("quorate", "ha-host2", ("pacemaker",), False, "ha-host2: Pacemaker does not run"),
-    ("quorate", "ha-host2", ("errors", "pacemaker"), "no crm_mon", "ha-host2: pacemaker cannot be"),
-    ("fencing", "ha-host1", ("flags", "ha-host3"), ["unclean"], "ha-host3 unclean, says ha-host1"),
+    ("quorate", "ha-host2", ("pacemaker",), False, "ha-host2: Pacemaker is not running"),
+    (
+        "quorate",
+        "ha-host2",
+        ("errors", "pacemaker"),
+        "no crm_mon",
+        "ha-host2: cannot check pacemaker",
+    ),
+    (
+        "fencing",
+        "ha-host1",
+        ("flags", "ha-host3"),
+        ["unclean"],
+        "ha-host3 unclean, reported by ha-host1",
+    ),
     ("fencing", "ha-host1", ("slots", SBD, "ha-host2"), "reset", f"SBD slot of ha-host2 on {SBD}"),
     ("fencing", "ha-host1", ("slots", SBD), {}, f"ha-host1 has no slot on SBD disk {SBD}"),
     (
@@ -90,7 +108,7 @@ CLOSED = [
         "no header",
         f"ha-host1: SBD disk {SBD}",
     ),
-    ("fencing", "ha-host1", ("sbd",), False, "ha-host1: sbd does not run"),
+    ("fencing", "ha-host1", ("sbd",), False, "ha-host1: sbd is not running"),
     ("storage", "ha-host3", ("mounts",), [], "/srv/vmstore (ocfs2) is not mounted on ha-host3"),
     (
         "storage",
@@ -99,7 +117,7 @@ CLOSED = [
         "no response since noon",
         "ha-host3: filesystem /srv/vmstore: no response since noon",
     ),
-    ("vms", "ha-host1", ("domains",), {}, "web1 is nowhere, but Pacemaker has it on ha-host1"),
+    ("vms", "ha-host1", ("domains",), {}, "web1 is nowhere, but Pacemaker reports it on ha-host1"),
     ("vms", "ha-host1", ("domains", "web1"), "paused", "web1 is paused on ha-host1"),
     ("vms", "ha-host2", ("domains", "web1"), "running", "web1 RUNS ON ha-host1 AND ha-host2"),
     ("validated", "ha-host2", ("faults", "crm_verify"), ["no fencing"], "ha-host2: crm_verify: no"),
@@ -116,7 +134,7 @@ CLOSED = [
         "ha-host2",
         ("test_files", "vmstore", "ha-host1"),
         "bb",
-        "ha-host2: vmstore shows other content than ha-host1 wrote",
+        "ha-host2: the test file on vmstore differs from what ha-host1 wrote",
     ),
     (
         "validated",

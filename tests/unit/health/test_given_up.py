@@ -9,7 +9,7 @@ from kvmha.health.status import combined
 from kvmha.health.system import of_crm_mon
 from tests.unit.health.seen import NAMES, problems
 
-MENDED = "mend the cause, then crm_resource --cleanup"
+MENDED = "fix the cause, then crm_resource --cleanup"
 
 
 def resource(name, nodes, **more):
@@ -72,7 +72,7 @@ def test_storage_fails_at_once_where_dlm_was_given_up_and_names_it_first(healthy
     assert final
     assert lines == [
         *(
-            f"failed: dlm_start_0 on {node}: not running; it is not tried again"
+            f"failed: dlm_start_0 on {node}: not running; Pacemaker will not retry"
             f" (hint: {MENDED} --resource dlm)"
             for node in NAMES
         ),
@@ -84,7 +84,7 @@ def test_a_clone_has_to_run_on_each_node(given_up):
     running = [resource("dlm", [node], clone="dlm-clone") for node in NAMES[1:]]
     final, (line, *_) = given_up("dlm", NAMES[:1], [*running, DLM[0]], "storage")
     assert final
-    assert "it runs on ha-host2, ha-host3, and may run nowhere else" in line
+    assert "it runs on ha-host2, ha-host3, but cannot fail over" in line
 
 
 def test_a_failure_that_expires_is_waited_for(given_up):
@@ -147,8 +147,9 @@ def test_a_vm_that_runs_and_can_still_move_is_a_note(spec, healthy, given_up, ga
     assert given_up("vm-web1", ["ha-host2"], runs, gate) == (False, [])
     (note,) = problems_vms.past_failures(combined(spec, system_gather.snapshot(spec, healthy, 0.0)))
     assert note.text() == (
-        "vm-web1 runs well, but is kept off the node where it failed: vm-web1_start_0 on ha-host2:"
-        " not running (hint: let it return on a node: crm_resource --cleanup --resource vm-web1)"
+        "vm-web1 is running, but is banned from the node where it failed:"
+        " vm-web1_start_0 on ha-host2:"
+        " not running (hint: to lift the ban, run on a node: crm_resource --cleanup --resource vm-web1)"
     )
 
 
@@ -156,7 +157,7 @@ def test_a_vm_that_runs_and_has_nowhere_to_go_fails_the_gate_at_once(given_up):
     final, lines = given_up("vm-web1", NAMES[1:], [resource("vm-web1", ["ha-host1"])], "vms")
     assert final
     assert lines == [
-        f"failed: vm-web1_start_0 on {node}: not running; it runs on ha-host1, and may run nowhere"
-        f" else (hint: {MENDED} --resource vm-web1)"
+        f"failed: vm-web1_start_0 on {node}: not running; it runs on ha-host1, but cannot fail over"
+        f" (hint: {MENDED} --resource vm-web1)"
         for node in NAMES[1:]
     ]

@@ -15,19 +15,19 @@ def test_right_hosts_pass_preflight(spec, facts):
 
 
 AMISS = [
-    (("version",), "0.0.9", "ha-host2: has kvmha 0.0.9, the master 0.1.0"),
-    (("hostname",), "localhost", "ha-host2: calls itself localhost"),
-    (("addresses",), [], "ha-host2: has no address 192.168.56.102, that of link 0"),
+    (("version",), "0.0.9", "ha-host2: has kvmha 0.0.9, but the master has 0.1.0"),
+    (("hostname",), "localhost", "ha-host2: the host name is localhost"),
+    (("addresses",), [], "ha-host2: has no address 192.168.56.102 for link 0"),
     (("time",), 1010.0, "clocks:"),
     (("corosync",), 2, "ha-host2 has 2"),
     (
         ("watchdog_module",),
         False,
-        "ha-host2: has no /dev/watchdog, and its kernel no module softdog",
+        "ha-host2: has no /dev/watchdog and no kernel module softdog",
     ),
     (("devices", SBD, "kind"), "missing", f"ha-host2: has no {SBD}"),
-    (("devices", SBD, "kind"), "other", "is no block device"),
-    (("devices", STORE, "size"), 5, f"{STORE} is not one disk"),
+    (("devices", SBD, "kind"), "other", "is not a block device"),
+    (("devices", STORE, "size"), 5, f"{STORE} is not the same disk on all nodes"),
 ]
 
 
@@ -37,7 +37,7 @@ def test_preflight_names_what_is_amiss(spec, facts, path, value, text):
     problems = texts(preflight.check(spec, facts, window=1.0))
     assert len(problems) == 1
     assert text in problems[0]
-    assert "hint" in problems[0] or "no block device" in problems[0]
+    assert "hint" in problems[0] or "not a block device" in problems[0]
 
 
 def test_preflight_tells_everything_at_once(spec, facts):
@@ -77,7 +77,7 @@ def test_two_disks_under_one_name_are_told_by_their_serials(spec, facts):
         facts[name]["devices"][SBD]["serial"] = serial
     problems = texts(preflight.check(spec, facts, window=1.0))
     assert len(problems) == 1
-    assert "ha-host3: s2 is its serial" in problems[0]
+    assert "ha-host3: s2 (serial numbers)" in problems[0]
 
 
 def test_node_without_watchdog_needs_a_module_for_one(example, changed, facts):
@@ -96,7 +96,7 @@ def test_module_is_not_asked_for_where_the_watchdog_is_there(spec, facts):
 def test_vm_that_is_larger_than_every_host_is_told(example, changed, facts):
     spec = load(changed(example("lab"), {"vms[0].memory": "5GiB"}))
     (problem,) = texts(preflight.check(spec, facts, window=1.0))
-    assert problem.startswith("web1: its 5GiB of memory are more than any host has")
+    assert problem.startswith("web1: needs 5GiB of memory, but the largest host")
     facts["ha-host3"] = None
     assert not any("web1" in line for line in texts(preflight.check(spec, facts, window=1.0)))
 
@@ -106,7 +106,7 @@ def test_memory_without_one_host_is_a_note(example, changed, facts):
     assert preflight.notes(spec, facts) == []
     facts["ha-host2"]["memory"] = facts["ha-host3"]["memory"] = 2 << 30
     (note,) = preflight.notes(spec, facts)
-    assert note.startswith("without ha-host1 there may be no memory for web1 (3GiB)")
+    assert note.startswith("if ha-host1 fails, there may not be enough memory for web1 (3GiB)")
     assert preflight.check(spec, facts, window=1.0) == []
     facts["ha-host2"]["memory"] = 0  # its kernel does not tell
     assert preflight.notes(spec, facts) == []
@@ -115,7 +115,7 @@ def test_memory_without_one_host_is_a_note(example, changed, facts):
 def test_kvm_guest_needs_dev_kvm(example, changed, facts):
     spec = load(changed(example("lab"), {"vms[0].type": "kvm"}))
     assert all(
-        "has no /dev/kvm, which web1 need" in line
+        "has no /dev/kvm, required by web1" in line
         for line in texts(preflight.check(spec, facts, window=1.0))
     )
 
@@ -131,4 +131,4 @@ def test_node_without_sctp_is_refused_where_locks_need_it(spec, facts, first, ru
     facts["ha-host2"]["locks_over"] = running
     facts["ha-host3"]["sctp"] = False
     lines = texts(preflight.check(spec, facts, window=0.0))
-    assert any(line.startswith("ha-host3: its kernel has no SCTP") for line in lines) == refused
+    assert any(line.startswith("ha-host3: the kernel has no SCTP") for line in lines) == refused

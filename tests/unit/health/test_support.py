@@ -18,7 +18,7 @@ def test_versions_are_told_once_and_with_the_nodes_where_they_differ():
     }
     text = support.text(0, MASTER, {"nodes": answers}, anonymous=False)
     assert text.partition("== Nodes\n")[2].splitlines() == [
-        "ha-host3: no answer",
+        "ha-host3: no response",
         "ha-host4: kvmha needs Python 3.10 or newer",
         "system    SLES 15.7 (ha-host1); SLES 15.6 (ha-host2)",
         "corosync  2.4.6-150300.12.13.1",

@@ -66,7 +66,7 @@ def test_first_deployment_proves_it_once(deploy, nodes):
 
 def test_a_proof_that_is_none_is_no_error(deploy, nodes):
     nodes.proofs = {"web1": {"written": "by another release"}}
-    assert "no failover was ever proven" in deploy(deploying=True, in_use=IN_USE)["notes"][0]
+    assert "failover has never been tested" in deploy(deploying=True, in_use=IN_USE)["notes"][0]
 
 
 def test_longer_token_makes_the_proof_old_and_fences_nobody(deploy, nodes):
@@ -74,14 +74,14 @@ def test_longer_token_makes_the_proof_old_and_fences_nobody(deploy, nodes):
     for in_use in ([], IN_USE):  # an old proof counts more than hosts that look new
         later = deploy(deploying=True, in_use=in_use, pillar={"corosync.token": "12s"})
         assert later["changes"] == [] and later["impact"] == []
-        assert "is old: corosync in the pillar changed" in later["notes"][0]
+        assert "is out of date: corosync in the pillar changed" in later["notes"][0]
     assert nodes.fenced == ["ha-host1"]
 
 
 def test_hosts_in_use_are_never_fenced_by_a_deployment(deploy, nodes):
     result = deploy(deploying=True, in_use=IN_USE)
     assert result["changes"] == [] and nodes.fenced == []
-    assert "no failover was ever proven" in result["notes"][0]
+    assert "failover has never been tested" in result["notes"][0]
     assert IN_USE[0] in result["notes"][1]
 
 

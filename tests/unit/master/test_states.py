@@ -298,8 +298,8 @@ def test_a_gate_and_the_plan_tell_who_talks_nonsense(states, nodes):
     states.__opts__["test"] = True
     for ret in (states.gate("it", "quorate"), states.planned("it")):
         assert re.search("ha-host1: .*invalid response", ret["comment"])
-        assert re.search("ha-host3: .*no.* answer", ret["comment"])
-    assert "ha-host2: calls itself another" in ret["comment"]
+        assert re.search("ha-host3: .*no.* respon(d|se)", ret["comment"])
+    assert "ha-host2: the host name is another" in ret["comment"]
 
 
 def test_a_node_has_no_power_over_the_terminal_by_its_states(states, nodes):
@@ -324,7 +324,7 @@ def test_a_pillar_with_mistakes_is_told(states):
 def test_a_gate_that_there_is_not_fails_in_words(states):
     ret = states.gate("it", gate="quorat")
     assert (ret["name"], ret["result"]) == ("it", False)
-    assert ret["comment"].startswith("there is no gate 'quorat'")
+    assert ret["comment"].startswith("unknown check 'quorat'")
 
 
 def test_a_step_of_the_master_fails_in_words_on_a_node(states, monkeypatch):

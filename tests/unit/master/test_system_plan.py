@@ -58,7 +58,7 @@ def test_nodes_are_asked_once_and_the_masters_part_has_its_place(plan, nodes):
     assert [line.partition(" ")[0] for line in data["changed"]] == [
         *("master:", "master:", "all", "cluster:")
     ]
-    assert data["impact"][0].startswith("the host of web1, once that runs, is fenced")
+    assert data["impact"][0].startswith("once web1 runs, its host is fenced")
 
 
 def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
@@ -71,7 +71,7 @@ def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
 
 def test_an_answer_that_makes_no_sense_is_named(plan, nodes):
     nodes.planned["corosync.plan"] = {"changes": [{"action": "explode"}]}
-    assert "its answer makes no sense" in plan()["problems"][0]
+    assert "invalid response" in plan()["problems"][0]
 
 
 @pytest.mark.parametrize("junk", [5, [[1]], ["x\nFORGED"], "x\nFORGED", {"a": 1}])

@@ -197,7 +197,7 @@ def test_the_exporter_is_where_the_platform_has_it(node):
     assert suse.exporter in packages_for(platforms.SLES_15, suse.spec)
     debian = monitoring.plan(node({"exporter": True}), {})
     assert not debian
-    assert debian.notes == ("Debian has no package of ha_cluster_exporter: it is left out",)
+    assert debian.notes == ("Debian has no ha_cluster_exporter package: skipping the exporter",)
     assert packages_for(platforms.DEBIAN, suse.spec) == packages_for(
         platforms.DEBIAN, node(None).spec
     )

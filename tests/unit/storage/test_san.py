@@ -203,21 +203,21 @@ def test_a_disk_that_comes_with_the_login_is_a_note_and_after_it_an_error(spec, 
     two["devices"][STORE]["kind"] = "missing"
     two["pending"] = [f"iscsi:{IQN}@192.168.56.1:3260"]
     assert list(disks.check_disks(spec, seen)) == []
-    (note,) = (line for line in preflight.notes(spec, seen) if "not there yet" in line)
-    assert note.startswith(f"ha-host2: {STORE}: not there yet")
+    (note,) = (line for line in preflight.notes(spec, seen) if "not found yet" in line)
+    assert note.startswith(f"ha-host2: {STORE}: not found yet")
     assert f"iscsi:{IQN}@192.168.56.1:3260" in note
     two["pending"] = []
     assert texts(disks.check_disks(spec, seen)) == [
-        f"ha-host2: has no {STORE} (hint: is the LUN mapped to this host?)"
+        f"ha-host2: has no {STORE} (hint: check that the LUN is mapped to this host)"
     ]
 
 
 @pytest.mark.parametrize(
     ("key", "value", "text"),
     [
-        ("size", 1 << 30, "ha-host3: 1073741824 bytes"),
-        ("serial", "s2", "ha-host3: s2 is its serial"),
-        ("wwid", "36001", "ha-host3: 36001 is its WWID"),
+        ("size", 1 << 30, "ha-host3: 1073741824 (bytes)"),
+        ("serial", "s2", "ha-host3: s2 (serial numbers)"),
+        ("wwid", "36001", "ha-host3: 36001 (WWIDs)"),
     ],
 )
 def test_a_disk_that_is_another_on_one_node_is_told_once_with_all_values(
@@ -225,7 +225,7 @@ def test_a_disk_that_is_another_on_one_node_is_told_once_with_all_values(
 ):
     seen["ha-host3"]["devices"][STORE][key] = value
     (problem,) = texts(disks.check_disks(spec, seen))
-    assert problem.startswith(f"{STORE} is not one disk: ha-host1: ")
+    assert problem.startswith(f"{STORE} is not the same disk on all nodes: ha-host1: ")
     assert text in problem
 
 
@@ -233,8 +233,8 @@ def test_one_disk_under_two_names_is_told(spec, seen):
     for answer in seen.values():
         answer["devices"][SBD] |= {"wwid": "36000", "size": 256 << 20}
     assert texts(disks.check_disks(spec, seen)) == [
-        f"ha-host1, ha-host2, ha-host3: {SBD} and {STORE} are one disk, 36000"
-        " (hint: name another disk for one of them)"
+        f"ha-host1, ha-host2, ha-host3: {SBD} and {STORE} are the same disk, 36000"
+        " (hint: specify a different disk for one of them)"
     ]
 
 
@@ -243,7 +243,7 @@ def test_one_initiator_name_on_two_nodes_is_told(example, changed, seen):
     assert list(disks.check_initiators(spec, seen)) == []
     seen["ha-host1"]["initiator"] = seen["ha-host3"]["initiator"]
     (problem,) = texts(disks.check_initiators(spec, seen))
-    assert problem.startswith("ha-host1, ha-host3: have one iSCSI initiator name")
+    assert problem.startswith("ha-host1, ha-host3: use the same iSCSI initiator name")
     seen["ha-host3"]["initiator"] = None  # open-iscsi is not installed yet
     assert list(disks.check_initiators(spec, seen)) == []
 

@@ -59,8 +59,8 @@ def test_all_is_well_when_each_is_mounted_once(spec):
 
 def test_a_single_mount_nowhere_or_twice_is_told(spec):
     assert problems(spec, ha_host1=[XFS], ha_host2=[XFS]) == [
-        "/srv/dbfiles (xfs) IS MOUNTED ON ha-host1 AND ha-host2: its files are in danger",
-        "/srv/archive (ext4) is mounted nowhere",
+        "/srv/dbfiles (xfs) IS MOUNTED ON ha-host1 AND ha-host2: risk of data corruption",
+        "/srv/archive (ext4) is not mounted on any node",
     ]
 
 

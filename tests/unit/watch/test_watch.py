@@ -64,10 +64,10 @@ def test_the_first_look_tells_what_there_is():
     assert told(None, whole()) == [
         "vip-ap: is on ha-host2",
         "web1: is on ha-host1",
-        *(f"{name}: answers" for name in NAMES),
+        *(f"{name}: responds" for name in NAMES),
         "membership: ha-host1, ha-host2, ha-host3 (quorum, DC ha-host1)",
     ]
-    assert "ha-host3: does not answer" in told(None, cut())
+    assert "ha-host3: does not respond" in told(None, cut())
 
 
 def test_nothing_changed_is_nothing_told():
@@ -77,7 +77,7 @@ def test_nothing_changed_is_nothing_told():
 def test_a_cut_is_told_as_it_was_seen():
     assert told(whole(), cut()) == [
         "web1: moved from ha-host1 to ha-host2",
-        "ha-host3: does not answer",
+        "ha-host3: does not respond",
         "membership: ha-host2, ha-host3 (quorum, DC ha-host2) | ha-host1 (no quorum, DC ha-host1)",
         "ha-host1: link 0 to ha-host2 is down",
         "ha-host1: link 0 to ha-host3 is down",
@@ -103,8 +103,8 @@ def test_a_boot_and_lost_daemons_are_told():
     booted = dataclasses.replace(first, uptime=3.0, pacemaker=False, errors={"slots": "no disk"})
     lines = told(whole(), Snapshot(5.0, (booted, *rest)))
     assert lines == [
-        "ha-host1: pacemaker does not run",
-        "ha-host1: has booted 3 s ago",
+        "ha-host1: pacemaker is not running",
+        "ha-host1: booted 3 s ago",
         "ha-host1: slots: no disk",
     ]
 
@@ -193,7 +193,7 @@ def steps_of(state, event):
 def test_a_drill_is_followed_step_by_step():
     state = watch.Watch()
     assert steps_of(state, None) == []
-    assert steps_of(state, record()) == ["began: that it holds"]
+    assert steps_of(state, record()) == ["started: that it holds"]
     assert steps_of(state, record("observed")) == ["step 1: cut 1-2: observed"]
     assert steps_of(state, record("observed")) == []
     assert state.drill is not None
@@ -217,7 +217,7 @@ def test_a_drill_that_ended_before_is_not_told(ends):
     state = watch.Watch()
     for _ in range(2):
         assert steps_of(state, record("observed", ends=ends)) == []
-    assert steps_of(state, record(named="p3-2")) == ["began: that it holds"]
+    assert steps_of(state, record(named="p3-2")) == ["started: that it holds"]
 
 
 def test_what_could_not_be_healed_is_told():

@@ -47,11 +47,11 @@ class Fault:
     needed: tuple[str, ...] = ()
 
 
-_RULES = "taking our rules out of the packet filter"
-_STARTED = "starting the units that ran before"
+_RULES = "removing the drill's packet filter rules"
+_STARTED = "starting the units that were running before"
 FAULTS: Mapping[str, Fault] = {
     "cut": Fault(
-        "drop every packet from and to the link addresses of `peers`, or of their `links` alone",
+        "drop all packets to and from the link addresses of `peers`, optionally only on `links`",
         _RULES,
         {"peers": "nodes", "links": "links"},
         ("peers",),
@@ -61,13 +61,13 @@ FAULTS: Mapping[str, Fault] = {
         "cut off every other node on `links`", _RULES, {"links": "links"}, ("links",)
     ),
     "sbd_disk_loss": Fault(
-        "make the I/O of SBD's `devices` fail (all of them, where none is named)",
-        "giving devices and maps their state back",
+        "fail I/O to the SBD `devices` (default: all)",
+        "restoring the state of devices and maps",
         {"devices": "devices"},
     ),
     "san_loss": Fault(
-        "make the I/O of every shared disk fail: iSCSI portals are cut, others fail here",
-        "giving devices and maps their state back, and " + _RULES,
+        "fail I/O to all shared disks: block iSCSI portals, fail other disks locally",
+        "restoring the state of devices and maps, and " + _RULES,
         {},
     ),
     "kill": Fault(
@@ -77,30 +77,37 @@ FAULTS: Mapping[str, Fault] = {
         ("daemon",),
     ),
     "freeze": Fault(
-        "stop every process but init for `seconds` (30); the kernel lives on",
-        "letting them go on",
+        "stop every process except init for `seconds` (default: 30); the kernel keeps running",
+        "resuming the processes",
         {"seconds": "seconds"},
     ),
-    "power_off": Fault("power off at once, nothing is synced", "power", {}),
+    "power_off": Fault("power off immediately, without syncing disks", "power", {}),
     "crash": Fault(
-        "`how: reboot` (default) at once, nothing is synced, or `panic` the kernel",
-        "the boot that follows",
+        "reboot without syncing disks (`how: reboot`, the default), or `panic` the kernel",
+        "the reboot",
         {"how": "how"},
     ),
     "fill": Fault(
-        "fill `filesystem` (the first, where none is named) but for `headroom` (0)",
-        "ending the process that holds the space: its file has no name",
+        "fill `filesystem` (default: the first), leaving `headroom` (default: 0)",
+        "ending the process that holds the space in a deleted file",
         {"filesystem": "filesystem", "headroom": "size"},
     ),
     "clock_jump": Fault(
-        "stop the time service and set the clock `seconds` ahead, or back",
-        "setting it to what it would be, by the monotonic clock, and starting the service",
+        "stop the time service and shift the clock by `seconds`",
+        "restoring the time from the monotonic clock, and starting the time service",
         {"seconds": "shift"},
         ("seconds",),
     ),
-    "restart": Fault("restart `unit` of libvirt (the daemon of QEMU)", _STARTED, {"unit": "unit"}),
+    "restart": Fault(
+        "restart the libvirt `unit` (default: the daemon that manages QEMU)",
+        _STARTED,
+        {"unit": "unit"},
+    ),
     "kill_guest": Fault(
-        "SIGKILL the QEMU of `vm`", "Pacemaker, which starts it", {"vm": "vm"}, ("vm",)
+        "SIGKILL the QEMU process of `vm`",
+        "Pacemaker, which restarts the VM",
+        {"vm": "vm"},
+        ("vm",),
     ),
 }
 
@@ -115,24 +122,22 @@ def read(spec: ClusterSpec, node: str, fault: str, arguments: Mapping[str, Any])
     known = FAULTS.get(fault)
     if known is None:
         hint = nearest(fault, FAULTS) or ", ".join(FAULTS)
-        raise InvalidInput(
-            "fault", [Problem(fault, "there is no such fault", hint, "FAULT_UNKNOWN")]
-        )
+        raise InvalidInput("fault", [Problem(fault, "unknown fault", hint, "FAULT_UNKNOWN")])
     problems: list[Problem] = []
     given = {key: value for key, value in arguments.items() if value is not None}
     for name in given.keys() - known.arguments.keys():
         takes = ", ".join(known.arguments) or "none"
-        problems.append(_problem(name, "it has no such argument", f"it takes: {takes}"))
+        problems.append(_problem(name, "unknown argument", f"valid arguments: {takes}"))
     for name in known.needed:
         if name not in given:
-            problems.append(_problem(name, "it is missing", known.about))
+            problems.append(_problem(name, "is required", known.about))
     values: dict[str, Any] = {}
     for name, kind in known.arguments.items():
         if name in given:
             try:
                 values[name] = _READERS[kind](given[name])
             except (ValueError, TypeError) as error:
-                problems.append(_problem(name, str(error), f"such as {_EXAMPLES[kind]}"))
+                problems.append(_problem(name, str(error), f"for example {_EXAMPLES[kind]}"))
                 continue
             problems += _strangers(spec, node, name, kind, values[name])
     if problems:
@@ -161,9 +166,9 @@ def _strangers(spec: ClusterSpec, node: str, name: str, kind: str, value: Any) -
     values = value if isinstance(value, tuple) else (value,)
     for item in values:
         if item == node and kind == "nodes":
-            yield _problem(name, f"{node} cannot be cut off from itself", "name other nodes")
+            yield _problem(name, f"{node} cannot be cut off from itself", "specify other nodes")
         elif item not in known:
-            listed = ", ".join(map(str, known)) or "there is none"
+            listed = ", ".join(map(str, known)) or "none"
             hint = nearest(str(item), map(str, known)) or f"known: {listed}"
             yield _problem(name, f"{item!r} is not known", hint)
 
@@ -192,7 +197,7 @@ def _names(value: Any) -> tuple[str, ...]:
     items = value.split(",") if isinstance(value, str) else list(value)
     names = tuple(dict.fromkeys(str(item).strip() for item in items))
     if not all(names) or not names:
-        raise ValueError("wanted at least one name")
+        raise ValueError("expected at least one name")
     return names
 
 
@@ -204,7 +209,7 @@ def _numbers(value: Any) -> tuple[int, ...]:
 def _seconds(value: Any) -> float:
     seconds = milliseconds(value, unit="s") / 1000
     if seconds <= 0:
-        raise ValueError("wanted more than 0 s")
+        raise ValueError("expected more than 0 s")
     return seconds
 
 

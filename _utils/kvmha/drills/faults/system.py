@@ -70,7 +70,9 @@ def inject(
         if kind.in_force is not None:
             check = kind.in_force
             eventually(
-                lambda: "" if check(runner, ready.facts) else f"{fault} is not in force on {node}",
+                lambda: (
+                    "" if check(runner, ready.facts) else f"{fault} did not take effect on {node}"
+                ),
                 timeout=5,
                 interval=0.5,
             )
@@ -80,7 +82,8 @@ def inject(
         # It fired while the fault was made: heal.sh waited, but it does not wait for ever.
         dead_man.heal(again=True)
         raise Refused(
-            f"the timer fired while {fault} was made; {node} is healed", hint="arm longer"
+            f"the timer fired while {fault} was being injected; {node} is healed",
+            hint="arm the timer with more seconds",
         )
     return _result(fault, ready.does, in_force, left)
 
@@ -94,7 +97,11 @@ def heal(runner: Runner, drill: str = "", folder: Path = Path(FOLDER)) -> dict[s
     dead_man = DeadMan(runner, folder)
     state = dead_man.state()
     if state and drill and state.drill != drill:
-        return {"drill": "", "faults": [], "said": f"drill {state.drill} is under way here"}
+        return {
+            "drill": "",
+            "faults": [],
+            "said": f"drill {state.drill} is in progress on this node",
+        }
     made = [entry.fault for entry in state.made] if state else []
     return {"drill": state.drill if state else "", "faults": made, "said": dead_man.heal()}
 
@@ -125,9 +132,11 @@ def status(runner: Runner, folder: Path = Path(FOLDER)) -> dict[str, Any]:
 def arm(runner: Runner, drill: str, seconds: float, folder: Path = Path(FOLDER)) -> dict[str, Any]:
     """Have this node heal itself in ``seconds``; see ``DeadMan.arm``."""
     if not drill or not drill.replace("-", "").replace("_", "").replace(".", "").isalnum():
-        raise KvmhaError(f"{drill!r} is no name of a drill", hint="letters, digits, '-', '_', '.'")
+        raise KvmhaError(
+            f"{drill!r} is not a valid drill name", hint="use letters, digits, '-', '_' and '.'"
+        )
     if not 10 <= seconds <= 86400:
-        raise KvmhaError(f"{seconds:g} s is no time for a drill", hint="10 to 86400")
+        raise KvmhaError(f"{seconds:g} s is out of range for the timer", hint="specify 10 to 86400")
     state = DeadMan(runner, folder).arm(drill, seconds)
     return {"drill": state.drill, "fires_in": seconds, "timer": f"{state.timer}.timer"}
 

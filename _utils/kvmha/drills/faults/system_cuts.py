@@ -92,7 +92,7 @@ def _choose(runner: Runner, peers: Sequence[Peer]) -> list[str]:
         if program is None:
             raise KvmhaError(
                 f"no packet filter of this host can drop IPv{version}: {'; '.join(errors)}",
-                hint="install nftables, or iptables where the kernel has no nftables",
+                hint="install nftables, or iptables if the kernel lacks nftables",
             )
         programs.append(program)
     return programs

@@ -63,7 +63,11 @@ class DeadMan:
         """Hold the lock for which heal.sh waits: nobody heals what is just being made."""
         files.make_folder(self.folder)
         with files.opened(self.folder / "lock", "append") as stream:
-            lock(stream.fileno(), "another fault is made or healed on this node", timeout=30)
+            lock(
+                stream.fileno(),
+                "another fault is being injected or healed on this node",
+                timeout=30,
+            )
             yield
 
     def state(self) -> State | None:
@@ -84,7 +88,7 @@ class DeadMan:
             before = self.state()
             if before and before.drill != drill:
                 raise Refused(
-                    f"drill {before.drill} is under way on this node",
+                    f"drill {before.drill} is in progress on this node",
                     hint=f"end it first: kvmha_fault.heal drill={before.drill}",
                 )
             now = host.uptime()
@@ -108,7 +112,7 @@ class DeadMan:
         command = f"{salt_call()} kvmha_fault.arm {drill} seconds=600 confirm=NAME-OF-THE-CLUSTER"
         hint = f"first: {command}"
         if state is None or state.drill != drill:
-            raise Refused(f"no timer would heal this node of drill {drill}", hint=hint)
+            raise Refused(f"no timer is armed for drill {drill} on this node", hint=hint)
         left = self.left(state)
         if left < _MARGIN:
             raise Refused(f"the timer of drill {drill} has only {left:.0f} s left", hint=hint)

@@ -33,7 +33,7 @@ def prepare_sbd(here: Here, arguments: Facts) -> Prepared:
     sbd = here.spec.fencing.sbd
     disks = arguments.get("devices") or (sbd.devices if sbd else ())
     if not disks:
-        raise KvmhaError("this cluster has no disk of SBD", hint="see fencing.sbd.devices")
+        raise KvmhaError("this cluster has no SBD disk", hint="see fencing.sbd.devices")
     return _prepare(here, disks)
 
 
@@ -91,7 +91,7 @@ def _prepare(here: Here, disks: Sequence[str]) -> Prepared:
         except KvmhaError as error:
             problems.append(Problem(path, error.message, error.hint, "FAULT_DISK"))
     if problems:
-        raise InvalidInput(f"the loss of disks of {here.node}", problems)
+        raise InvalidInput(f"disk loss on {here.node}", problems)
     scsi = list(dict.fromkeys(scsi))
     facts: dict[str, Any] = {"scsi": scsi, "maps": maps}
     pieces = [Piece(f"disk map {name}", healing.map_restored(name, maps[name])) for name in maps]
@@ -105,7 +105,7 @@ def _prepare(here: Here, disks: Sequence[str]) -> Prepared:
 def _leaves(path: str) -> list[str]:
     """Return the names of the disks, or plain maps, that stand for ``path``."""
     if not Path(path).exists():
-        raise KvmhaError("there is no such device on this node")
+        raise KvmhaError("no such device on this node")
     name = Path(path).resolve().name
     if (_SYS / name / "partition").exists():
         name = (_SYS / name).resolve().parent.name
@@ -115,7 +115,7 @@ def _leaves(path: str) -> list[str]:
         return [name]
     raise KvmhaError(
         f"{name} is neither a SCSI disk nor a device-mapper map",
-        hint="its loss cannot be made on the host: fail it on the SAN",
+        hint="its loss cannot be simulated on the host: fail it on the SAN",
     )
 
 
@@ -125,7 +125,7 @@ def _plain_table(runner: Runner, name: str) -> str:
     if not kinds <= _PLAIN:
         raise KvmhaError(
             f"map {name} has a table of {', '.join(sorted(kinds))}",
-            hint="only linear and striped maps can be made to fail",
+            hint="only linear and striped maps are supported",
         )
     return table
 

@@ -32,7 +32,7 @@ _TIME_SERVICES = ("chrony", "chronyd", "ntpd", "ntpsec", "systemd-timesyncd")
 def prepare_freeze(_: Here, arguments: Facts) -> Prepared:
     """Look at a freeze of all processes but init."""
     seconds = arguments.get("seconds", _FREEZE_DEFAULT)
-    does = f"in {_DELAY} s, stop every process but init for {seconds:g} s"
+    does = f"in {_DELAY} s, stop every process except init for {seconds:g} s"
     # Their order: what is stopped cannot answer to systemd.
     heal = healing.thawed() + healing.unit_stopped(_FREEZE)
     return Prepared({"seconds": seconds}, (does,), (Piece("stopped processes", heal),))
@@ -51,7 +51,7 @@ def freeze_in_force(runner: Runner, _: Facts) -> bool:
 def prepare_power_off(here: Here, _: Facts) -> Prepared:
     """Look at a power-off; the clock wakes the host when the drill's time is over, if it can."""
     wake = max(here.left, 60)
-    does = f"in {_DELAY} s, power off (sysrq o); wake by the clock in {wake:.0f} s if it can"
+    does = f"in {_DELAY} s, power off (sysrq o); wake by RTC alarm in {wake:.0f} s if supported"
     script = scripts.power_off(_DELAY, wake)
     return Prepared({"script": script}, (does,), (_called_off(),))
 
@@ -74,11 +74,11 @@ def prepare_fill(here: Here, arguments: Facts) -> Prepared:
     stores = here.spec.storage.filesystems
     store = next((filesystem for filesystem in stores if name in (None, filesystem.name)), None)
     if store is None or store.mount not in host.mounts():
-        problem = f"{store.name} is not mounted" if store else "the pillar names no filesystem"
+        problem = f"{store.name} is not mounted" if store else "the pillar defines no filesystem"
         raise KvmhaError(f"{problem} on {here.node}", hint="findmnt --types ocfs2,gfs2,xfs,ext4")
     headroom = arguments.get("headroom", 0)
     facts = {"mount": store.mount, "headroom": headroom}
-    does = f"fill {store.mount} ({size(_free(store.mount))} are free) but for {size(headroom)}"
+    does = f"fill {store.mount} ({size(_free(store.mount))} free), leaving {size(headroom)}"
     return Prepared(
         facts, (does,), (Piece(f"space of {store.mount}", healing.unit_stopped(_FILL)),)
     )
@@ -96,7 +96,7 @@ def put_fill(here: Here, facts: Facts) -> None:
             return ""
         if not services.is_active(here.runner, _FILL):
             return f"{_FILL} has ended, see: journalctl -u {_FILL}"
-        return f"{facts['mount']} still has {size(_free(facts['mount']))}"
+        return f"{facts['mount']} still has {size(_free(facts['mount']))} free"
 
     eventually(missing, timeout=120)
 

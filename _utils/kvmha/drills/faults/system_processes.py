@@ -29,7 +29,7 @@ def prepare_kill(here: Here, arguments: Facts) -> Prepared:
     name = arguments["daemon"]
     pids = pids_of(name)
     if not pids:
-        raise KvmhaError(f"no process of {name} runs on {here.node}", hint=f"see: pgrep -x {name}")
+        raise KvmhaError(f"{name} is not running on {here.node}", hint=f"see: pgrep -x {name}")
     units = _active(here.runner, list(dict.fromkeys((*DAEMONS[name], *CLUSTER_UNITS))))
     facts = {"pids": pids, "program": name}
     does = f"send SIGKILL to {name} ({_pids(pids)})"
@@ -47,9 +47,9 @@ def prepare_restart(here: Here, arguments: Facts) -> Prepared:
     unit = arguments.get("unit")
     active = _active(here.runner, [unit] if unit else [f"{n}.service" for n in RESTARTABLE])
     if not active:
-        subject = unit or "no daemon of libvirt"
+        subject = unit or "no libvirt daemon"
         raise KvmhaError(
-            f"{subject} {'does not run' if unit else 'runs'} on {here.node}",
+            f"{subject} {'is not' if unit else 'is'} running on {here.node}",
             hint="systemctl list-units 'virt*' 'libvirt*'",
         )
     return Prepared({"unit": active[0]}, (f"restart {active[0]}",), _started(active[:1]))
@@ -65,8 +65,8 @@ def prepare_guest(here: Here, arguments: Facts) -> Prepared:
     vm = arguments["vm"]
     text = (files.read(GUESTS / f"{vm}.pid") or "").strip()
     if not text.isdigit() or not _is_guest(int(text), vm):
-        raise KvmhaError(f"{vm} does not run on {here.node}", hint=f"crm_resource -W -r vm-{vm}")
-    does = f"send SIGKILL to QEMU of {vm} (pid {text})"
+        raise KvmhaError(f"{vm} is not running on {here.node}", hint=f"crm_resource -W -r vm-{vm}")
+    does = f"send SIGKILL to the QEMU process of {vm} (pid {text})"
     return Prepared({"pid": int(text), "vm": vm}, (does,))
 
 

@@ -24,7 +24,7 @@ def loaded(text: str) -> Record:
     try:
         return serialize.from_dict(Record, json.loads(text))
     except (ValueError, TypeError, AttributeError) as error:
-        raise KvmhaError(f"this is no record of a drill: {error}") from error
+        raise KvmhaError(f"not a valid drill record: {error}") from error
 
 
 def html(record: Record) -> str:
@@ -50,7 +50,7 @@ def _page() -> ModuleType:
         if error.name != "drawsvg":
             raise
         raise KvmhaError(
-            "no picture can be drawn: drawsvg is not installed",
+            "cannot draw the diagrams: drawsvg is not installed",
             hint="on the master: salt-pip install drawsvg",
         ) from error
     return page

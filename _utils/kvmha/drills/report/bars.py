@@ -18,7 +18,7 @@ def drawn(record: Record, name: str) -> Element:
     height = max(_ROW * len(record.absences), 1)
     description = " ".join(f"{absence.name}: {facts.away(absence)}." for absence in record.absences)
     drawing = picture(
-        "100%", height, name, "Seconds away, beside the limit", description, viewBox=None
+        "100%", height, name, "Downtime and its limit, in seconds", description, viewBox=None
     )
     longest = max([1.0, *(max(absence.seconds, absence.worst) for absence in record.absences)])
     for row, absence in enumerate(record.absences):
@@ -38,7 +38,7 @@ def _bar(absence: Absence, longest: float, y: float) -> Iterator[Element]:
         16,
         class_="over" if facts.is_over(absence) else "was",
     )
-    bar.append_title(f"{absence.name} was away {absence.seconds:.1f} s")
+    bar.append_title(f"{absence.name} was down for {absence.seconds:.1f} s")
     yield bar
     at = 0.0
     for place, (part, seconds) in enumerate(absence.parts.items()):

@@ -26,12 +26,12 @@ class Line:
 
 def verdict(record: Record) -> str:
     """Return the verdict in one sentence."""
-    steps, looks = _counted(len(record.steps), "step"), _counted(len(record.watched), "look")
+    steps, looks = _counted(len(record.steps), "step"), _counted(len(record.watched), "check")
     if record.verdict == "passed":
         held = f"no invariant was broken in {looks}" if record.invariants else looks
         return (
-            f"Passed: {steps} of {record.scenario} on {record.cluster} went as the rules of"
-            f" quorum allow, {held}, and the cluster is {_healed(record)}."
+            f"Passed: {steps} of {record.scenario} on {record.cluster} followed the quorum rules, "
+            f"{held}, and the cluster is {_healed(record)}."
         )
     if record.verdict == "broken":
         broken = ", ".join(
@@ -50,8 +50,8 @@ def verdict(record: Record) -> str:
     wrong = [step.name for step in record.steps if step.verdict in WRONG]
     where = f" in {', '.join(wrong)}" if wrong else ""
     return (
-        f"Failed{where}: {record.scenario} on {record.cluster} came out otherwise than the rules of"
-        f" quorum allow; the cluster is {_healed(record)}."
+        f"Failed{where}: {record.scenario} on {record.cluster} did not go as the quorum rules "
+        f"predict; the cluster is {_healed(record)}."
     )
 
 
@@ -62,12 +62,12 @@ def standing(snapshot: Snapshot) -> str:
     answered = f"{len(snapshot.nodes) - len(silent)} of {_counted(len(snapshot.nodes), 'node')}"
     quiet = f"; silent: {', '.join(silent)}" if silent else ""
     if not quorate:
-        return f"No quorum: {answered} answer, no partition has quorum{quiet}."
+        return f"No quorum: {answered} respond, no partition has quorum{quiet}."
     if len(quorate) > 1:
-        return f"Split: {len(quorate)} partitions say they have quorum{quiet}."
+        return f"Split: {len(quorate)} partitions claim quorum{quiet}."
     alone = len(snapshot.partitions) == 1 and len(quorate[0].members) == len(snapshot.nodes)
     who = "all in one partition" if alone else f"quorum with {', '.join(quorate[0].members)}"
-    return f"Quorum: {answered} answer, {who}, DC {quorate[0].dc or 'none'}{quiet}."
+    return f"Quorum: {answered} respond, {who}, DC {quorate[0].dc or 'none'}{quiet}."
 
 
 def is_well(snapshot: Snapshot) -> bool:
@@ -199,7 +199,7 @@ def notes(
 ) -> list[str]:
     """Return what else is to be said of a node: which of ``daemons`` are down, flags, errors."""
     down = [name for name in daemons if not getattr(node, name)]
-    lines = [f"{name} is down" for name in down] if node.answered else ["does not answer"]
+    lines = [f"{name} is down" for name in down] if node.answered else ["does not respond"]
     all_flags = [other.flags.get(node.name, ()) for other in snapshot.nodes]
     lines += dict.fromkeys(flag for flags in all_flags for flag in flags)
     return lines + [f"{part}: {why}" for part, why in node.errors.items()]
@@ -224,8 +224,8 @@ def lines(record: Record) -> list[Line]:
 def away(absence: Absence) -> str:
     """Return the figures as part of a sentence."""
     if not absence.worst:
-        return f"{absence.seconds:.1f} s, no limit is implied"
-    return f"{absence.seconds:.1f} s of at most {absence.worst:.1f} s"
+        return f"{absence.seconds:.1f} s (no limit)"
+    return f"{absence.seconds:.1f} s (limit {absence.worst:.1f} s)"
 
 
 def is_over(absence: Absence) -> bool:
@@ -250,7 +250,7 @@ def _flagged(snapshot: Snapshot, flag: str) -> Iterator[str]:
 
 
 def _healed(record: Record) -> str:
-    return "whole again" if record.healed else "NOT healed"
+    return "healed" if record.healed else "NOT healed"
 
 
 def _counted(number: int, noun: str) -> str:

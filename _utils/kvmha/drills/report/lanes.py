@@ -45,7 +45,7 @@ def drawn(record: Record, name: str) -> Element:
     cuts = [span for span in _cuts(record, long) if span.value]
     lanes = len(names) + bool(cuts)
     height = _AXIS + _LANE * lanes + 22
-    title = "Where each VM and address was, over time"
+    title = "Location of each VM and address over time"
     drawing = picture("100%", height, name, title, described(record), viewBox=None)
     drawing.extend(_axis(long, height))
     y = _AXIS
@@ -73,10 +73,10 @@ def described(record: Record) -> str:
         ]
         gone = [gap.text() for gap in facts.gaps(record, name)]
         lines.append(
-            f"{name}: {', then '.join(places) or 'nowhere'};"
-            f" {'away ' + ', '.join(gone) if gone else 'never away'}."
+            f"{name}: {', then '.join(places) or 'nowhere'}; "
+            f"{'down ' + ', '.join(gone) if gone else 'no downtime'}."
         )
-    return " ".join(lines) or "Nothing was watched."
+    return " ".join(lines) or "Nothing was monitored."
 
 
 def watched(record: Record) -> list[str]:
@@ -110,7 +110,7 @@ def _lane(record: Record, name: str, long: float, y: float) -> Iterator[Element]
     yield draw.Rectangle(0, y + 16, "100%", _BAR, class_="lane")
     for gap in facts.gaps(record, name):
         span = Span(gap.begin, long if gap.end is None else gap.end, "away")
-        yield from _span(span, long, y + 16, ["gap"], tooltip=f"{name} away {gap.text()}")
+        yield from _span(span, long, y + 16, ["gap"], tooltip=f"{name} down {gap.text()}")
     for span in spans({sample.time: sample.where.get(name) for sample in record.watched}, long):
         places = timeline.hosts_of(span.value)
         kinds = [palette.host(hosts.index(place)) for place in places]
@@ -121,10 +121,10 @@ def _lane(record: Record, name: str, long: float, y: float) -> Iterator[Element]
 
 def _probe(record: Record, name: str, long: float, y: float) -> Iterator[Element]:
     """A thin line below a lane: whether what runs there answered."""
-    states = {True: "answers", False: "does not answer", None: None}
+    states = {True: "responds", False: "does not respond", None: None}
     values = {sample.time: states[sample.answers.get(name)] for sample in record.watched}
     for span in spans(values, long):
-        kind = "answers" if span.value == "answers" else "mute"
+        kind = "answers" if span.value == "responds" else "mute"
         bar = draw.Rectangle(_x(span.begin, long), y + 1, _wide(span, long), 3, class_=kind)
         bar.append_title(f"{name} {span.text()}")
         yield bar
@@ -148,13 +148,13 @@ def _span(
 def _names(record: Record, are_cuts: bool) -> Iterator[Element]:
     """The names of the lanes, above the lines of the steps, and how long each was away."""
     long = length(record)
-    for row, name in enumerate(["cuts in force"] * are_cuts + watched(record)):
+    for row, name in enumerate(["active cuts"] * are_cuts + watched(record)):
         y = _AXIS + row * _LANE + 11
         yield text(name, 11.5, 0, y, "lane-name")
         gaps = facts.gaps(record, name)
         away = sum((long if gap.end is None else gap.end) - gap.begin for gap in gaps)
         if gaps:
-            yield text(f"away {away:.1f} s", 11.5, "100%", y, "bad away", text_anchor="end")
+            yield text(f"down {away:.1f} s", 11.5, "100%", y, "bad away", text_anchor="end")
 
 
 def _axis(long: float, height: float) -> Iterator[Element]:

@@ -27,7 +27,7 @@ _MACROS = """\
 {% endmacro %}
 {% macro outcome_card(outcome) %}<div class="outcome">{{ outcome.picture }}
 <div>{{ parts(outcome.parts) }}
-{%- if outcome.came %}<span class="chip good">this one came true</span>{% endif %}</div></div>
+{%- if outcome.came %}<span class="chip good">matched</span>{% endif %}</div></div>
 {% endmacro %}
 {% macro step_card(step, first) %}
 <article class="card step{{ ' first' if first }}" id="step-{{ step.number }}">
@@ -40,12 +40,12 @@ _MACROS = """\
 {% for outcome in step.predicted[:3] %}{{ outcome_card(outcome) }}
 {% else %}<p class="small soft">Nothing is predicted for this step.</p>{% endfor %}
 {% if step.predicted|length > 3 %}<details class="more">
-<summary>and {{ step.predicted|length - 3 }} more that the rules allow</summary>
+<summary>and {{ step.predicted|length - 3 }} more allowed outcomes</summary>
 {% for outcome in step.predicted[3:] %}{{ outcome_card(outcome) }}{% endfor %}</details>{% endif %}
 {% if step.why %}<h4>Why: {{ step.verdict }}</h4>
 <ul class="small">{% for line in step.why %}<li>{{ line }}</li>{% endfor %}</ul>{% endif %}
 </div></div>
-<details><summary>Each node's own words</summary>{{ table("What each node said", step.heads,
+<details><summary>Details by node</summary>{{ table("State reported by each node", step.heads,
 step.rows) }}</details>
 </article>
 {% endmacro %}
@@ -68,7 +68,7 @@ _HEAD = """\
 """
 
 _KEY = """\
-<ul class="key" aria-label="Key to the pictures">
+<ul class="key" aria-label="Legend">
 {% for sign in key %}<li>{{ sign.picture }}{{ sign.meaning }}</li>
 {% endfor %}</ul>
 """
@@ -87,39 +87,39 @@ step.name }}</a></li>
 {% if problems %}<section><h2>Problems</h2><ul class="bad">
 {% for line in problems %}<li>{{ line }}</li>
 {% endfor %}</ul></section>{% endif %}
-<section id="steps"><h2>Steps: predicted beside observed</h2>
+<section id="steps"><h2>Steps: predicted and observed</h2>
 """
     + _KEY
     + """\
 {% for step in steps %}{{ step_card(step, loop.first) }}{%
 else %}<p>No step was reached.</p>{% endfor %}
 </section>
-<section id="time"><h2>Where each VM and address was</h2>
+<section id="time"><h2>Location of each VM and address</h2>
 <div class="card"><ul class="key" aria-label="Hosts">
 {% for host in hosts %}<li><svg width="22" height="12" class="picture" style="display:inline"
  aria-hidden="true"><rect width="22" height="12" rx="3" class="{{ host.kind }}"/></svg>
 {{- host.name }}</li>
 {% endfor %}</ul>
-<p class="small soft">Numbers are the steps. All times are those of looks: what happened between
-two looks is told at the second.</p>
+<p class="small soft">Numbers mark the steps. The cluster is polled, so each event appears at the
+time of the next check.</p>
 <figure>{{ lanes }}</figure></div>
-<div class="card">{{ table("What happened, in seconds since the drill began",
-("When", "What happened"), events, "plain") }}</div>
+<div class="card">{{ table("Events, in seconds since the drill started",
+("Time", "Event"), events, "plain") }}</div>
 </section>
-<section id="away"><h2>Failover: seconds away beside the limit</h2>
-<div class="card">{% if absences %}<p class="small soft">The upper bar is the longest time away, as
-looks saw it; the lower one are the parts that the timeouts allow, and the black mark is their sum.
+<section id="away"><h2>Failover: downtime and its limit</h2>
+<div class="card">{% if absences %}<p class="small soft">The upper bar is the longest measured
+downtime. The lower bar shows the timeouts that make up the limit, and the mark is their sum.
 </p><figure>{{ bars }}</figure>
-{{ table("Longest time away", ("Name", "Seconds", "Limit", "Parts of the limit"), absences,
+{{ table("Longest downtime", ("Name", "Seconds", "Limit", "Parts of the limit"), absences,
 "stacked", (1, 2)) }}
-{% else %}<p>This drill measured no absence.</p>{% endif %}</div>
+{% else %}<p>This drill measured no downtime.</p>{% endif %}</div>
 </section>
 <section id="held"><h2>Invariants</h2>
 <div class="card">{{ table(watched, ("Invariant", "Result", "Evidence"), invariants) }}</div>
 </section>
 <section id="with"><h2>Configuration and versions</h2>
 <div class="card">{{ table("Configuration", ("Setting", "Value"), settings, "plain wide") }}</div>
-<div class="card">{{ table("Versions", ("What", "Version"), versions, "plain wide") }}</div>
+<div class="card">{{ table("Versions", ("Component", "Version"), versions, "plain wide") }}</div>
 </section>
 </main>
 <footer class="small soft"><p>{{ footer }}</p></footer>
@@ -137,7 +137,7 @@ STATUS = (
     + _KEY
     + """\
 <div class="card"><figure>{{ picture }}</figure>{{ parts(lines) }}</div>
-<div class="card">{{ table("What each node said", heads, rows) }}</div></section></main>
+<div class="card">{{ table("State reported by each node", heads, rows) }}</div></section></main>
 <footer class="small soft"><p>{{ footer }}</p></footer>
 </body></html>
 """

@@ -13,7 +13,7 @@ def of_record(record: Record) -> str:
     for number, step in enumerate(record.steps, 1):
         lines += _step(number, step, facts.before(record, number - 1))
     lines += [
-        f"  away {absence.name}: {facts.away(absence)}{_over(absence)}"
+        f"  downtime of {absence.name}: {facts.away(absence)}{_over(absence)}"
         for absence in record.absences
     ]
     lines += [
@@ -47,8 +47,8 @@ def _predicted(step: StepRecord, last: StepRecord | None) -> list[str]:
     if not came:
         return [facts.outcome_text(outcome) for outcome in step.predicted]
     others = len(step.predicted) - 1
-    also = f", one of {others + 1} that are allowed" if others else ""
-    return [f"{facts.outcome_text(came[0])} (came true{also})"]
+    also = f", one of {others + 1} allowed outcomes" if others else ""
+    return [f"{facts.outcome_text(came[0])} (matched{also})"]
 
 
 def _over(absence: Absence) -> str:

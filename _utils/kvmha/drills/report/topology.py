@@ -108,7 +108,7 @@ def described(scene: Scene) -> str:
         states = [*_state(node, scene), *(f"runs {name}" for _, name, _ in _things(node, scene))]
         lines += [f"{node.name}: {', '.join(states)}."] * bool(states)
     lines += [f"Cut between {node} and {peer}." for node, peer in scene.cuts]
-    return " ".join(lines) or "Nobody answered."
+    return " ".join(lines) or "No node responded."
 
 
 def partition_lines(partitions: Sequence[Partition], scene: Scene) -> list[str]:
@@ -184,7 +184,7 @@ def _link(node: ObservedNode, peer: ObservedNode, number: int) -> str:
 
 def _card(node: ObservedNode, scene: Scene, box: Box, rows: Sequence[Row]) -> Element:
     group = draw.Group(class_="node")
-    group.append_title(f"{node.name}: {', '.join(_state(node, scene)) or 'as it should be'}")
+    group.append_title(f"{node.name}: {', '.join(_state(node, scene)) or 'healthy'}")
     place = scene.place(node.members) if node.corosync else None
     part = "lost" if place is None else f"part{place % len(palette.PARTITIONS)}"
     x, y = round(box.x, 1), round(box.y, 1)

@@ -1,1 +1,1 @@
-- 'ha-host1: corosync expects 4 votes, the cluster has 3: quorum is lost too early (hint: a node that was removed? corosync.managed)'
+- 'ha-host1: corosync expects 4 votes, but the cluster has 3: quorum is lost too early (hint: if a node was removed, apply corosync.managed)'

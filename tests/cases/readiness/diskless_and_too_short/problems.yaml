@@ -1,2 +1,2 @@
-- 'kvm-a: the settings: the watchdog bites after 5s, wanted are 15s: slow storage would fence a healthy node'
+- 'kvm-a: SBD configuration: the watchdog fires after 5s, expected at least 15s: slow storage would fence a healthy node'
 - stonith-watchdog-timeout is 5s, less than the 30s that fencing takes here

@@ -1,1 +1,1 @@
-- 'stonith-enabled is false: nobody is fenced, a VM can run twice (hint: pacemaker.configured)'
+- 'stonith-enabled is false: without fencing, a VM can run twice (hint: pacemaker.configured)'

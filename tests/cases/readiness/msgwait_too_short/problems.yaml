@@ -1,3 +1,3 @@
-- 'ha-host1: /dev/disk/by-id/scsi-lab-sbd: msgwait 15s is less than 2 * watchdog 15s: a node is taken for off before its watchdog has bitten (hint: consent.overwrite, then sbd.initialized)'
-- 'ha-host2: /dev/disk/by-id/scsi-lab-sbd: msgwait 15s is less than 2 * watchdog 15s: a node is taken for off before its watchdog has bitten (hint: consent.overwrite, then sbd.initialized)'
-- 'ha-host3: /dev/disk/by-id/scsi-lab-sbd: msgwait 15s is less than 2 * watchdog 15s: a node is taken for off before its watchdog has bitten (hint: consent.overwrite, then sbd.initialized)'
+- 'ha-host1: /dev/disk/by-id/scsi-lab-sbd: msgwait 15s is less than 2 * watchdog 15s: a node is considered fenced before its watchdog has fired (hint: set consent.overwrite, then apply sbd.initialized)'
+- 'ha-host2: /dev/disk/by-id/scsi-lab-sbd: msgwait 15s is less than 2 * watchdog 15s: a node is considered fenced before its watchdog has fired (hint: set consent.overwrite, then apply sbd.initialized)'
+- 'ha-host3: /dev/disk/by-id/scsi-lab-sbd: msgwait 15s is less than 2 * watchdog 15s: a node is considered fenced before its watchdog has fired (hint: set consent.overwrite, then apply sbd.initialized)'

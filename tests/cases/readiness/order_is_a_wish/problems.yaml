@@ -1,1 +1,1 @@
-- 'no order says that vm-web1 starts after fs-vmstore-clone (hint: pacemaker.configured)'
+- 'no order constraint ensures that vm-web1 starts after fs-vmstore-clone (hint: pacemaker.configured)'

@@ -1,1 +1,1 @@
-- 'no-quorum-policy is ignore: a partition without quorum goes on (hint: freeze or stop; pacemaker.configured)'
+- 'no-quorum-policy is ignore: a partition without quorum keeps running resources (hint: use freeze or stop; pacemaker.configured)'

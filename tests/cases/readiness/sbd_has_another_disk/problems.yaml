@@ -1,1 +1,1 @@
-- 'ha-host3: sbd is told of the disks /dev/sdz, the pillar of /dev/disk/by-id/scsi-lab-sbd (hint: sbd.managed)'
+- 'ha-host3: sbd is configured with the disks /dev/sdz, but the pillar lists /dev/disk/by-id/scsi-lab-sbd (hint: sbd.managed)'

@@ -5,5 +5,5 @@ seen:
     cmap: null
   ha-host3:
     errors:
-      the CIB: Pacemaker does not run on this node
+      the CIB: Pacemaker is not running on this node
     cib: ''

@@ -1,3 +1,3 @@
-- 'ha-host1: does not answer'
-- 'ha-host2: corosync does not run (hint: journalctl -b -u corosync there)'
-- 'ha-host3: Pacemaker does not run on this node'
+- 'ha-host1: does not respond'
+- 'ha-host2: corosync is not running (hint: run journalctl -b -u corosync on the node)'
+- 'ha-host3: Pacemaker is not running on this node'

@@ -1,1 +1,1 @@
-- 'no order says that fs-vmstore-clone starts after dlm-clone (hint: pacemaker.configured)'
+- 'no order constraint ensures that fs-vmstore-clone starts after dlm-clone (hint: pacemaker.configured)'

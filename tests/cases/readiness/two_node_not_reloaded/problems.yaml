@@ -1,2 +1,2 @@
-- 'kvm-b: corosync runs without two_node: the loss of one node stops both (hint: reload it)'
-- 'kvm-b: corosync runs without two_node, its corosync.conf says yes (hint: corosync-cfgtool -R)'
+- 'kvm-b: corosync runs without two_node: losing one node stops both (hint: reload corosync)'
+- 'kvm-b: corosync runs without two_node, but corosync.conf enables it (hint: corosync-cfgtool -R)'

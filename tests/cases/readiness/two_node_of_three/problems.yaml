@@ -1,3 +1,3 @@
-- 'ha-host1: corosync runs with two_node, and the cluster has 3 nodes: one vote alone has quorum (hint: take it out of corosync.conf: corosync.managed)'
-- 'ha-host2: corosync runs with two_node, and the cluster has 3 nodes: one vote alone has quorum (hint: take it out of corosync.conf: corosync.managed)'
-- 'ha-host3: corosync runs with two_node, and the cluster has 3 nodes: one vote alone has quorum (hint: take it out of corosync.conf: corosync.managed)'
+- 'ha-host1: corosync runs with two_node, but the cluster has 3 nodes: a single vote gives quorum (hint: apply corosync.managed to remove it from corosync.conf)'
+- 'ha-host2: corosync runs with two_node, but the cluster has 3 nodes: a single vote gives quorum (hint: apply corosync.managed to remove it from corosync.conf)'
+- 'ha-host3: corosync runs with two_node, but the cluster has 3 nodes: a single vote gives quorum (hint: apply corosync.managed to remove it from corosync.conf)'

@@ -1,3 +1,3 @@
-- 'ha-host1: corosync expects 2 votes, the cluster has 3: both halves of it could have quorum (hint: corosync.quorum.expected_votes, then corosync.managed)'
-- 'ha-host2: corosync expects 2 votes, the cluster has 3: both halves of it could have quorum (hint: corosync.quorum.expected_votes, then corosync.managed)'
-- 'ha-host3: corosync expects 2 votes, the cluster has 3: both halves of it could have quorum (hint: corosync.quorum.expected_votes, then corosync.managed)'
+- 'ha-host1: corosync expects 2 votes, but the cluster has 3: two partitions could have quorum (hint: check corosync.quorum.expected_votes, then apply corosync.managed)'
+- 'ha-host2: corosync expects 2 votes, but the cluster has 3: two partitions could have quorum (hint: check corosync.quorum.expected_votes, then apply corosync.managed)'
+- 'ha-host3: corosync expects 2 votes, but the cluster has 3: two partitions could have quorum (hint: check corosync.quorum.expected_votes, then apply corosync.managed)'

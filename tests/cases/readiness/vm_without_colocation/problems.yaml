@@ -1,1 +1,1 @@
-- 'no colocation says that vm-web1 runs where there is fs-vmstore-clone (hint: pacemaker.configured)'
+- 'no colocation constraint ensures that vm-web1 runs with fs-vmstore-clone (hint: pacemaker.configured)'

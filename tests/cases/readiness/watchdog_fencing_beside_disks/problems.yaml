@@ -1,1 +1,1 @@
-- 'stonith-watchdog-timeout is 10s beside fencing devices: a node is taken for off without having been fenced'
+- 'stonith-watchdog-timeout is 10s although fencing devices exist: a node is considered down without having been fenced'

@@ -1,2 +1,2 @@
-- 'ha-host1: /dev/disk/by-id/scsi-lab-sbd: the watchdog bites after 3s, wanted are 15s: slow storage would fence a healthy node'
+- 'ha-host1: /dev/disk/by-id/scsi-lab-sbd: the watchdog fires after 3s, expected at least 15s: slow storage would fence a healthy node'
 - 'ha-host1: /dev/disk/by-id/scsi-lab-sbd: msgwait 6s is shorter than the pillar''s 30s'
