@@ -52,7 +52,7 @@ def authkey_managed(
 
     .. code-block:: yaml
 
-        the nodes share a key:
+        The corosync key is installed:
           corosync.authkey_managed: []
     """
     return converged(__salt__, __opts__, name, "corosync.authkey_plan", spec, allow=allow)

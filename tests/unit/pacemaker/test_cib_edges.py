@@ -105,8 +105,8 @@ def test_an_id_of_something_else_in_the_cluster_is_named():
 @pytest.mark.parametrize(
     ("value", "message"),
     [
-        ({**WEB, "description": "a\x00b"}, "cib.resources[0].description: holds"),
-        ({**WEB, "params": {"a": "\ud800"}}, "cib.resources[0].params: holds"),
+        ({**WEB, "description": "a\x00b"}, "cib.resources[0].description: contains"),
+        ({**WEB, "params": {"a": "\ud800"}}, "cib.resources[0].params: contains"),
         ({**WEB, "agent": "apache"}, "cib.resources[0].agent: is not a valid agent name"),
         ({**WEB, "more": {"a b": 1}}, "cib.resources[0].more: 'a b' is not a valid XML"),
         ({**WEB, "params": {True: 1}}, "cib.resources[0].params: the key True is not a string"),
