@@ -116,6 +116,6 @@ def test_a_backup_that_was_restored_to_the_disk_of_a_vm_stays(disk, on_lun, monk
     assert record["disks"][disk]["state"] in ("started", "filled")
     disks.write(disk, 0, Path(source).read_bytes()[: disks.MIB] + b"of last night")
     before = disks.digest(disk)
-    with pytest.raises(Refused, match="carries"):
+    with pytest.raises(Refused, match="contains"):
         make()
     assert disks.digest(disk) == before

@@ -63,7 +63,7 @@ def test_a_used_device_without_its_record_is_refused_without_consent(breadth, sp
     try:
         ret = state(breadth, spec, "allow=data_loss")
         assert ret["result"] is False
-        assert f"{DEVICE} carries" in ret["comment"]
+        assert f"{DEVICE} contains" in ret["comment"]
         assert "consent: {overwrite" in ret["comment"]
     finally:
         node.run(f"mv {path}.away {path}")
