@@ -21,7 +21,7 @@ mount --bind "$cache" "$root$cache"
 cp /etc/resolv.conf /etc/hosts "$root/etc/"
 cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
 # Python environments are of one release.
-[ -e "$folder/changes/.venv" ] || rm -rf "$root$checkout/.venv" "$root$checkout/.venv-3006"
+[ -e "$folder/changes/.venv" ] || rm -rf "$root$checkout/.venv" "$root$checkout"/.venv-*
 
 cd "$root"
 pivot_root . mnt  # not chroot: in one, no program can make user namespaces

@@ -34,8 +34,9 @@ For completion and validation in your editor, use the JSON Schema
 """
 _RULES = """# Validation rules
 
-After checking each value in the pillar, kvmha applies these rules in the order listed. Each rule
+After checking each value in the pillar, kvmha applies these rules. Each rule
 has an example of the same name in `tests/cases/spec`."""
+_SUBJECTS = {"vms": "VMs", "schema": "Cluster and nodes"}  # where the folder's name is no heading
 
 
 def pillar_page(cls: type = ClusterSpec) -> str:
@@ -48,12 +49,12 @@ def rules_page(rules: Iterable[Rule]) -> str:
     """Return the page of all rules as Markdown."""
     lines = [_GENERATED, _RULES]
     area = ""
-    for rule in rules:
-        home = rule.check.__module__.replace(".", "/")
+    for rule in sorted(rules, key=lambda rule: rule.check.__module__):
+        home = rule.check.__module__.split(".")[1]
         if home != area:
             area = home
             lines += [
-                f"\n## `{area}.py`\n",
+                f"\n## {_SUBJECTS.get(area, area.capitalize())}\n",
                 "| Rule | Requirement | Source |",
                 "| - | - | - |",
             ]

@@ -14,6 +14,7 @@ from kvmha.schema import json_schema as schema
 from kvmha.schema import written
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import classes_of, fields_of
+from scripts import codes_page
 from scripts import pillar_page as reference
 from tests.check_all import check_all
 from tests.conftest import ROOT
@@ -60,8 +61,8 @@ def test_headings_differ():
 
 def test_every_rule_is_on_the_page():
     rules = validate.rules.RULES  # filled by the modules that validate imports
-    page = reference.rules_page(rules.values())
-    assert re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE) == list(rules)
+    page = (ROOT / "docs/reference/rules.md").read_text()  # by a process with other imports
+    assert sorted(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE)) == sorted(rules)
     assert "ocfs2_fs.h" in page
 
 
@@ -83,7 +84,32 @@ def test_every_code_of_the_status_is_on_its_page():
         if isinstance(node, ast.Constant) and re.fullmatch("[A-Z_]{3,}", str(node.value))
     }
     page = (ROOT / "docs/reference/status-codes.md").read_text()
-    assert sorted(re.findall(r"`([A-Z_]+)`", page)) == sorted(used)
+    rows = re.findall(r"^\| (`.+?`) \| \S.+ \| \S.+ \|$", page, re.MULTILINE)  # with a next step
+    assert sorted(re.findall(r"`([A-Z_]+)`", " ".join(rows))) == sorted(used)
+
+
+# Constants in capitals, in files that make problems, which no user meets as a code.
+NO_CODES = {
+    *("REFUSED", "LATER", "VM_BROKEN"),  # they sort the lines of a plan
+    *("ADDRESS", "CLUSTER", "DISK", "FILE", "NODE", "SERVER"),  # placeholders
+    *("INFINITY", "OCF_CHECK_LEVEL", "OCF_ROOT", "ONE_OF"),
+}
+
+
+def test_every_code_has_a_next_step_in_the_manual():
+    sources = (path.read_text() for path in ROOT.glob("_*/**/*.py"))
+    used = {
+        node.value
+        for source in sources
+        if re.search(r"\bProblem\b|problem\(|\bUnreadable\b", source)
+        for node in ast.walk(ast.parse(source))
+        if isinstance(node, ast.Constant) and re.fullmatch("[A-Z][A-Z0-9_]{3,}", str(node.value))
+    }
+    sections = codes_page.page().split("\n## ")[1:]
+    of_inputs = {section.split()[0] for section in sections if "Next step:" in section}
+    of_status = re.findall(r"`([A-Z_]+)`", (ROOT / "docs/reference/status-codes.md").read_text())
+    assert not used - {*of_inputs, *of_status, *NO_CODES}, "add a case, or see scripts/codes.yaml"
+    assert not of_inputs - used
 
 
 @check_all(

@@ -10,6 +10,7 @@ from tests.check_all import check_all
 from tests.conftest import ROOT
 
 LOCKED = {path.name: path for path in sorted(recipe.REQUIREMENTS.glob("*.txt"))}
+LOCKED["docs"] = ROOT / "docs/requirements.txt"
 
 
 def blocks(path: Path) -> list[str]:

@@ -6,23 +6,11 @@ import base64
 import json
 
 import pytest
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
 
 from kvmha.drills import report
+from tests.chromium import chromium
 from tests.drill_records import H1, H2, RECORDS, THREE, VIP, look
 
-FLAGS = (
-    "--headless=new",
-    "--no-sandbox",
-    "--disable-gpu",
-    "--disable-quic",
-    "--no-first-run",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-sync",
-    "--force-color-profile=srgb",
-)
 PHONE, DESK = 390, 1280
 PAGES = (*RECORDS, "status")
 
@@ -75,12 +63,7 @@ def browser(tmp_path_factory):
         (folder / f"{name}.html").write_text(report.html(record()))
     standing = look(THREE, [THREE], {"db1": H1}, vips={VIP: H2})
     (folder / "status.html").write_text(report.html_of_snapshot(standing, "alpha", [VIP]))
-    options = webdriver.ChromeOptions()
-    options.binary_location = "/usr/bin/chromium"
-    for flag in (*FLAGS, f"--user-data-dir={tmp_path_factory.mktemp('profile')}"):
-        options.add_argument(flag)
-    options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
-    driver = webdriver.Chrome(options=options, service=Service("/usr/bin/chromedriver"))
+    driver = chromium(tmp_path_factory.mktemp("profile"))
     yield Browser(driver, folder)
     driver.quit()
 

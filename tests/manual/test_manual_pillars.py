@@ -1,0 +1,28 @@
+"""Each pillar on each page loads: most are parts, which replace keys of an example."""
+
+from __future__ import annotations
+
+import re
+
+import yaml
+from markdown_it import MarkdownIt
+
+from kvmha.pillar import load
+from tests.check_all import check_all
+from tests.checkout.test_manuals import MANAGED
+from tests.manual.pages import PAGES
+
+PILLARS = {
+    f"{name}:{token.map[0] + 1}": token.content
+    for name, path in PAGES.items()
+    if path != MANAGED  # its YAML extends a form, as test_manuals.py loads it
+    for token in MarkdownIt().parse(path.read_text(encoding="utf-8"))
+    if token.info == "yaml" and re.search("^kvmha:", token.content, re.MULTILINE)
+}
+
+
+@check_all("text", PILLARS)
+def test_pillars_on_all_pages_load(text, example):
+    pillar = yaml.safe_load(text)["kvmha"]
+    is_whole = {"cluster", "nodes", "fencing"} <= pillar.keys()
+    load(pillar if is_whole else example("three_node") | pillar)
