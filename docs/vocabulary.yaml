@@ -24,22 +24,30 @@ avoid:
   is no (known|valid|member|text|number|list|mapping): use "is not a"
   take (it|them|this) out: use remove
   file systems?: use filesystem
+  for ever: use indefinitely
+  the the|a a|to to|of of|is is|and and: remove the repeated word
   fail-over: use failover
   simply|obviously|of course: leave it out
 
-# Phrases that must stay: other programs print them, or they are written to hosts.
-keep: []
+# Phrases that are not checked.
+keep:
+  - real-time clock
+  - take it out of service
+  # Written to hosts: new wording would make an upgrade plan a change.
+  - say to each other
+  - else it says what does not
+  - why="the guest agent does not answer
+  - $3 does not answer
+  - and never for ever
 
 # Terms of the field that codespell takes for mistakes.
 words: [crm]
 
 # proselint's own checks that suit a technical manual.
 proselint:
-  - archaism
   - cliches
   - hedging
   - industrial_language
-  - lexical_illusions
   - malapropisms
   - mixed_metaphors
   - needless_variants

@@ -36,7 +36,7 @@ _RULES = """# Validation rules
 
 After checking each value in the pillar, kvmha applies these rules. Each rule
 has an example of the same name in `tests/cases/spec`."""
-_SUBJECTS = {"vms": "VMs", "schema": "Cluster and nodes"}  # where the folder's name is no heading
+_SUBJECTS = {"vms": "VMs", "pillar": "General"}  # where the folder's name is no heading
 
 
 def pillar_page(cls: type = ClusterSpec) -> str:

@@ -109,7 +109,7 @@ def _value(meta: Meta) -> Schema:
 
 
 def _reference(cls: type | None) -> Schema:
-    assert cls is not None, "a key that holds objects says their class"
+    assert cls is not None, "a key that holds objects declares their class"
     return {"$ref": f"#/$defs/{cls.__name__}"}
 
 
