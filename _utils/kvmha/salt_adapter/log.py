@@ -32,9 +32,9 @@ def _is_news(record: logging.LogRecord) -> bool:
     """Tell whether a line is about no failed state, no pillar file, and not Salt's own events.
 
     Salt 3008 leaves an event open at each ``salt.state`` (``fire_args`` in its utils/event.py) and
-    warns of it: there is nothing that we or an administrator could close.
+    warns of it, and so does salt-run with its own runner: neither we nor a user could close them.
     """
-    if record.name == "salt.utils.event":
-        return not record.getMessage().startswith("unclosed MasterEvent")
+    if record.name in ("salt.utils.event", "salt.runner"):
+        return not record.getMessage().startswith(("unclosed MasterEvent", "unclosed Runner "))
     repeated = ("salt.state", "format_log", "ERROR"), ("salt.pillar", record.funcName, "CRITICAL")
     return (record.name, record.funcName, record.levelname) not in repeated
