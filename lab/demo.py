@@ -19,6 +19,9 @@ from lab.errors import LabError
 def main(argv: list[str] | None = None) -> int:
     """Run the demo; return the exit status."""
     args = _parser().parse_args(argv)
+    if args.install_only:  # ./demo has done that
+        _say("The packages for the lab are installed.")
+        return 0
     signal.signal(signal.SIGTERM, _interrupt)
     lab = Lab(args.name, say=_say)
     keep = False
@@ -97,6 +100,7 @@ def _end(lab: Lab, keep: bool) -> None:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="demo", description=__doc__)
     parser.add_argument("--report", metavar="FILE", help="write the figures as JSON")
+    parser.add_argument("--install-only", action="store_true", help="install packages, and exit")
     parser.add_argument("--keep", action="store_true", help="leave the lab up")
     parser.add_argument("--salt", choices=("3006", "3008"), default="3008")
     parser.add_argument("--image", choices=("bare", "prepared"), default="bare")
