@@ -47,7 +47,7 @@ def test_pillar_with_mistakes_is_refused_before_any_node_is_asked(story: Story) 
     assert status != 0
     for expected in ("cluster.nam", "nodes[0].id", "nodes[0].links", "NODES_TOO_FEW"):
         assert expected in said, said
-    assert "All nodes are ready" not in said
+    assert "Stage: plan" not in said
 
 
 def test_preflight_names_all_that_is_wrong_with_the_hosts_at_once(story: Story) -> None:

@@ -136,7 +136,8 @@ def _changes(state: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     for who, result in _results(state):
         if plan := result.get("plan"):
             for change in Plan.from_dict(plan).changes:
-                yield who, printable.line(brief(change))
+                by_master = who == "master" and not change.address.startswith("master:")
+                yield "cluster" if by_master else who, printable.line(brief(change))
             continue
         for address, change in (result.get("changes") or {}).items():
             is_pair = isinstance(change, Mapping) and {"old", "new"} <= change.keys()

@@ -28,6 +28,7 @@ def make_master(monkeypatch, tmp_path) -> Callable[..., Master]:
             "grains": {},
         }
         opts |= {"conf_file": str(tmp_path / "master"), "cachedir": str(tmp_path)}
+        opts |= {"pki_dir": str(tmp_path / "pki")}
         return Master(opts, pillar, context)
 
     return make
