@@ -4,7 +4,7 @@ kvmha:
   cluster:
     $name: Cluster
     $type: group
-    $help: The cluster as a whole.
+    $help: The cluster's identity.
     name:
       $name: Name
       $type: text
@@ -44,8 +44,7 @@ kvmha:
         $default: ''
         $min: 1
         $max: 2147483647
-        $help: Number of the node. Never reuse the number of a node that was removed. From 1 to 2147483647.
-          For example 1.
+        $help: Node ID. Never reuse the ID of a removed node. From 1 to 2147483647. For example 1.
         $required: true
       links:
         $name: Links
@@ -61,20 +60,20 @@ kvmha:
         $name: Minion
         $type: text
         $default: ''
-        $help: 'Id of the node''s Salt minion. Default: the host name. For example ha-host1.'
+        $help: 'ID of the node''s Salt minion. Default: the host name. For example ha-host1.'
   fencing:
     $name: Fencing
     $type: group
-    $help: How a failed node is switched off before its VMs start elsewhere.
+    $help: How a failed node is powered off before its VMs start elsewhere.
     sbd:
       $name: SBD
       $type: group
-      $help: Fencing by a watchdog on every node and by messages on shared disks.
+      $help: Fencing with a watchdog on every node and messages on shared disks.
       devices:
         $name: Devices
         $type: edit-group
-        $help: 'One to three small shared disks, by names that never change; none: the watchdog works
-          alone. For example /dev/disk/by-id/scsi-sbd.'
+        $help: 'Persistent device paths of one to three small shared disks. With none: SBD uses only the
+          watchdog. For example /dev/disk/by-id/scsi-sbd.'
         $default: []
         $prototype:
           $type: text
@@ -92,7 +91,7 @@ kvmha:
         $type: text
         $default: /dev/watchdog
         $match: (/\S*)?
-        $help: Device of the watchdog. For example /dev/watchdog.
+        $help: Watchdog device. For example /dev/watchdog.
       watchdog_module:
         $name: Watchdog module
         $type: text
@@ -104,7 +103,7 @@ kvmha:
         $type: text
         $default: ''
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: 'Longest random delay before a node is fenced. Default: 30s with two nodes, otherwise none.
+        $help: 'Maximum random delay before a node is fenced. Default: 30s with two nodes, otherwise none.
           At least 0s. For example 30s.'
   corosync:
     $name: Corosync
@@ -125,13 +124,13 @@ kvmha:
       $type: text
       $default: 5s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: How long a node may be silent before it is declared lost. For example 5s.
+      $help: 'Token timeout: how long a node may be silent before it is declared lost. For example 5s.'
     consensus:
       $name: Consensus
       $type: text
       $default: ''
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: 'Default: 1.2 times the token. For example 6s.'
+      $help: 'Consensus timeout. Default: 1.2 times the token timeout. For example 6s.'
     crypto_cipher:
       $name: Crypto cipher
       $type: select
@@ -141,7 +140,7 @@ kvmha:
       - aes192
       - aes128
       $default: aes256
-      $help: Encryption of the communication.
+      $help: Cipher that encrypts cluster traffic.
     crypto_hash:
       $name: Crypto hash
       $type: select
@@ -153,7 +152,7 @@ kvmha:
       - sha384
       - sha512
       $default: sha256
-      $help: Authentication of the communication.
+      $help: Hash that authenticates cluster traffic.
   storage:
     $name: Storage
     $type: group
@@ -187,7 +186,7 @@ kvmha:
           $type: text
           $default: ''
           $match: (/\S*)?
-          $help: Shared disk, by a name that never changes. For example /dev/disk/by-id/scsi-vmstore.
+          $help: Persistent device path of the shared disk. For example /dev/disk/by-id/scsi-vmstore.
         mount:
           $name: Mount
           $type: text
@@ -205,12 +204,12 @@ kvmha:
           $default: 8
           $min: 2
           $max: 32
-          $help: Number of nodes that can mount the filesystem. It can be raised later, not lowered. From
-            2 to 32. For example 8.
+          $help: Number of nodes that can mount the filesystem. It can be increased later, but not reduced.
+            From 2 to 32. For example 8.
     iscsi:
       $name: iSCSI
       $type: group
-      $help: Disks over the network.
+      $help: ISCSI initiator names and targets.
       initiator_prefix:
         $name: Initiator prefix
         $type: text
@@ -228,7 +227,7 @@ kvmha:
             $name: IQN
             $type: text
             $default: ''
-            $help: Name of the target. For example "iqn.2026-11.com.example:san1".
+            $help: iSCSI qualified name (IQN) of the target. For example "iqn.2026-11.com.example:san1".
           portals:
             $name: Portals
             $type: edit-group
@@ -252,7 +251,7 @@ kvmha:
             $name: Mutual user
             $type: text
             $default: ''
-            $help: CHAP user name of the target, if the nodes are to verify it. For example san1.
+            $help: CHAP user name of the target, for mutual authentication. For example san1.
           mutual_secret:
             $name: Mutual secret
             $type: text
@@ -284,12 +283,12 @@ kvmha:
             $type: text
             $default: 5s
             $match: (\d+(\.\d+)? *(ms|s|min|h))?
-            $help: Time after which a connection is lost if a check is not answered. At least 0s. For
-              example 5s.
+            $help: How long the target may take to respond to a check before the connection is declared
+              lost. At least 0s. For example 5s.
     multipath:
       $name: Multipath
       $type: group
-      $help: Disks with several paths. In use if anything is entered here.
+      $help: Disks with several paths. Setting any key enables multipath.
       defaults:
         $name: Defaults
         $type: edit-group
@@ -306,7 +305,7 @@ kvmha:
       aliases:
         $name: Aliases
         $type: edit-group
-        $help: Names for disks.
+        $help: 'Aliases: fixed names for multipath disks.'
         $default: []
         $itemName: '${i}: ${name}'
         $prototype:
@@ -316,7 +315,7 @@ kvmha:
             $type: text
             $default: ''
             $match: ([A-Za-z0-9_][\w.\-]*)?
-            $help: Name of the disk below /dev/mapper. For example vmstore.
+            $help: Name of the disk in /dev/mapper. For example vmstore.
           wwid:
             $name: WWID
             $type: text
@@ -334,7 +333,7 @@ kvmha:
               $type: text
               $name: Value
               $default: ''
-            $help: 'Further settings of the disk in multipath.conf. For example {no_path_retry: 12}.'
+            $help: 'Additional multipath.conf settings for this disk. For example {no_path_retry: 12}.'
     volume_groups:
       $name: Volume groups
       $type: edit-group
@@ -386,7 +385,7 @@ kvmha:
               $type: text
               $default: ''
               $match: (\d+(\.\d+)? *[KMGTP](iB|B)?)?
-              $help: Size of the volume. It can be raised later, not lowered. For example 20GiB.
+              $help: Size of the volume. It can be increased later, but not reduced. For example 20GiB.
             access:
               $name: Access
               $type: select
@@ -395,7 +394,7 @@ kvmha:
               - shared
               - exclusive
               $default: ''
-              $help: 'Where the volume is active. Default: as set for the group.'
+              $help: 'Where the volume is active. Default: the group''s ''access''.'
             state:
               $name: State
               $type: select
@@ -403,16 +402,17 @@ kvmha:
               - present
               - absent
               $default: present
-              $help: Whether it exists. To remove one takes the consent that the refusal prints.
+              $help: Whether the volume should exist. Removing a volume requires consent; the error message
+                shows the line to add.
     lvm:
       $name: LVM
       $type: group
-      $help: Settings of LVM on the nodes.
+      $help: LVM settings of the nodes.
       filter:
         $name: Filter
         $type: edit-group
-        $help: 'Devices that LVM scans, written as for ''global_filter'' in lvm.conf: ''a|REGEX|'' accepts,
-          ''r|REGEX|'' rejects, the first match counts. For example "r|^/dev/sd[b-z]|".'
+        $help: 'Devices that LVM scans, in the syntax of ''global_filter'' in lvm.conf: ''a|REGEX|'' accepts,
+          ''r|REGEX|'' rejects, and the first match wins. For example "r|^/dev/sd[b-z]|".'
         $default: []
         $prototype:
           $type: text
@@ -420,7 +420,7 @@ kvmha:
     ocfs2:
       $name: OCFS2
       $type: group
-      $help: Cluster stack of OCFS2; all settings but 'stack' are for 'o2cb'.
+      $help: The OCFS2 cluster stack. All keys except 'stack' apply to 'o2cb'.
       stack:
         $name: Stack
         $type: select
@@ -471,8 +471,8 @@ kvmha:
       - tcp
       - sctp
       $default: auto
-      $help: 'Protocol of the lock manager; ''sctp'' uses all links. A change stops all VMs. ''auto'':
-        what the cluster has; for a new one with several links, ''sctp''.'
+      $help: Protocol of the lock manager (DLM); 'sctp' uses all links. A change stops all VMs. 'auto'
+        keeps the protocol of an existing cluster, and selects 'sctp' for a new cluster with several links.
   libvirt:
     $name: libvirt
     $type: group
@@ -489,11 +489,11 @@ kvmha:
         $type: text
         $name: Value
         $default: ''
-      $help: 'Further settings of /etc/libvirt/qemu.conf. For example {security_driver: none}.'
+      $help: 'Additional settings for /etc/libvirt/qemu.conf. For example {security_driver: none}.'
     migration:
       $name: Migration
       $type: group
-      $help: Live migration of virtual machines with 'migrate'.
+      $help: Live migration of virtual machines that set 'migrate'.
       transport:
         $name: Transport
         $type: select
@@ -513,8 +513,8 @@ kvmha:
         $default: ''
         $min: 0
         $max: 7
-        $help: 'Network for the migration: the number of a link of the nodes, from 0. Default: the network
-          of the host names. From 0 to 7. For example 1.'
+        $help: 'Migration network, as an index into each node''s ''links'', starting at 0. Default: the
+          network that the host names resolve to. From 0 to 7. For example 1.'
       port_min:
         $name: Port min
         $type: number
@@ -540,18 +540,18 @@ kvmha:
         $type: text
         $default: ''
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: Longest pause of the virtual machine at the end of a migration. For example 300ms.
+        $help: Maximum downtime of the virtual machine at the end of a migration. For example 300ms.
       options:
         $name: Options
         $type: text
         $default: ''
-        $help: Further options of 'virsh migrate'. For example "--auto-converge".
+        $help: Additional options for 'virsh migrate'. For example "--auto-converge".
       limit:
         $name: Limit
         $type: number
         $default: ''
         $min: 1
-        $help: Number of migrations that a node runs at the same time. At least 1. For example 2.
+        $help: Maximum number of concurrent migrations per node. At least 1. For example 2.
     locking:
       $name: Locking
       $type: select
@@ -559,8 +559,8 @@ kvmha:
       - none
       - virtlockd
       $default: none
-      $help: Locks on the disks of running VMs, so that no VM is started twice. 'virtlockd' keeps them
-        on a cluster filesystem.
+      $help: Disk locking, which prevents a VM from being started twice. 'virtlockd' keeps its locks on
+        a cluster filesystem.
     lockspace:
       $name: Lockspace
       $type: text
@@ -592,22 +592,21 @@ kvmha:
           - nat
           - route
           $default: ''
-          $help: '''bridge'': a bridge that the host has. ''direct'': a network card of the host, by macvtap.
-            ''isolated'', ''nat'' and ''route'': a bridge that libvirt makes, by itself or before the
-            host''s other networks.'
+          $help: '''bridge'': an existing host bridge. ''direct'': macvtap on a host interface. ''isolated'',
+            ''nat'' and ''route'': a bridge that libvirt creates, with no forwarding, NAT or routing.'
         bridge:
           $name: Bridge
           $type: text
           $default: ''
           $match: ([A-Za-z0-9_][\w.\-]*)?
-          $help: Name of the bridge. If libvirt creates it, the name may be left out. For example br0.
+          $help: Name of the bridge. Optional if libvirt creates the bridge. For example br0.
         dev:
           $name: Dev
           $type: text
           $default: ''
           $match: ([A-Za-z0-9_][\w.\-]*)?
-          $help: 'Network card of the host, for ''direct''. For ''nat'' and ''route'': the only card that
-            traffic may leave by. For example eth1.'
+          $help: 'Host interface for ''direct''. For ''nat'' and ''route'': the only interface that traffic
+            is forwarded to. For example eth1.'
         mode:
           $name: Mode
           $type: select
@@ -629,12 +628,12 @@ kvmha:
           $name: DHCP start
           $type: text
           $default: ''
-          $help: First IP address for virtual machines. For example 192.168.100.100.
+          $help: First address of the DHCP range. For example 192.168.100.100.
         dhcp_end:
           $name: DHCP end
           $type: text
           $default: ''
-          $help: Last IP address for virtual machines. For example 192.168.100.200.
+          $help: Last address of the DHCP range. For example 192.168.100.200.
         state:
           $name: State
           $type: select
@@ -642,7 +641,7 @@ kvmha:
           - present
           - absent
           $default: present
-          $help: Whether it exists. One that a running domain is plugged into is not removed.
+          $help: '''absent'' removes the network, unless a running VM uses it.'
     pools:
       $name: Pools
       $type: edit-group
@@ -666,25 +665,25 @@ kvmha:
           - logical
           - iscsi
           $default: ''
-          $help: '''dir'': a folder, made where it is missing. ''logical'': an LVM volume group that exists.
-            ''iscsi'': a target without CHAP, whose disks are the volumes.'
+          $help: '''dir'': a directory, created if missing. ''logical'': an existing LVM volume group.
+            ''iscsi'': a target without CHAP, whose LUNs are the volumes.'
         path:
           $name: Path
           $type: text
           $default: ''
           $match: (/\S*)?
-          $help: The folder of 'dir'. For example /var/lib/libvirt/images.
+          $help: Directory of a 'dir' pool. For example /var/lib/libvirt/images.
         group:
           $name: Group
           $type: text
           $default: ''
           $match: ([A-Za-z0-9_][\w.\-]*)?
-          $help: The volume group of 'logical'. For example vg-local.
+          $help: Volume group of a 'logical' pool. For example vg-local.
         iqn:
           $name: IQN
           $type: text
           $default: ''
-          $help: The target of 'iscsi'. For example "iqn.2026-11.com.example:san2".
+          $help: Target name of an 'iscsi' pool. For example "iqn.2026-11.com.example:san2".
         portal:
           $name: Portal
           $type: text
@@ -693,7 +692,7 @@ kvmha:
         volumes:
           $name: Volumes
           $type: edit-group
-          $help: Volumes of the pool. Others are left alone.
+          $help: Volumes of the pool. Unlisted volumes are kept.
           $default: []
           $itemName: '${i}: ${name}'
           $prototype:
@@ -709,7 +708,7 @@ kvmha:
               $type: text
               $default: ''
               $match: (\d+(\.\d+)? *[KMGTP](iB|B)?)?
-              $help: Size of a new volume. Existing volumes keep theirs. For example 10GiB.
+              $help: Size of a new volume. Existing volumes are not resized. For example 10GiB.
             format:
               $name: Format
               $type: select
@@ -725,7 +724,8 @@ kvmha:
               - present
               - absent
               $default: present
-              $help: Whether it exists. To remove one takes the consent that the refusal prints.
+              $help: '''absent'' deletes the volume. This requires consent; the error message shows the
+                entry.'
         state:
           $name: State
           $type: select
@@ -733,7 +733,7 @@ kvmha:
           - present
           - absent
           $default: present
-          $help: Whether libvirt has it. What is in it stays; one in use is not removed.
+          $help: '''absent'' removes the pool if it is unused. Its data is kept.'
   vms:
     $name: VMs
     $type: edit-group
@@ -755,19 +755,20 @@ kvmha:
         - present
         - absent
         $default: present
-        $help: Whether the cluster has it. 'absent' shuts it down and takes it out; its disks stay.
+        $help: '''absent'' shuts the virtual machine down and removes it from the cluster. Its disks are
+          kept.'
       memory:
         $name: Memory
         $type: text
         $default: ''
         $match: (\d+(\.\d+)? *[KMGTP](iB|B)?)?
-        $help: Memory. For example 2GiB.
+        $help: Memory size. For example 2GiB.
       vcpus:
         $name: vCPUs
         $type: number
         $default: 1
         $min: 1
-        $help: Number of virtual processors. At least 1. For example 2.
+        $help: Number of virtual CPUs. At least 1. For example 2.
       filesystem:
         $name: Filesystem
         $type: text
@@ -786,15 +787,15 @@ kvmha:
             $name: File
             $type: text
             $default: ''
-            $help: Image file, in the virtual machine's own folder or with its full path. For example
-              disk0.raw.
+            $help: 'Image file: a name in the virtual machine''s directory, or an absolute path. For example
+              disk0.raw.'
           filesystem:
             $name: Filesystem
             $type: text
             $default: ''
             $match: ([A-Za-z0-9_][\w.\-]*)?
-            $help: 'Cluster filesystem for the file. Default: the virtual machine''s. After a change,
-              the file moves while the guest runs. For example vmstore.'
+            $help: 'Cluster filesystem for the file. Changing it moves the file while the guest runs.
+              Default: the virtual machine''s filesystem. For example vmstore.'
           volume:
             $name: Volume
             $type: text
@@ -824,19 +825,19 @@ kvmha:
             $name: Source
             $type: text
             $default: ''
-            $help: 'Image that a new disk is filled with: ''salt://'', ''http(s)://'', or a path on the
-              node. Empty: a blank disk. For example "salt://images/leap.raw".'
+            $help: 'Image to copy to a new disk: ''salt://'', ''http(s)://'', or a path on the node. Default:
+              a blank disk. For example "salt://images/leap.raw".'
           checksum:
             $name: Checksum
             $type: text
             $default: ''
-            $help: 'Checksum of the image: ''sha256:'' or ''sha512:'' and its digits. Empty: not checked.
-              For example "sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08".'
+            $help: 'Checksum of the image: ''sha256:'' or ''sha512:'' followed by the digest. Default:
+              not verified. For example "sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08".'
           existing:
             $name: Existing
             $type: boolean
             $default: false
-            $help: Use the volume or device with the data on it.
+            $help: Use the volume or device with its existing data.
           bus:
             $name: Bus
             $type: select
@@ -850,14 +851,15 @@ kvmha:
       seed:
         $name: Seed
         $type: group
-        $help: Settings for cloud-init, on a small disk that the guest reads when it starts.
+        $help: Cloud-init configuration, on a small disk that the guest reads at boot.
         user_data:
           $name: User data
           $type: textarea
           $rows: 6
           $cols: 80
           $default: ''
-          $help: Content of 'user-data', or where it is. For example "salt://seeds/web1.yaml".
+          $help: 'Content of ''user-data'': the text itself, ''salt://...'' or ''secret:NAME''. For example
+            "salt://seeds/web1.yaml".'
         meta_data:
           $name: Meta data
           $type: textarea
@@ -876,7 +878,7 @@ kvmha:
       install:
         $name: Install
         $type: group
-        $help: Installation from a medium, once, before the cluster starts the VM.
+        $help: An installation that runs once, before the cluster starts the VM.
         iso:
           $name: ISO
           $type: text
@@ -886,7 +888,7 @@ kvmha:
           $name: Checksum
           $type: text
           $default: ''
-          $help: 'Checksum of the medium. Empty: not checked. For example "sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08".'
+          $help: 'Checksum of the ISO image. Default: not verified. For example "sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08".'
         kernel:
           $name: Kernel
           $type: text
@@ -901,7 +903,7 @@ kvmha:
           $name: Cmdline
           $type: text
           $default: ''
-          $help: The kernel's command line. For example "install=http://192.168.56.1/leap".
+          $help: Kernel command line. For example "install=http://192.168.56.1/leap".
         answers:
           $name: Answers
           $type: textarea
@@ -922,11 +924,11 @@ kvmha:
           $type: text
           $default: 7200s
           $match: (\d+(\.\d+)? *(ms|s|min|h))?
-          $help: How long the installation may take. At least 1s. For example 2h.
+          $help: Timeout for the installation. At least 1s. For example 2h.
       interfaces:
         $name: Interfaces
         $type: edit-group
-        $help: Network cards of the virtual machine.
+        $help: Network interfaces of the virtual machine.
         $default: []
         $prototype:
           $type: group
@@ -935,13 +937,13 @@ kvmha:
             $type: text
             $default: ''
             $match: ([A-Za-z0-9_][\w.\-]*)?
-            $help: Bridge of the host. For example br0.
+            $help: Host bridge to connect to. For example br0.
           network:
             $name: Network
             $type: text
             $default: ''
             $match: ([A-Za-z0-9_][\w.\-]*)?
-            $help: One of 'libvirt.networks'. For example lan.
+            $help: Network to connect to, from 'libvirt.networks'. For example lan.
           mac:
             $name: MAC
             $type: text
@@ -951,7 +953,7 @@ kvmha:
             $name: Model
             $type: text
             $default: virtio
-            $help: Model of the card. For example virtio.
+            $help: Device model of the interface. For example virtio.
       type:
         $name: Type
         $type: select
@@ -959,7 +961,7 @@ kvmha:
         - kvm
         - qemu
         $default: kvm
-        $help: Hypervisor. 'qemu' emulates the processor and is slow.
+        $help: Hypervisor. 'qemu' emulates the CPU and is slow.
       machine:
         $name: Machine
         $type: text
@@ -972,11 +974,11 @@ kvmha:
         - cpu
         - serial
         $default: cpu
-        $help: 'What shows that the guest is alive: its processor time, or output on its serial console.'
+        $help: 'How kvmha verifies that the guest is alive: CPU time, or output on the serial console.'
       prefer:
         $name: Prefer
         $type: edit-group
-        $help: Nodes that the virtual machine prefers, the best first. For example ha-host1.
+        $help: Preferred nodes, in order of preference. For example ha-host1.
         $default: []
         $prototype:
           $type: text
@@ -1003,8 +1005,8 @@ kvmha:
         $default: ''
         $min: 0
         $max: 1000000
-        $help: 'If not all virtual machines have room, those with the highest priority run. Default: 0.
-          From 0 to 1000000. For example 10.'
+        $help: 'If capacity is short, virtual machines with a higher priority run first. Default: 0. From
+          0 to 1000000. For example 10.'
       migrate:
         $name: Migrate
         $type: boolean
@@ -1020,7 +1022,7 @@ kvmha:
         - cluster_stop
         - data_loss
         $default: none
-        $help: The worst interruption of this virtual machine that a change may cause.
+        $help: Highest impact that a change may have on this virtual machine.
       params:
         $name: Params
         $type: edit-group
@@ -1033,45 +1035,47 @@ kvmha:
           $type: text
           $name: Value
           $default: ''
-        $help: 'Further parameters of the resource agent ocf:heartbeat:VirtualDomain. For example {migration_downtime:
-          500}.'
+        $help: 'Additional parameters for the resource agent ocf:heartbeat:VirtualDomain. For example
+          {migration_downtime: 500}.'
       start_timeout:
         $name: Start timeout
         $type: text
         $default: 120s
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: How long a start may take. For example 2min.
+        $help: Timeout for starting the virtual machine. For example 2min.
       stop_timeout:
         $name: Stop timeout
         $type: text
         $default: 180s
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: How long a shutdown may take. After that, the node is fenced. For example 3min.
+        $help: Timeout for stopping the virtual machine. If it expires, the node is fenced. For example
+          3min.
       migrate_to_timeout:
         $name: Migrate to timeout
         $type: text
         $default: ''
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: 'How long a live migration may take. Default: as long as a shutdown. For example 10min.'
+        $help: 'Timeout for a live migration on the source node. Default: ''stop_timeout''. For example
+          10min.'
       migrate_from_timeout:
         $name: Migrate from timeout
         $type: text
         $default: ''
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: 'How long the new node may take to take over. Default: as long as a start. For example
-          2min.'
+        $help: 'Timeout for completing a live migration on the target node. Default: ''start_timeout''.
+          For example 2min.'
       monitor_interval:
         $name: Monitor interval
         $type: text
         $default: 20s
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: Time between two checks. For example 20s.
+        $help: Interval of the monitor operation. For example 20s.
       monitor_timeout:
         $name: Monitor timeout
         $type: text
         $default: 60s
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: How long a check may take. For example 60s.
+        $help: Timeout of the monitor operation. For example 60s.
   time:
     $name: Time
     $type: group
@@ -1079,7 +1083,7 @@ kvmha:
     servers:
       $name: Servers
       $type: edit-group
-      $help: NTP servers. Without any, the time service is left alone. For example ntp1.example.com.
+      $help: NTP servers. If the list is empty, the time service is not managed. For example ntp1.example.com.
       $default: []
       $prototype:
         $type: text
@@ -1094,34 +1098,34 @@ kvmha:
     $name: Firewalld
     $type: boolean
     $default: true
-    $help: Open the cluster's ports in firewalld, where it runs.
+    $help: Open the cluster's ports on hosts that run firewalld.
   monitoring:
     $name: Monitoring
     $type: group
-    $help: Figures for Prometheus. Nothing is written unless it is switched on.
+    $help: Prometheus metrics. Disabled by default.
     metrics:
       $name: Metrics
       $type: boolean
       $default: false
-      $help: Write the cluster's figures on every node into a file for node_exporter.
+      $help: Write cluster metrics on every node to a file for node_exporter's textfile collector.
     interval:
       $name: Interval
       $type: text
       $default: 60s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: How often the figures are written. At least 10s. For example 60s.
+      $help: Interval between updates of the metrics. At least 10s. For example 60s.
     path:
       $name: Path
       $type: text
       $default: ''
       $match: (/\S*)?
-      $help: 'Path of the file. Default: kvmha.prom in the folder that node_exporter reads. For example
-        /var/lib/prometheus/node-exporter/kvmha.prom.'
+      $help: 'Path of the metrics file. Default: kvmha.prom in node_exporter''s textfile directory. For
+        example /var/lib/prometheus/node-exporter/kvmha.prom.'
     exporter:
       $name: Exporter
       $type: boolean
       $default: false
-      $help: Run ha_cluster_exporter on every node, if the platform has it.
+      $help: Run ha_cluster_exporter on every node, if the platform provides it.
   unmanaged:
     $name: Unmanaged
     $type: select
@@ -1130,15 +1134,15 @@ kvmha:
     - report
     - remove
     $default: report
-    $help: What to do with settings of corosync and Pacemaker that are not described here.
+    $help: How to treat corosync and Pacemaker settings that are not in the pillar.
   consent:
     $name: Consent
     $type: group
-    $help: Permission for what is refused otherwise. Remove it after use.
+    $help: Permission to overwrite or adopt disks with data. Remove it after use.
     overwrite:
       $name: Overwrite
       $type: edit-group
-      $help: Data that may be destroyed. Copy the entry from the message of the refusal. For example "/dev/disk/by-id/scsi-sbd
+      $help: Disks whose data may be destroyed. Copy each entry from the error message. For example "/dev/disk/by-id/scsi-sbd
         4f7a91c2d0e1 ext4 'old'".
       $default: []
       $prototype:
@@ -1147,8 +1151,8 @@ kvmha:
     adopt:
       $name: Adopt
       $type: edit-group
-      $help: 'Disks that are this cluster''s as they are, although nothing on them says so: each entry
-        as a refusal prints it. For example "/dev/disk/by-id/scsi-store 4f7a91c2d0e1 ext4 ''store''".'
+      $help: Disks to keep and use, although they are not marked as belonging to this cluster. Copy each
+        entry from the error message. For example "/dev/disk/by-id/scsi-store 4f7a91c2d0e1 ext4 'store'".
       $default: []
       $prototype:
         $type: text
@@ -1156,7 +1160,7 @@ kvmha:
   validate:
     $name: Validate
     $type: group
-    $help: Test of a new cluster.
+    $help: Failover test for a new cluster.
     failover:
       $name: Failover
       $type: boolean
@@ -1178,43 +1182,49 @@ kvmha:
       $type: text
       $default: 30s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: Answer of a Salt minion. For example 30s.
+      $help: Time for a Salt minion to respond. For example 30s.
     membership:
       $name: Membership
       $type: text
       $default: 180s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: All nodes to join the cluster. For example 3min.
+      $help: Time for all nodes to join the cluster. For example 3min.
     resources:
       $name: Resources
       $type: text
       $default: 600s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: Filesystems and virtual machines to start. For example 10min.
+      $help: Time for filesystems and VMs to start. For example 10min.
     heartbeat:
       $name: Heartbeat
       $type: text
       $default: 60s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: Next sign of life of a guest. For example 1min.
+      $help: Time for a guest's next heartbeat to arrive. For example 1min.
+    packages:
+      $name: Packages
+      $type: text
+      $default: 3600s
+      $match: (\d+(\.\d+)? *(ms|s|min|h))?
+      $help: Time for a package installation or update. For example 1h.
     reboot:
       $name: Reboot
       $type: text
       $default: 1200s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: A host to answer again after a reboot. For example 20min.
+      $help: Time for a host to respond again after a reboot. For example 20min.
     failover:
       $name: Failover
       $type: text
       $default: 600s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: A virtual machine to run again after the loss of its host. For example 10min.
+      $help: Time for a VM to run again after its host has failed. For example 10min.
   yaml:
     $name: More settings (YAML)
     $type: textarea
     $rows: 12
     $cols: 80
     $default: ''
-    $help: 'Settings that this form has no field for, as the pillar reference lists them. They add to
-      the fields above and replace those that have the same key. For example placement: {apart: [{vms:
-      [db1, ap1]}]}.'
+    $help: 'Settings that have no field in this form; see the pillar reference. They are merged with the
+      fields above, and override fields with the same key. For example placement: {apart: [{vms: [db1,
+      ap1]}]}.'
