@@ -105,12 +105,12 @@ def test_the_ledger_lasts_in_a_file(tmp_path):
 def test_a_broken_ledger_is_an_error_with_a_hint(tmp_path, text):
     path = tmp_path / "alpha.json"
     path.write_text(text)
-    with pytest.raises(KvmhaError, match="cannot be read") as caught:
+    with pytest.raises(KvmhaError, match="cannot read the fencing history") as caught:
         system_fencing_history.read(path)
-    assert "mend it, or remove it" in caught.value.hint
+    assert "fix the file, or delete it" in caught.value.hint
 
 
 def test_a_ledger_that_cannot_be_kept_is_an_error(tmp_path):
     (tmp_path / "kvmha").write_text("")
-    with pytest.raises(KvmhaError, match="cannot be kept"):
+    with pytest.raises(KvmhaError, match="cannot save the fencing history"):
         system_fencing_history.write(system_fencing_history.path_of(str(tmp_path), "alpha"), {})

@@ -61,7 +61,7 @@ def test_avoided_hosts_do_not_count(example, changed):
     memory = {"ha-host1": 8 * GIB, "ha-host2": 512 << 20, "ha-host3": 64 * GIB}
     (problem,) = texts(capacity.check(spec, memory))
     assert problem.startswith("db1: needs 16GiB of memory, but the largest host")
-    assert "ha-host1 has 8.0GiB" in problem
+    assert "ha-host1, has 8.0GiB" in problem
 
 
 def test_what_the_pillar_says_of_a_host_counts_and_not_what_it_has(example, changed):

@@ -148,8 +148,8 @@ def test_a_vm_that_runs_and_can_still_move_is_a_note(spec, healthy, given_up, ga
     (note,) = problems_vms.past_failures(combined(spec, system_gather.snapshot(spec, healthy, 0.0)))
     assert note.text() == (
         "vm-web1 is running, but is banned from the node where it failed:"
-        " vm-web1_start_0 on ha-host2:"
-        " not running (hint: to lift the ban, run on a node: crm_resource --cleanup --resource vm-web1)"
+        " vm-web1_start_0 on ha-host2: not running"
+        " (hint: to lift the ban, run on a node: crm_resource --cleanup --resource vm-web1)"
     )
 
 

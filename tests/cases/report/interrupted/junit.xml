@@ -25,7 +25,7 @@
     <testcase classname="alpha.lose_link" name="No disk has two writers" time="14.400"/>
     <testcase classname="alpha.lose_link" name="What was acknowledged is still there" time="14.400"/>
     <testcase classname="alpha.lose_link" name="The drill ran to its end and the cluster is healed" time="14.400">
-      <failure type="interrupted" message="Interrupted after 14 s and 2 steps of lose_link; alpha is NOT healed.">ha-host2 does not answer: its dead-man timer ends by itself within 120 s</failure>
+      <failure type="interrupted" message="Interrupted after 14 s and 2 steps of lose_link; alpha is NOT healed.">ha-host2 does not respond: its dead-man timer ends by itself within 120 s</failure>
     </testcase>
   </testsuite>
 </testsuites>

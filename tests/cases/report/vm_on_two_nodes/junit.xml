@@ -36,7 +36,7 @@ predicted: ha-host1 without quorum; ha-host2 without quorum</failure>
     <testcase classname="alpha.cut2" name="No disk has two writers" time="31.500"/>
     <testcase classname="alpha.cut2" name="What was acknowledged is still there" time="31.500"/>
     <testcase classname="alpha.cut2" name="The drill ran to its end and the cluster is healed" time="31.500">
-      <failure type="broken" message="Broken at 22.0 s: “At most one partition has quorum”, “No VM runs on two nodes” did not hold. cut2 ended there; alpha is whole again.">db1 was stopped on ha-host2 before its host was let back in</failure>
+      <failure type="broken" message="Broken at 22.0 s: “At most one partition has quorum”, “No VM runs on two nodes” did not hold. cut2 ended there; alpha is healed.">db1 was stopped on ha-host2 before its host was let back in</failure>
     </testcase>
   </testsuite>
 </testsuites>
