@@ -114,7 +114,7 @@ def test_another_stack_or_cluster_that_is_in_use_is_an_error_with_the_next_step(
         o2cb.plan_online(part, pcmk)
     assert "pcmk -> o2cb" in o2cb.plan_online(part, dataclasses.replace(pcmk, mounts=())).text()
     other = o2cb.ObservedKernel("o2cb", True, mounts=("/srv/a",), others=("old",))
-    with pytest.raises(KvmhaError, match="member of the cluster old"):
+    with pytest.raises(KvmhaError, match="member of the o2cb cluster old"):
         o2cb.plan_online(part, other)
 
 
