@@ -103,7 +103,9 @@ def test_a_firewalld_without_policies_is_named_with_what_to_open(host, tmp_path,
     old.write_text(f"#!/bin/sh\nexec {firewalld.PROGRAM} --polly\n")
     old.chmod(0o755)
     monkeypatch.setattr(firewalld, "PROGRAM", old)
-    with pytest.raises(KvmhaError, match=r"older than 0.9; the nodes need 5405/udp, .*21064/tcp"):
+    with pytest.raises(
+        KvmhaError, match=r"older than 0.9 .*; the nodes need 5405/udp, .*21064/tcp"
+    ):
         host.plan()
 
 
