@@ -18,6 +18,7 @@ from kvmha.deployment import cluster_plan, cluster_wide
 from kvmha.disks import system_owners as disk_owners
 from kvmha.drills import system_readiness as fitness
 from kvmha.fencing import system_sbd as sbd
+from kvmha.first_pillar import system as first_pillar
 from kvmha.health import system as look_tool
 from kvmha.health import system_explain as explain_tool
 from kvmha.health import system_host as host_facts
@@ -198,6 +199,19 @@ def acts_for_cluster(spec: dict[str, Any] | None = None) -> bool:
     parked = {name for name, state in states.items() if state["standby"] or state["maintenance"]}
     acting = next((node for node in cluster.nodes if node.name not in parked), cluster.nodes[0])
     return bool(acting.minion_id == __opts__["id"])
+
+
+@user_errors
+def inventory() -> dict[str, Any]:
+    """Return this host's addresses, bridges, disks and watchdogs. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' kvmha_observe.inventory
+    """
+    return dict(to_dict(first_pillar.observe(Runner(), _platform())))
 
 
 @user_errors

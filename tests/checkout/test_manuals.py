@@ -25,7 +25,8 @@ MANAGED = (
     ROOT / "docs/how-to/multi-linux-manager.md"
 )  # its pillars go into the form's field for YAML
 INSTALL = ROOT / "docs/how-to/install.md"  # configures Salt, not a cluster
-MANUALS = sorted({*(ROOT / "docs" / "how-to").glob("*.md")} - {MANAGED, INSTALL})
+FIRST = ROOT / "docs/how-to/first-pillar.md"  # tests/unit/first_pillar compares its whole pillar
+MANUALS = sorted({*(ROOT / "docs" / "how-to").glob("*.md")} - {MANAGED, INSTALL, FIRST})
 
 
 @check_all("manual", {path.stem: path for path in MANUALS})

@@ -10,6 +10,7 @@ import re
 import time
 
 import pytest
+import yaml
 
 from tests.cluster.story import Story, background
 
@@ -37,6 +38,19 @@ def test_preview_of_bare_nodes_says_what_would_change_and_changes_nothing(story:
     for expected in ("package:", "corosync.conf:totem.token", "sbd:", f"{filesystem}:", "web1"):
         assert expected in said, f"the preview does not mention {expected}:\n{said}"
     assert story.fingerprint() == before
+
+
+def test_init_finds_the_nodes_and_disks_of_the_lab(story: Story) -> None:
+    sbd, (store,) = story.spec["fencing"]["sbd"], story.spec["storage"]["filesystems"]
+    minions = ",".join(node.name for node in story.nodes)
+    answers = [minions, f"sbd={sbd['devices'][0]}", f"disk={store['device']}", "test=True"]
+    command = f"salt-run --out=json kvmha.init {' '.join(answers)} </dev/null"
+    done = story.lab.master.run(command, timeout=600)
+
+    pillar = yaml.safe_load(json.loads(done.stdout)["pillar"])["kvmha"]
+    assert pillar["nodes"] == story.spec["nodes"]
+    assert pillar["fencing"]["sbd"] == {"devices": sbd["devices"], "watchdog_module": "softdog"}
+    assert pillar["storage"]["filesystems"] == [{"type": "ocfs2"} | store | {"max_nodes": 8}]
 
 
 def test_pillar_with_mistakes_is_refused_before_any_node_is_asked(story: Story) -> None:

@@ -1,0 +1,73 @@
+"""Create the first pillar of a new cluster."""
+
+from typing import Any
+
+from kvmha.master import system_init
+from kvmha.master.system_salt_run import answer_of, is_for_people
+from kvmha.salt_adapter.modules import ended, loadable, typed
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha"
+
+
+def __virtual__():
+    return loadable(__virtualname__, __version__)
+
+
+@typed
+def init(  # noqa: PLR0917 - Salt fills arguments by their names
+    minions: str | list[str] = "",
+    name: str = "",
+    path: str = "",
+    links: str | list[str] = "",
+    watchdog: str = "",
+    sbd: str | list[str] = "",
+    disk: str = "",
+    filesystem: str = "",
+    mount: str = "",
+    bridge: str = "",
+    test: bool = False,
+) -> dict[str, Any]:
+    """Inspect new hosts, ask a few questions, and write the pillar of a new cluster.
+
+    Each argument answers one question. Without a terminal, ``minions``, ``sbd`` and ``disk`` are
+    required. The hosts only receive Salt modules. No file is overwritten, and disks that contain
+    data are refused. Not available through salt-api.
+
+    :param minions: IDs of the minions that become nodes, separated by commas.
+    :param name: Cluster name. Default: ``alpha``.
+    :param path: File to create. Default: ``kvmha.sls`` in the pillar root.
+    :param links: Networks for corosync, such as ``10.0.0.0/24``. Default: one common network.
+    :param watchdog: Watchdog device, or ``softdog``. Default: the first hardware watchdog.
+    :param sbd: Up to three shared disks for SBD, or ``none`` for diskless SBD.
+    :param disk: Shared disk for the VMs, or ``none``.
+    :param filesystem: ``ocfs2`` or ``gfs2``. Default: ``ocfs2`` if the platform has it.
+    :param mount: Mount point. Default: ``/srv/vmstore``.
+    :param bridge: Bridge of the example VM, or ``none``. Default: the first common bridge.
+    :param test: Return the ``pillar`` instead of writing it. Default: ``False``.
+    :return: ``written``, ``notes`` and the ``next`` steps; or ``problems``, with exit status 1.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.init
+        salt-run kvmha.init ha-host1,ha-host2,ha-host3 sbd=none disk=none test=True
+    """
+    arguments = {"name": name, "path": path, "watchdog": watchdog, "bridge": bridge}
+    arguments |= {"disk": disk, "filesystem": filesystem, "mount": mount}
+    for key, value in {"minions": minions, "links": links, "sbd": sbd}.items():
+        arguments[key] = value if isinstance(value, str) else ",".join(value)
+    try:
+        answer = answer_of(
+            __opts__, system_init.create, needs_document=False, arguments=arguments, test=test
+        )
+    except (KeyboardInterrupt, SystemExit):  # Ctrl-C: Salt would print a traceback
+        answer = {"problems": ["Cancelled."]}
+    status = ended(__context__, "problems" not in answer)
+    if "written" not in answer or not is_for_people(__opts__, "init"):
+        return status | answer
+    # Salt would indent the steps, which could then not be pasted.
+    notes = "".join(f"Note: {note}\n" for note in answer["notes"])
+    system_init.show(f"\nWrote {answer['written']}.\n{notes}\n{answer['next']}")
+    return status

@@ -1,0 +1,86 @@
+"""The inventory of this host, read without a pillar and without the cluster's packages."""
+
+from __future__ import annotations
+
+import json
+import os
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from kvmha.core.in_parallel import at_once
+from kvmha.core.runner import Runner
+from kvmha.corosync import system as corosync
+from kvmha.disks import system as blockdev
+from kvmha.disks import system_identity as identity
+from kvmha.disks import system_openers as openers
+from kvmha.disks import system_stack as stack
+from kvmha.first_pillar.inventory import BY_ID, SOFTDOG, Address, Disk, Host, stable_names
+from kvmha.host import system as host
+from kvmha.host import system_kernel as kernel
+from kvmha.host.platforms import Platform
+
+_READ_SECONDS = 60
+
+
+def observe(runner: Runner, platform: Platform) -> Host:
+    """Return what this host has for a cluster. Changes nothing."""
+    return Host(
+        hostname=os.uname().nodename,
+        platform=platform.name,
+        corosync=corosync.version(runner) or platform.corosync,
+        filesystems=platform.filesystems,
+        has_kvm=Path("/dev/kvm").exists(),
+        was_node=host.was_node(),
+        addresses=_addresses(runner),
+        bridges=tuple(sorted(path.parent.name for path in Path("/sys/class/net").glob("*/bridge"))),
+        disks=_disks(runner),
+        watchdogs=_watchdogs(),
+        has_softdog=kernel.can_load(SOFTDOG),
+    )
+
+
+def _addresses(runner: Runner) -> tuple[Address, ...]:
+    return tuple(
+        Address(f"{address['local']}/{address['prefixlen']}", link["ifname"], "dynamic" in address)
+        for link in json.loads(runner.run(["ip", "-json", "address", "show", "up"]).stdout)
+        for address in link.get("addr_info", ())
+        if address.get("scope") == "global" and "temporary" not in address
+    )
+
+
+def _watchdogs() -> dict[str, str]:
+    """Return the watchdogs that belong to a device, which softdog does not."""
+    devices = sorted(Path("/sys/class/watchdog").glob("*/device"))
+    modules = {device.parent.name: device / "driver/module" for device in devices}
+    return {name: link.resolve().name if link.exists() else "" for name, link in modules.items()}
+
+
+def _disks(runner: Runner) -> tuple[Disk, ...]:
+    """Return the disks that have a stable name. One that cannot be read does not count as blank."""
+    names: dict[str, list[str]] = {}
+    for name in stable_names(link.name for link in Path(BY_ID).glob("*")):
+        if number := identity.number(f"{BY_ID}/{name}"):
+            names.setdefault(number, []).append(name)
+    disks = {f"{BY_ID}/{own[0]}": _disk(number, own) for number, own in names.items()}
+    joined = {disk.wwid for disk in disks.values() if disk.is_multipath}
+    probes = {
+        path: partial(_content, runner, path)
+        for path, disk in disks.items()
+        if disk.size and (disk.is_multipath or disk.wwid not in joined)
+    }
+    contents, errors = at_once(probes, _READ_SECONDS)
+    contents |= {path: f"unreadable: {error}" for path, error in errors.items()}
+    return tuple(replace(disks[path], content=contents[path]) for path in probes)
+
+
+def _disk(number: str, names: list[str]) -> Disk:
+    device = identity.device(f"{BY_ID}/{names[0]}")
+    is_multipath = names[0].startswith("dm-uuid-mpath-")
+    paths = len(stack.other_paths(number)) + (0 if is_multipath else 1)
+    return Disk(tuple(names), device["size"], device["wwid"], paths, is_multipath, content="")
+
+
+def _content(runner: Runner, path: str) -> str:
+    signatures = dict.fromkeys(signature.summary for signature in blockdev.probe(runner, path))
+    return ", ".join(signatures) or blockdev.in_use(path) or openers.opener(path)
