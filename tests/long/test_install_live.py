@@ -1,0 +1,138 @@
+"""The wheel and GitFS, set up as the manual shows, on a real master and minion on the loopback.
+
+Neither daemon sees this checkout. The minion is this machine, so deployments are only previewed.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from pytestshellutils.utils.ports import get_unused_localhost_port
+
+from kvmha.core.fingerprint import fingerprint
+from kvmha.core.wait import eventually
+from tests.installation import block, copy_source, install_wheel
+
+pytestmark = pytest.mark.timeout(1200)
+
+HOST = os.uname().nodename
+ADDRESS = subprocess.check_output(["hostname", "-I"], text=True).split()[0]
+MINION = "ha-host1"
+IPMI = {"name": "ipmi", "agent": "fence_ipmilan", "nodes": [HOST], "params": {"ip": "192.0.2.1"}}
+CLUSTER = {
+    "cluster": {"name": "alpha"},
+    "nodes": [{"name": HOST, "id": 1, "links": [ADDRESS], "minion": MINION}],
+    "fencing": {"devices": [IPMI]},
+}
+
+
+def wheel(folder: Path) -> str:
+    site = str(install_wheel(folder))
+    settings = block("file_roots:").replace("/opt/saltstack/salt/extras-3.10", site)
+    return settings.replace("/srv/salt", str(folder / "states"))
+
+
+def gitfs(folder: Path) -> str:
+    source = copy_source(folder / "source")
+    git = ["git", "-C", source, "-c", "user.name=test", "-c", "user.email=test@example.com"]
+    for command in ("init -q -b main", "add .", "commit -q -m kvmha"):
+        subprocess.run([*git, *command.split()], check=True)
+    return block("gitfs_remotes:").replace("https://git.example.com/kvmha.git", source.as_uri())
+
+
+def configure(folder: Path, settings: str) -> None:
+    publish, port = (get_unused_localhost_port(use_cache=True) for _ in range(2))
+    both = {"user": "root", "publish_port": publish, "enable_fqdns_grains": False}
+    master = {
+        "id": "salt_master",
+        "root_dir": str(folder / "master"),
+        "interface": "127.0.0.1",
+        "ret_port": port,
+        "auto_accept": True,
+        "worker_threads": 3,
+        "timeout": 60,
+        "file_roots": {"base": [str(folder / "states")]},
+        "pillar_roots": {"base": [str(folder / "pillar")]},
+    }
+    minion = {"id": MINION, "master": "127.0.0.1", "master_port": port, "master_tries": -1}
+    files = {
+        "etc/master": yaml.safe_dump(both | master),
+        "etc/minion": yaml.safe_dump(both | minion | {"root_dir": str(folder / "minion")}),
+        "etc/master.d/files.conf": settings,
+        "etc/master.d/kvmha.conf": block("ext_pillar:"),
+        "pillar/top.sls": block("match: list"),
+        "pillar/kvmha.sls": yaml.safe_dump({"kvmha": CLUSTER}),
+        "pillar/kvmha_secrets.sls": "",
+    }
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+
+
+def start(folder: Path, command: str, **options: Any) -> subprocess.Popen[str]:
+    """Start one of Salt's programs. Only those of the master find an installed wheel."""
+    program, *arguments = command.split()
+    argv = [sys.executable, Path(sys.executable).with_name(program), "-c", folder / "etc"]
+    env = os.environ | {"PYTHONPATH": "" if program == "salt-minion" else str(folder / "site")}
+    return subprocess.Popen([*argv, *arguments], env=env, cwd="/", text=True, **options)
+
+
+def run(folder: Path, command: str) -> str:
+    process = start(folder, command, stdout=subprocess.PIPE)
+    output = process.communicate()[0]
+    assert process.returncode == 0, output
+    return output
+
+
+@contextlib.contextmanager
+def daemon(folder: Path, program: str) -> Iterator[None]:
+    with start(folder, program, start_new_session=True) as process:
+        try:
+            yield
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+
+
+@pytest.fixture(params=[wheel, gitfs])
+def installed(request) -> Iterator[Path]:
+    """Yield the folder of a running master with kvmha; its path is short enough for sockets."""
+    with tempfile.TemporaryDirectory(prefix="k", dir="/tmp") as name:
+        folder = Path(name)
+        configure(folder, request.param(folder))
+
+        def silence() -> str:
+            return "no response" if start(folder, f"salt -t 5 {MINION} test.ping").wait() else ""
+
+        with daemon(folder, "salt-master"), daemon(folder, "salt-minion"):
+            eventually(silence, timeout=400, interval=5)
+            _restart, *commands = block("systemctl restart").splitlines()
+            for command in commands:
+                run(folder, command.removeprefix("# "))
+            yield folder
+
+
+def test_master_alone_is_installed_and_the_node_gets_code_states_and_key(installed):
+    def call(function: str) -> Any:
+        return json.loads(run(installed, f"salt --out=json --static {MINION} {function}"))[MINION]
+
+    assert "corosync.conf" in run(installed, "salt-run kvmha.plan")
+    assert "corosync.conf" in run(installed, "salt-run state.orchestrate kvmha test=True")
+    assert call("kvmha_observe.plan")["code"] == fingerprint()
+
+    keys = installed / "etc/kvmha/alpha"
+    keys.mkdir(parents=True, exist_ok=True)
+    (keys / "members.json").write_text(json.dumps([MINION]))
+    (keys / "authkey").write_bytes(bytes(256))
+    assert "kvmha_authkey" in call("pillar.items")
+    assert any("corosync" in state for state in call("state.show_sls kvmha").values())
