@@ -39,6 +39,8 @@ keep:
   - why="the guest agent does not answer
   - $3 does not answer
   - and never for ever
+  # Part of a consent, which existing pillars contain.
+  - the rest of what a run that was cut short
 
 # Terms of the field that codespell takes for mistakes.
 words: [crm]
