@@ -55,7 +55,7 @@ def _down(lab: Lab, args: argparse.Namespace) -> int:
 
 def _status(lab: Lab, _: argparse.Namespace) -> int:
     for name in control.remove_leftovers():
-        _say(f"lab '{name}' had ended; what it left was removed")
+        _say(f"removed the remains of lab '{name}', which had stopped")
     up = control.names()
     if lab.name not in up:
         others = f"; up: {', '.join(up)}" if up else ""
@@ -129,14 +129,16 @@ def _simple(verb: str, *names: str) -> Callable[[Lab, argparse.Namespace], int]:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
-        "python -m lab", description="Real cluster nodes on one plain machine.", epilog=EXAMPLES,
+        "python -m lab", description="Run a test cluster on this machine.", epilog=EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )  # fmt: skip
     verbs = parser.add_subparsers(metavar="VERB", required=True)
 
     def verb(name: str, do: Callable[..., int], text: str, *places: str) -> argparse.ArgumentParser:
         sub = verbs.add_parser(name, help=text, description=text)
-        sub.add_argument("--name", default=os.environ.get("KVMHA_LAB", "lab"), help="of the lab")
+        sub.add_argument(
+            "--name", default=os.environ.get("KVMHA_LAB", "lab"), help="name of the lab"
+        )
         for place in places:
             sub.add_argument(place, metavar=place.upper())
         sub.set_defaults(do=do, verb=name)
@@ -147,40 +149,38 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument("--salt", choices=sorted(recipe.SALT_VERSIONS), default="3006")
     up.add_argument("--image", choices=recipe.IMAGES, default="prepared")
     up.add_argument("--release", choices=recipe.RELEASES, default=recipe.default_release(),
-                    help="of Debian or SLES, on the nodes")  # fmt: skip
+                    help="operating system of the nodes")  # fmt: skip
     up.add_argument("--mem", default="1024M", help="memory of each node")
     up.add_argument("--pillar", type=Path, help="default: pillar/examples/lab.sls")
-    up.add_argument("--bmc", action="store_true", help="a board controller (IPMI) for each node")
+    up.add_argument("--bmc", action="store_true", help="add a BMC (IPMI) to each node")
     up.add_argument("--iscsi", action="store_true", help="with an iSCSI target (CHAP, two portals)")
-    build = verb("build", _build, "build what a lab boots from, where it is not there yet")
+    build = verb("build", _build, "build the kernel and the disk images, unless they are cached")
     build.add_argument("--salt", choices=sorted(recipe.SALT_VERSIONS), default="3006")
     build.add_argument("--release", choices=recipe.RELEASES, default=recipe.default_release())
-    down = verb("down", _down, "end everything of the lab")
+    down = verb("down", _down, "stop the lab and delete its disks")
     down.add_argument("--all", action="store_true", help="every lab of this machine")
     verb("status", _status, "show nodes, cuts and failed disks")
-    run = verb("run", _run, "run a command on a node, or on 'master' with salt at hand", "node")
+    run = verb("run", _run, "run a command on a node, or on 'master'", "node")
     run.add_argument("command", nargs=argparse.REMAINDER)
     verb("ssh", _ssh, "open a shell on a node, or on 'master'", "node")
     other = verb("chroot", _chroot, "run a command on another Debian, in this checkout", "release")
     other.add_argument("command", nargs=argparse.REMAINDER)
-    kill = verb(
-        "kill", _kill, "power loss of a node, or a crash of 'master'; it starts again", "node"
-    )
-    kill.add_argument("--wait", action="store_true", help="until it answers again")
+    kill = verb("kill", _kill, "reset a node, or crash and restart 'master'", "node")
+    kill.add_argument("--wait", action="store_true", help="wait until it responds again")
     for name, text in {
         "off": "power off, and stay off",
         "on": "power on, and wait for ssh",
-        "freeze": "stop a node in its tracks",
-        "thaw": "let a frozen node go on",
+        "freeze": "pause a node",
+        "thaw": "resume a paused node",
         "reinstall": "replace a node by a new machine of the same name",
     }.items():
         verb(name, _simple(name, "node"), text, "node")
     verb("cut", _simple("cut", "one", "two"), "drop traffic between two nodes", "one", "two")
-    verb("heal", _simple("heal"), "undo every cut")
+    verb("heal", _simple("heal"), "restore all network connections")
     disks = ", ".join(recipe.SHARED_DISKS)
     verb("disk-fail", _simple("disk_fail", "node", "disk"),
          f"I/O errors on a shared disk ({disks})", "node", "disk")  # fmt: skip
-    verb("disk-heal", _simple("disk_heal", "node", "disk"), "end them", "node", "disk")
+    verb("disk-heal", _simple("disk_heal", "node", "disk"), "stop the I/O errors", "node", "disk")
     evidence = verb("evidence", _evidence, "collect journals, cluster state and logs")
     evidence.add_argument("folder", nargs="?", type=Path)
     return parser

@@ -105,8 +105,8 @@ def _choice(reading: Reading, chosen: NodeReason, others: Sequence[int]) -> str:
     if chosen.score > best and chosen.wishes:
         return "; ".join(chosen.wishes)
     if chosen.score == best:
-        free = reading.option("placement-strategy", "default") in ("balanced", "minimal")
-        tie = "the one with the most free capacity" if free else "one with fewer resources"
+        ties = {"balanced": "the one with the most free capacity", "minimal": "the first of them"}
+        tie = ties.get(reading.option("placement-strategy", "default"), "one with fewer resources")
         same = sum(score == best for score in others) + 1
         return f"{same} nodes have the same score, and the scheduler picks {tie}"
     return f"its score is {score_text(chosen.score)}, the next best is {score_text(best)}"
