@@ -26,9 +26,9 @@ from kvmha.master import system_adopt_cluster as adopt_cluster
 from kvmha.master import system_lock as lock
 from kvmha.master import system_plan
 from kvmha.master import system_status as cluster_view
-from kvmha.master.system_salt_run import answer_of, is_for_people, master_of, with_file
+from kvmha.master.system_salt_run import answer_of, master_of, with_file
 from kvmha.salt_adapter.format_results import function_of
-from kvmha.salt_adapter.modules import ended, loadable, only, own_path, typed
+from kvmha.salt_adapter.modules import ended, is_for_people, loadable, only, own_path, typed
 from kvmha.salt_adapter.progress_events import heard
 
 __version__ = "0.1.0"

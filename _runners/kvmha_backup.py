@@ -7,8 +7,8 @@ up to that time.
 from typing import Any
 
 from kvmha.master import system_backup, system_drift, system_restore
-from kvmha.master.system_salt_run import answer_of, is_for_people, job
-from kvmha.salt_adapter.modules import ended, loadable, typed
+from kvmha.master.system_salt_run import answer_of, job
+from kvmha.salt_adapter.modules import ended, is_for_people, loadable, typed
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"

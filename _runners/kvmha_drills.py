@@ -10,8 +10,8 @@ from kvmha.health import system_gather
 from kvmha.master import system_drill as drill_runs
 from kvmha.master import system_failover as failover
 from kvmha.master import system_report as reports
-from kvmha.master.system_salt_run import answer_of, is_for_people
-from kvmha.salt_adapter.modules import ended, loadable, own_path, typed
+from kvmha.master.system_salt_run import answer_of
+from kvmha.salt_adapter.modules import ended, is_for_people, loadable, own_path, typed
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"

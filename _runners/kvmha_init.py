@@ -3,8 +3,8 @@
 from typing import Any
 
 from kvmha.master import system_init
-from kvmha.master.system_salt_run import answer_of, is_for_people
-from kvmha.salt_adapter.modules import ended, loadable, typed
+from kvmha.master.system_salt_run import answer_of
+from kvmha.salt_adapter.modules import ended, is_for_people, loadable, typed
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"

@@ -8,7 +8,7 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.pillar import system as pillar_files
-from kvmha.salt_adapter.modules import ended, loadable, own_path, typed
+from kvmha.salt_adapter.modules import ended, is_for_people, loadable, own_path, typed
 from kvmha.schema.json_schema import json_schema, schema_text
 
 __version__ = "0.1.0"
@@ -19,7 +19,7 @@ def __virtual__():
     return loadable(__virtualname__, __version__)
 
 
-def validate_pillar(*paths: str) -> dict[str, Any]:
+def validate_pillar(*paths: str) -> dict[str, Any] | str:
     """Check pillar files and return all errors, without contacting a node.
 
     Errors have the form ``FILE:LINE:COLUMN: PLACE: ...`` and make the command exit with 1.
@@ -45,6 +45,8 @@ def validate_pillar(*paths: str) -> dict[str, Any]:
     if not paths:
         findings["problems"] = ["no file specified (hint: salt-run kvmha.validate_pillar FILE...)"]
     valid = not findings["problems"]
+    if valid and not findings["warnings"] and is_for_people(__opts__, "validate_pillar"):
+        return f"No errors in {', '.join(names)}."
     return ended(__context__, valid) | {"valid": valid} | findings
 
 

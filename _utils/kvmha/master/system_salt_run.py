@@ -13,7 +13,7 @@ from kvmha.master import system_lock as lock
 from kvmha.master.system_salt import Master
 from kvmha.pillar import system as pillar_files
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import ended
+from kvmha.salt_adapter.modules import ended, is_for_people
 
 
 def answer_of(
@@ -62,12 +62,3 @@ def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion:
 def with_file(opts: Mapping[str, Any], line: str) -> str:
     """Return ``line``; where it is about a pillar file that Salt cannot read, with its path."""
     return pillar_files.unread(line, opts["pillar_roots"])
-
-
-def is_for_people(opts: Mapping[str, Any], function: str) -> bool:
-    """Tell whether salt-run itself was asked for ``function``, and for no form of its data.
-
-    Its return is printed whole, whatever it is, and the exit status is only taken from a
-    dictionary: so people get one with a text, and programs, over ``--out`` or the API, the data.
-    """
-    return opts.get("fun") == f"kvmha.{function}" and not opts.get("output")

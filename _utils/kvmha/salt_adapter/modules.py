@@ -52,7 +52,28 @@ def ended(context: dict[str, Any], well: bool) -> dict[str, Any]:
     return {"retcode": int(not well)}
 
 
-def typed(function: Callable[P, R]) -> Callable[..., R | dict[str, Any]]:
+def is_for_people(opts: Mapping[str, Any], function: str) -> bool:
+    """Tell whether salt-run itself was asked for ``function``, and for no form of its data.
+
+    Its return is printed whole, whatever it is, and the exit status is only taken from a
+    dictionary: so people get one with a text, and programs, over ``--out`` or the API, the data.
+    """
+    return opts.get("fun") == f"kvmha.{function}" and not opts.get("output")
+
+
+def _uncluttered(answer: Any) -> Any:
+    """Return a success without ``retcode: 0``, empty lists of problems, and the key of a text."""
+    if not isinstance(answer, dict) or answer.get("retcode") != 0:
+        return answer
+    optional = ("retcode", "problems", "warnings")
+    rest = {key: value for key, value in answer.items() if value or key not in optional}
+    match list(rest.items()):
+        case [("plan" | "status" | "explanation" | "drift" | "diff", str(text))]:
+            return text
+    return rest or ""
+
+
+def typed(function: Callable[P, R]) -> Callable[..., Any]:
     """Give a function of a runner arguments of the types that it names; answer where one cannot be.
 
     ``salt-run`` shows an error of a runner with all lines of code that led to it.
@@ -60,12 +81,14 @@ def typed(function: Callable[P, R]) -> Callable[..., R | dict[str, Any]]:
     signature = inspect.signature(function)
 
     @functools.wraps(function)
-    def call(*args: Any, **kwargs: Any) -> R | dict[str, Any]:
+    def call(*args: Any, **kwargs: Any) -> Any:
         try:
             given = by_name(signature, args, kwargs)
         except KvmhaError as error:
             return ended(function.__globals__["__context__"], False) | {"problems": [str(error)]}
-        return function(**given)  # type: ignore[call-arg]
+        answer = function(**given)  # type: ignore[call-arg]
+        opts = function.__globals__.get("__opts__", {})
+        return _uncluttered(answer) if is_for_people(opts, function.__name__) else answer
 
     return call
 
