@@ -157,8 +157,7 @@ def packages_apply(spec: dict[str, Any] | None = None, expect: str | None = None
     packages.remove_leftover()
     missing = packages.missing(plan)
     if missing:
-        with packages.in_time(cluster.deadlines.packages):
-            _install(missing)
+        packages.in_time(cluster.deadlines.packages, lambda: _install(missing))
         packages.refuse_if_missing(set(missing), set(__salt__["pkg.list_pkgs"]()))
     return plan.to_dict()
 

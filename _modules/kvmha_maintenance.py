@@ -203,8 +203,8 @@ def updates_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 kvmha_maintenance.updates_plan
     """
-    with packages.in_time(load_own(__pillar__, spec).deadlines.packages):
-        offered = __salt__["pkg.list_upgrades"](refresh=True)
+    limit = load_own(__pillar__, spec).deadlines.packages
+    offered = packages.in_time(limit, lambda: __salt__["pkg.list_upgrades"](refresh=True))
     return updates.plan(__salt__["pkg.list_pkgs"](), offered).to_dict()
 
 
@@ -224,8 +224,8 @@ def update(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     if __grains__["os_family"] == "Debian":
         packages.mend_dpkg(Runner())
         options["dist_upgrade"] = True  # a new kernel is a new package there
-    with packages.in_time(load_own(__pillar__, spec).deadlines.packages):
-        changed = __salt__["pkg.upgrade"](refresh=False, **options)
+    limit = load_own(__pillar__, spec).deadlines.packages
+    changed = packages.in_time(limit, lambda: __salt__["pkg.upgrade"](refresh=False, **options))
     return {"updated": len(changed), "reboot": bool(updates.plan({}, {}))}
 
 

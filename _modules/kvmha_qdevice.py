@@ -90,8 +90,10 @@ def sign(cluster: str, requests: dict[str, str] | None = None) -> dict[str, dict
     _refuse_stranger(cluster)
     runner = Runner()
     if not __salt__["pkg.version"](qdevice.SERVER):
-        with packages.in_time(Deadlines().packages):
-            __salt__["pkg.install"](pkgs=[qdevice.SERVER], refresh=True)
+        packages.in_time(
+            Deadlines().packages,
+            lambda: __salt__["pkg.install"](pkgs=[qdevice.SERVER], refresh=True),
+        )
     qdevice.serve(runner)
     own = qdevice.authority(runner)
     return {

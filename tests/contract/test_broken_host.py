@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import multiprocessing
 import subprocess
 
 import pytest
 
 from kvmha.core import files
-from kvmha.core.errors import CommandFailed, of_system
+from kvmha.core.errors import CommandFailed, TimedOut, of_system
 from kvmha.core.runner import Runner
+from kvmha.health import system_host
 from kvmha.host import system as host
+from kvmha.host import system_packages as packages
+from kvmha.pillar import load
 
 
 @pytest.fixture
@@ -44,3 +48,28 @@ def test_a_program_that_cannot_be_killed_is_left_behind(disk):
             Runner().follow(["touch", f"{disk}/b"], print, timeout=2)
     finally:
         subprocess.run(["fsfreeze", "--unfreeze", disk], check=True)
+
+
+@pytest.mark.filterwarnings("ignore:.*fork")
+def test_a_late_package_manager_is_reported_and_finishes_its_work(tmp_path):
+    """A shell stands in for it: that too dies if it prints after its caller has gone."""
+    script = f"cd {tmp_path}; until test -e late; do sleep .1; done; sleep .5; echo x; touch done"
+
+    def job():
+        try:
+            packages.in_time(100, lambda: Runner().run(["sh", "-c", script]))
+        except TimedOut:
+            (tmp_path / "late").touch()
+
+    process = multiprocessing.get_context("fork").Process(target=job)  # as a minion starts a job
+    process.start()
+    process.join(60)
+    assert (tmp_path / "done").exists()
+
+
+def test_files_that_a_new_mount_would_hide_are_found(tmp_path, example, changed):
+    spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
+    (tmp_path / "empty").mkdir()
+    assert system_host.facts(spec)["hidden"] == {}
+    (tmp_path / "empty/old.qcow2").touch()
+    assert system_host.facts(spec)["hidden"] == {str(tmp_path): f"{tmp_path}/empty/old.qcow2"}

@@ -38,28 +38,3 @@ def once(on_message: Callable[[str], None]) -> Iterator[None]:
     finally:
         for signum, handler in before.items():
             signal.signal(signum, handler)
-
-
-class _Alarm(BaseException):
-    """Passes through the ``except Exception`` of other people's code."""
-
-
-@contextmanager
-def deadline(seconds: float, error: Exception) -> Iterator[None]:
-    """Raise ``error`` if the block takes longer than ``seconds``; in the main thread only."""
-    if threading.current_thread() is not threading.main_thread():
-        yield
-        return
-
-    def ring(_number: int, _frame: FrameType | None) -> None:
-        raise _Alarm
-
-    handler = signal.signal(signal.SIGALRM, ring)
-    timer = signal.setitimer(signal.ITIMER_REAL, seconds)
-    try:
-        yield
-    except _Alarm:
-        raise error from None
-    finally:
-        signal.setitimer(signal.ITIMER_REAL, *timer)
-        signal.signal(signal.SIGALRM, handler)

@@ -139,6 +139,14 @@ def _kvm(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
         )
 
 
+def _mounts(_spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
+    for mount, path in facts.get("hidden", {}).items():
+        yield (
+            f"mounting {mount} would hide local files, such as {path} (hint: move them away, or "
+            "choose another mount point)"
+        )
+
+
 def _adopted(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
     if spec.as_found and not facts["in_use"]:
         yield (
@@ -157,6 +165,7 @@ _NODE_CHECKS: tuple[Callable[[ClusterSpec, Node, Facts], Iterator[str]], ...] = 
     _addresses,
     _watchdog,
     _kvm,
+    _mounts,
     _adopted,
     _refused,
 )

@@ -31,11 +31,22 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "kvm": Path("/dev/kvm").exists(),
         "memory": host.memory(),
         "in_use": in_use(),
+        "hidden": _hidden(spec),
         **disks(spec),
         "addresses": [address for address in links if host.has_address(address)],
         **(watchdog.facts(sbd) if sbd else {}),
         **({"sctp": kernel.speaks_sctp(), "locks_over": locks_over()} if over_links else {}),
     }
+
+
+def _hidden(spec: ClusterSpec) -> dict[str, str]:
+    """Return mount point -> a local file below it, for filesystems that are new to this host."""
+    hidden = {}
+    for mount in {item.mount for item in spec.storage.filesystems} - set(host.mounts()):
+        if f'"{mount}"' not in (host.cib() or ""):
+            paths = (f"{folder}/{names[0]}" for folder, _, names in os.walk(mount) if names)
+            hidden[mount] = next(paths, "")
+    return {mount: path for mount, path in hidden.items() if path}
 
 
 def in_use() -> list[str]:

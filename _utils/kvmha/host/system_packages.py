@@ -6,19 +6,24 @@ does not start services at installation.
 
 from __future__ import annotations
 
+import contextvars
 import fcntl
 import os
 import re
 import struct
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import contextmanager
 from pathlib import Path
+from typing import TypeVar
 
-from kvmha.core import files, signals
+from kvmha.core import files
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+
+T = TypeVar("T")
 
 POLICY = "/usr/sbin/policy-rc.d"
 DPKG = "/var/lib/dpkg"
@@ -76,14 +81,20 @@ def nothing_starts(path: str = POLICY) -> Iterator[None]:
         remove_leftover(path)
 
 
-def in_time(milliseconds: int) -> AbstractContextManager[None]:
-    """Limit calls of Salt's ``pkg`` module, which has no timeout; raise TimedOut.
+def in_time(milliseconds: int, work: Callable[[], T]) -> T:
+    """Return what ``work`` returns, a call of Salt's ``pkg`` module; or raise TimedOut.
 
-    The package manager is not killed: it may be in the middle of a transaction.
+    Only the wait ends. The work goes on in a thread that keeps this process alive, because a
+    package manager that loses its pipes dies in the middle of its transaction.
     """
-    text = f"the package manager did not finish in {milliseconds / 1000:g} s, and may still run"
-    hint = "'ps axf' shows what it waits for; if it is only slow, raise deadlines.packages"
-    return signals.deadline(milliseconds / 1000, TimedOut(text, hint=hint))
+    pool = ThreadPoolExecutor(1)
+    future = pool.submit(contextvars.copy_context().run, work)  # Salt's __salt__ is in the context
+    pool.shutdown(wait=False)
+    if wait([future], milliseconds / 1000).not_done:
+        text = f"the package manager did not finish in {milliseconds / 1000:g} s, and still runs"
+        hint = "'ps axf' shows what it waits for; repeat the command when it has ended"
+        raise TimedOut(text, hint=hint)
+    return future.result()
 
 
 def mend_dpkg(runner: Runner, folder: str = DPKG, *, timeout: float = 600.0) -> None:

@@ -22,6 +22,7 @@ _O2CB_NUMBERS = 254
 _SYSTEM = {
     *("/", "/bin", "/boot", "/dev", "/etc", "/home", "/lib", "/lib64", "/opt", "/proc", "/root"),
     *("/run", "/sbin", "/sys", "/tmp", "/usr", "/var", "/var/lib", "/var/log"),
+    *("/boot/efi", "/etc/corosync", "/var/lib/corosync", "/var/lib/pacemaker"),
 }
 
 
