@@ -266,7 +266,7 @@ def support(
 
     .. code-block:: bash
 
-        salt-run kvmha.support path=/root/kvmha-support.txt
+        salt-run kvmha.support path=/var/tmp/kvmha-support.txt
         salt-run kvmha.support anonymous=True
     """
     try:

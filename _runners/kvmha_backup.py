@@ -115,7 +115,7 @@ def unpack(date: str, path: str, minion: str = "") -> dict[str, Any]:
 
     .. code-block:: bash
 
-        salt-run kvmha.unpack 2026-12-24 /root/alpha
+        salt-run kvmha.unpack 2026-12-24 /var/tmp/alpha
     """
     return _ended(answer_of(__opts__, system_backup.unpack, None, minion, date=date, path=path))
 

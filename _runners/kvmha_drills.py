@@ -135,9 +135,9 @@ def report(
 
     .. code-block:: bash
 
-        salt-run kvmha.report path=/root/drill.html
+        salt-run kvmha.report path=/var/tmp/drill.html
         salt-run kvmha.report drill=partition3-20261127T190000Z junit=drill.xml
-        salt-run kvmha.report now=True path=/root/cluster.html
+        salt-run kvmha.report now=True path=/var/tmp/cluster.html
     """
     try:
         targets = [own_path(__opts__, str(name)) for name in (path, junit)]

@@ -58,7 +58,7 @@ need_venv() {
     [ "$(cat "$folder/.requirements" 2>/dev/null)" != "$stamp" ] || return 0
     say "Making $folder from $wanted"
     rm -rf "$folder"
-    python3 -m venv "$folder"
+    python3 -m venv "$folder" || die "cannot create $folder" "apt-get install python3-venv"
     local pip="$folder/bin/pip install -q --disable-pip-version-check --require-hashes"
     { $pip -r requirements/build.txt && $pip --no-build-isolation -r "$wanted"; } >"$LOG" 2>&1 ||
         { tail -n 20 "$LOG" >&2; die "pip failed, see $LOG"; }

@@ -34,8 +34,8 @@ class Command(NamedTuple):
 def commands(markdown: str) -> Iterator[Command]:
     """Yield the Salt commands in shell blocks and in code spans."""
     for token in MarkdownIt().enable("table").parse(markdown):
-        if token.type == "fence" and token.info in ("console", "sh", "bash"):
-            prompt = r"\w*[#$] " if token.info == "console" else ""
+        if token.type == "fence" and token.info in ("console", "sh", "shell", "bash"):
+            prompt = r"[\w-]*[#$] " if token.info == "console" else ""
             text = re.sub(r"\\\n>?", " ", token.content)
             for line in re.findall(rf"^{prompt}(.+)", text, re.MULTILINE):
                 yield from _parsed(line, is_complete=True)
@@ -63,5 +63,6 @@ def _parsed(line: str, *, is_complete: bool) -> Iterator[Command]:
                 word for before, word in pairs if word[:1] != "-" and before not in _WITH_VALUE
             ]
             call = plain[1:] if match[1] == "salt" else plain
-            if call and re.fullmatch(r"\w+\.\w+", call[0]):
+            assert call or not is_complete or "." not in "".join(plain), f"no target: {line}"
+            if call and re.fullmatch(r"[\w-]+\.[\w-]+", call[0]):
                 yield Command(match[1], call[0], tuple(call[1:]), is_complete)

@@ -30,11 +30,13 @@ def plan(runner: Runner, group: str, saved: str) -> Plan:
     lost = sorted(_volumes(old) - _volumes(current))
     kept = {path: value for path, value in old.items() if _volume(path) not in lost}
     if kept != current:
-        why = "the volume group is missing, or has changes that older metadata would destroy"
+        why = "the volume group cannot be read, or has changes that older metadata would destroy"
         hint = "see docs/how-to/backup.md#lvm-metadata"
         return Plan(notes=(f"lvm/{group} differs, and is not restored: {why}; {hint}",))
     text = "on its former extents; its data is intact unless they were reused or discarded"
-    return Plan(tuple(Change(Action.CREATE, f"lvm:{group}/{name}", None, text) for name in lost))
+    changes = tuple(Change(Action.CREATE, f"lvm:{group}/{name}", None, text) for name in lost)
+    unlocked = "run no LVM command on any node meanwhile: vgcfgrestore takes no cluster-wide lock"
+    return Plan(changes, notes=(unlocked,) if lost else ())
 
 
 def apply(runner: Runner, group: str, saved: str) -> None:

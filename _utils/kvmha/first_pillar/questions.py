@@ -77,6 +77,13 @@ def notes(draft: Draft) -> Iterator[str]:
     for disk in (*draft.sbd, draft.disk):
         if disk and not disk.has_wwid:
             yield f"{disk.path} has no WWID. Make sure that it is the same disk on all hosts."
+    if len(draft.sbd) == 2:
+        yield "SBD cannot fence if one of two disks fails. Use one disk, or three."
+    for network in draft.links:
+        if any(address.is_dynamic for address in inventory.networks(draft.hosts)[network].values()):
+            yield f"{network} has dynamic addresses. corosync needs static ones."
+    if draft.watchdog == SOFTDOG and any(host.watchdogs for host in draft.hosts.values()):
+        yield "Only some hosts have a hardware watchdog. Load its driver on the others, too."
     if draft.disk and not inventory.bridges(draft.hosts):
         yield "The hosts have no common bridge. VMs need one to join your network."
 
@@ -85,11 +92,14 @@ def _obstacles(hosts: Hosts) -> Iterator[KvmhaError]:
     if len({host.hostname.lower() for host in hosts.values()}) < len(hosts):
         names = ", ".join(f"{minion} is {host.hostname}" for minion, host in hosts.items())
         yield KvmhaError(f"host names must differ: {names}", hint="hostnamectl set-hostname NAME")
+    for minion, host in hosts.items():
+        if host.hostname.partition(".")[0] == "localhost":
+            yield KvmhaError(f"{minion} has no host name", hint="hostnamectl set-hostname NAME")
     if len({host.corosync for host in hosts.values()}) > 1:
         hint = "install the same operating system release on all hosts"
         yield KvmhaError("the hosts have different major versions of corosync", hint=hint)
     if not inventory.networks(hosts):
-        hint = "give each host its own address in one subnet"
+        hint = "give each host its own address in one subnet, or write the pillar by hand"
         yield KvmhaError("the hosts have no common network", hint=hint)
     if not inventory.watchdogs(hosts):
         hint = "load the driver of the hardware watchdog, or install a kernel with softdog"
@@ -152,7 +162,7 @@ def _sbd(dialogue: Dialogue, draft: Draft) -> Draft:
     else:
         choices[NONE] = "diskless SBD"
         defaults.append(NONE)
-    title = "Which shared disks does SBD use for fencing? Choose up to three small ones."
+    title = "Which shared disks does SBD use for fencing? Choose one or three small ones."
     default = next(iter(defaults), "")
     question = Question("sbd", title, default, choices, excluded, most=3, is_required=True)
     return dialogue.ask(

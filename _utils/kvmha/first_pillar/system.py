@@ -52,6 +52,8 @@ def _addresses(runner: Runner) -> tuple[Address, ...]:
 def _watchdogs() -> dict[str, str]:
     """Return the watchdogs that belong to a device, which softdog does not."""
     devices = sorted(Path("/sys/class/watchdog").glob("*/device"))
+    if not devices and Path("/sys/module/ipmi_watchdog").exists():  # it has no class device
+        return {"watchdog": "ipmi_watchdog"}
     modules = {device.parent.name: device / "driver/module" for device in devices}
     return {name: link.resolve().name if link.exists() else "" for name, link in modules.items()}
 

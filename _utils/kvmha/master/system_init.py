@@ -40,7 +40,7 @@ def create(master: Master, arguments: Mapping[str, str], *, test: bool = False) 
     root, relative = _place(path, roots)
     try:
         _write_new(path, pillar)
-    except PermissionError:  # salt-run runs as the master's user, even if root starts it
+    except OSError:  # salt-run runs as the master's user, even if root starts it
         notes.append(f"The master's user, {master.opts['user']}, cannot write to {path.parent}.")
         path = Path(master.opts["cachedir"], f"kvmha-{name}-{secrets.token_hex(4)}.sls")
         _write_new(path, pillar)
@@ -95,7 +95,10 @@ def _new_file(answer: str, roots: Sequence[Path]) -> Path:
         raise KvmhaError(
             "expected NAME.sls, where NAME has letters, digits, - and _, and is not top"
         )
-    forms = (relative, relative.with_suffix("") / "init.sls")
+    if path.name == "kvmha_secrets.sls":
+        raise KvmhaError(f"{path.name} is for passwords", hint="choose another file name")
+    name = str(relative).removesuffix(".sls").removesuffix("/init")
+    forms = (f"{name}.sls", f"{name}/init.sls")
     for other in (path, *(root / form for root in roots for form in forms)):
         if os.path.lexists(other):
             raise KvmhaError(f"{other} already exists", hint="choose another file name")

@@ -34,7 +34,7 @@ def apply(
     saved = backup.select(store.load(name), only)
     job = Job.begin(master, "a restore", test=test)
     job.leave_out([node.name for node in job.snapshot.nodes if not node.answered])
-    shares, notes = _shares(job, saved, backups.collect(master, store.keys)[0])
+    shares, notes = _shares(job, saved, backups.collect(master, store.keys)[0], only)
     content = {"only": only.removeprefix("cib/") if only.startswith("cib/") else ""}
     sealed = {
         node.name: store.keys.with_minion(master.opts, node.minion_id).seal(
@@ -72,7 +72,7 @@ def _plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
 
 
 def _shares(
-    job: Job, saved: backup.Objects, current: backup.Objects
+    job: Job, saved: backup.Objects, current: backup.Objects, only: str
 ) -> tuple[dict[str, dict[str, str]], list[str]]:
     """Return the objects that differ, by the node that writes them; and notes on those left out."""
     shares: dict[str, dict[str, str]] = {}
@@ -81,7 +81,8 @@ def _shares(
         kind, _, node = name.partition("/")
         if not backup.of_object(name, current.get(name), text):
             continue
-        if why := backup.BY_HAND.get(kind) or _left_out(job, name, text):
+        unasked = f"to bring back removed volumes, add only={name}" * (kind == "lvm" and not only)
+        if why := backup.BY_HAND.get(kind) or unasked or _left_out(job, name, text):
             notes.append(f"{name} differs, and is not restored: {why}")
             continue
         if kind not in backup.OF_NODE:
