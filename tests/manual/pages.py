@@ -55,7 +55,7 @@ def cli_examples() -> Iterator[Command]:
 def _parsed(line: str, *, is_complete: bool) -> Iterator[Command]:
     code = re.sub(r"(^|\s)#.*", "", line)
     code = re.sub(r"^mgrctl exec [^']*'(.*)'", r"\1", code)
-    for part in re.split(r" (?:&&|\|\|?|>>?) |; ", code):
+    for part in re.split(r" (?:&&|\|\|?) | \d?[<>]|; ", code):
         if match := _PROGRAM.search(part):
             words = shlex.split(match[2])
             pairs = zip(["", *words], words, strict=False)

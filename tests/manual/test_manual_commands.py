@@ -24,7 +24,7 @@ COMMANDS = {
 CASES = ROOT / "tests/cases"
 # What stands in for the reader's files.
 FILES = {
-    r"([^\s=]+\.sls|FILE)": ROOT / "pillar/examples/three_node.sls",
+    r"([^\s=]+\.sls|FILE|\$pillar)": ROOT / "pillar/examples/three_node.sls",
     r"path=\S+\.conf": CASES / "corosync_export/debian12_package/corosync.conf",
     r"cib_file=\S+": CASES / "cib_corpus/sles_12_hana.xml",
     r"xml=\S+": min(CASES.glob("domain_export/*/*.xml")),
