@@ -19,9 +19,8 @@ _PATTERNS = (
 
 
 def files() -> list[Path]:
-    """Return the files with texts for users. Decision records stay as they were written."""
-    paths = (path for pattern in _PATTERNS for path in sorted(ROOT.glob(pattern)))
-    return [path for path in paths if path.parent.name != "adr"]
+    """Return the files with texts for users."""
+    return [path for pattern in _PATTERNS for path in sorted(ROOT.glob(pattern))]
 
 
 def texts(path: Path) -> Iterator[tuple[int, str]]:
