@@ -45,7 +45,7 @@ LOOKS = (
     r"sbd (-d \S+ )+(dump|list)",
     r"stonith_admin --(list|query|history|metadata).*",
     r"systemctl (--quiet )?(is-|show|cat|list).*",
-    r"(modinfo|lsmod|lsblk|blkid|udevadm info|wipefs --no-act|sysctl -n) ?.*",
+    r"(modinfo|lsmod|lsblk|blkid|udevadm info|wipefs (--json )?--no-act|sysctl -n) ?.*",
     r"\S+ --version",  # Salt's own modules ask before they load
     r"virsh .*(list|dumpxml|domstats|version|capabilities|domcapabilities).*",
     r"(ssh-keygen -l|uname|hostname|getenforce|rpm -q|systemd-detect-virt).*",
