@@ -19,16 +19,18 @@ def eventually(
     """Call ``missing`` until it returns an empty string; return the seconds that took.
 
     ``timeout`` and ``interval`` are seconds. Raises TimedOut with the last answer of
-    ``missing`` when the deadline passes. ``missing`` is called at least once.
+    ``missing`` when the deadline passes. ``missing`` is called at least twice, so that one slow
+    call on a busy host does not decide alone; once if ``timeout`` is 0.
     """
-    began = clock()
+    began, may_fail = clock(), timeout <= 0
     while True:
         reason = missing()
         spent = clock() - began
         if not reason:
             return spent
-        if spent >= timeout:
+        if spent >= timeout and may_fail:
             raise TimedOut(f"after {spent:.0f} s: {reason}" if timeout else reason)
+        may_fail = True
         pause(min(interval, max(timeout - spent, 0.01)))
 
 

@@ -63,3 +63,14 @@ def test_a_slow_look_counts_as_waiting(clock):
 
     with pytest.raises(TimedOut, match="after 80 s"):
         eventually(slow, timeout=60, interval=0, clock=clock, pause=clock.pause)
+
+
+def test_a_first_look_that_outlasts_the_deadline_is_not_the_last(clock):
+    """Chaos, seed 105: one look took 83 s and met a late crm_mon; the deployment failed."""
+    answers = ["crm_mon timed out", ""]
+
+    def slow():
+        clock.now += 83
+        return answers.pop(0)
+
+    assert eventually(slow, timeout=60, interval=0, clock=clock, pause=clock.pause) == 166
