@@ -86,7 +86,7 @@ def text(data: Mapping[str, Any]) -> str:
         lines += ["Hosts and virtual machines:", *hit] if hit else none
         lines += [f"{vm} starts on {host}" for vm, host in data["starts"].items()]
     lines += [at_next_start(vm, is_written=not data["changes"]) for vm in data["pending"]]
-    lines += [f"known later: {line}" for line in data["later"]]
+    lines += [f"determined during deployment: {line}" for line in data["later"]]
     lines += ["Not in the pillar, but kept in the cluster:"] * bool(data["kept"])
     lines += [f"  {line}" for line in data["kept"]]
     lines += [f"note: {line}" for line in data["notes"]]
