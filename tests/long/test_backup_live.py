@@ -8,7 +8,9 @@ import re
 import pytest
 
 from tests.long.day_two import (
+    DISK,
     confirm,
+    edited,
     lived_in,
     run,
     starts,
@@ -62,6 +64,23 @@ def test_drift_is_named_with_its_author_and_stays_until_a_deployment(story):
     with undisturbed(story, "web1", "db1"):
         run(story, "deploy")
     assert "No drift" in run(story, "drift")
+
+
+def test_a_removed_volume_comes_back_with_its_data(story):
+    volumes = [{"name": "busy", "size": "8MiB", "access": "shared"}]
+    with edited(story) as pillar:
+        group = {"name": "vg", "devices": [f"{DISK}lvm"], "volumes": volumes}
+        pillar["storage"]["volume_groups"] = [group]
+    run(story, "deploy")
+    first, second = story.nodes[:2]
+    first.run("lvcreate -y -l1 -n lost vg && echo payroll | dd of=/dev/vg/lost conv=fsync")
+    name = backup(story)
+    first.run("lvremove -y vg/lost")
+    assert "add only=lvm/vg" in run(story, f"restore {name} test=True")
+    with undisturbed(story, "web1", "db1"):
+        run(story, f"restore {name} only=lvm/vg {confirm(story)}")
+    read = "lvchange -aey vg/lost && head -c7 /dev/vg/lost && lvchange -an vg/lost"
+    assert second.run(read).stdout == "payroll"
 
 
 def test_an_erased_cib_comes_back_and_no_host_is_fenced(story):

@@ -64,8 +64,9 @@ def test_an_update_that_hangs_reaches_its_deadline(story: Story) -> None:
         document["deadlines"] = {"packages": "90s"}
     assert "the package manager did not finish in 90 s" in run(story, command, 1)
     node.run("touch /root/go")
-    run(story, command)
+    story.until(lambda: not story.succeeds(node.name, "pgrep -x apt-get"), timeout=120)
     assert node.run("dpkg-query -Wf '${Version} ${db:Status-Status}' probe").stdout == "2 installed"
+    run(story, command)
 
 
 def test_the_cluster_stops_and_starts_and_nobody_is_fenced(story: Story) -> None:

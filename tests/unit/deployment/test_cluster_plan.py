@@ -1,4 +1,4 @@
-"""The plans of all nodes as one: its lines, what is refused, and what is determined during deployment."""
+"""The plans of all nodes as one: its lines, what is refused, and what is known later."""
 
 from __future__ import annotations
 
