@@ -70,7 +70,7 @@ def test_a_removed_volume_comes_back_with_its_data(story):
     volumes = [{"name": "busy", "size": "8MiB", "access": "shared"}]
     with edited(story) as pillar:
         group = {"name": "vg", "devices": [f"{DISK}lvm"], "volumes": volumes}
-        pillar["storage"]["volume_groups"] = [group]
+        pillar["storage"] |= {"volume_groups": [group], "lvm": {"filter": ["r|^/dev/ubd|"]}}
     run(story, "deploy")
     first, second = story.nodes[:2]
     first.run("lvcreate -y -l1 -n lost vg && echo payroll | dd of=/dev/vg/lost conv=fsync")
