@@ -72,7 +72,7 @@ def deploy(
     _print(run_report.text(report))
     status = ended(__context__, report["result"])
     if _is_printed("deploy"):
-        return status | ({"changed": run_report.first_changes(report)} if report["changed"] else {})
+        return status
     return status | report | {"versions": {"salt": salt_version, "kvmha": kvmha.__version__}}
 
 

@@ -99,7 +99,7 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
 
 
 @typed
-def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, Any]:
+def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, Any] | str:
     """List the drills, what each proves, and any requirements that this cluster does not meet.
 
     Changes nothing.
@@ -110,7 +110,10 @@ def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, 
 
         salt-run kvmha.drills
     """
-    return answer_of(__opts__, drill_runs.scenarios_of, pillar, minion)
+    answer = answer_of(__opts__, drill_runs.scenarios_of, pillar, minion)
+    if isinstance(answer.get("problems"), list):
+        return ended(__context__, False) | answer
+    return drill_runs.table(answer) if is_for_people(__opts__, "drills") else answer
 
 
 @typed

@@ -53,8 +53,9 @@ def text(report: Mapping[str, Any]) -> str:
     if report["failures"] and [stage["name"] for stage in report["stages"]] in ([], ["plan"]):
         return _failed(report)
     lines = [f"  {stage['name']:<14}{stage['seconds']:8.1f} s" for stage in report["stages"]]
-    lines.append(f"  {'all':<14}{report['seconds']:8.1f} s")
+    lines.append(f"  {'total':<14}{report['seconds']:8.1f} s")
     lines.append(f"{report['changes']} change{'s' * (report['changes'] != 1)} made")
+    lines += [f"  {line}" for line in _first_changes(report)]
     lines += [at_next_start(vm, is_written=True) for vm in report["pending"]]
     if report["vms"]:
         lines.append(report["vms"])
@@ -68,7 +69,7 @@ def text(report: Mapping[str, Any]) -> str:
     return "\n".join(lines)
 
 
-def first_changes(report: Mapping[str, Any]) -> list[str]:
+def _first_changes(report: Mapping[str, Any]) -> list[str]:
     """Return as many changes as leave the summary on the screen; the report has all."""
     more = report["changes"] - _MOST_CHANGES
     return [*report["changed"][:_MOST_CHANGES], *[f"and {more} more"] * (more > 0)]

@@ -93,7 +93,7 @@ def node_of(text: str, spec: ClusterSpec, snapshot: Snapshot) -> str:
     elif selection.kind == "host":
         vm = vm_of(selection.value, spec)
         match = next(iter(snapshot.hosts(vm)), "")
-        why = f"{vm} is not running"
+        why = f"no responding node reports {vm} as running"
     elif selection.kind == "place" and selection.value not in names:
         match = names[int(selection.value) - 1] if 1 <= int(selection.value) <= len(names) else ""
         why = f"the cluster has {len(names)} nodes"

@@ -173,7 +173,9 @@ def not_whole(setting: Setting, snapshot: Snapshot) -> list[str]:
     problems = [*not_joined(setting, snapshot), *storage_problems(snapshot)]
     for vm in setting.terms.vms:
         if len(snapshot.hosts(vm)) != 1:
-            problems.append(f"{vm} runs on {', '.join(snapshot.hosts(vm)) or 'no node'}")
+            problems.append(
+                f"{vm} runs on {', '.join(snapshot.hosts(vm)) or 'no node that responds'}"
+            )
     return problems
 
 

@@ -48,7 +48,7 @@ class FailoverResult:
     def text(self) -> str:
         """Return the proof as one line."""
         return (
-            f"fenced {self.fenced}, back on {self.host} after {self.seconds:.0f} s"
+            f"fenced {self.fenced}; the VM restarted on {self.host} after {self.seconds:.0f} s"
             f" (detection {self.detection:.0f}, fencing {self.fencing:.0f},"
             f" start {self.start:.0f})"
         ) + (f" on {self.date}" if self.date else "")

@@ -76,7 +76,7 @@ def is_hidden(status: Status, place: Place) -> bool:
 
 
 def _on(nodes: tuple[str, ...]) -> str:
-    return f"on {' and '.join(nodes)}" if nodes else "nowhere"
+    return f"on {' and '.join(nodes)}" if nodes else "not running"
 
 
 def resources(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:

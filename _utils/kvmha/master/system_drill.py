@@ -44,6 +44,16 @@ def scenarios_of(master: Master, spec: dict[str, Any] | None = None) -> dict[str
     }
 
 
+def table(drills: dict[str, Any]) -> str:
+    """Return the answer of ``scenarios_of`` with one line for each drill, and for each obstacle."""
+    width, lines = max(map(len, drills)), []
+    for name, drill in sorted(drills.items()):
+        needs = " Needs fencing=off." * (drill["fencing"] == "off")
+        lines.append(f"{name:<{width}}  {drill['proves']}{needs}")
+        lines += [f"{'':<{width}}  Not possible here: {why}" for why in drill["lacks"]]
+    return "\n".join(lines)
+
+
 def run(
     master: Master,
     name: str,

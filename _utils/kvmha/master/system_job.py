@@ -70,7 +70,7 @@ class Job:
         for node in self.snapshot.nodes:
             if node.pacemaker and node.quorate and node.name not in without:
                 return node.name
-        raise Refused("no responding node has quorum", hint="salt-run kvmha.status")
+        raise Refused("quorum could not be confirmed on any node", hint="salt-run kvmha.status")
 
     def call(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
         """Call ``function``, by default one of ``kvmha_maintenance``; return node -> answer."""

@@ -51,13 +51,13 @@ def apply(
     command = shlex.join([*words, f"confirm={cluster}"])
     todo.refuse_above(job.allowance(allow), command)
     if test:
-        return todo.noted(f"to do it: {command}").to_dict()
+        return todo.noted(f"to proceed: {command}").to_dict()
     refuse_unconfirmed(confirm, cluster, f"restores the backup {name}")
     gaps = backups.around_change(master, "before a restore").notes
     for node, plan in plans.items():
         master.progress(f"{node}: restoring {', '.join(shares[node])}")
         job.apply(node, _NOUN, plan, sealed=sealed[node])
-    return todo.noted(*gaps, f"restored {name}; now see: salt-run kvmha.status").to_dict()
+    return todo.noted(*gaps, f"restored {name}; next, run: salt-run kvmha.status").to_dict()
 
 
 def _plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:

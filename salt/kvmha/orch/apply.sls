@@ -236,7 +236,7 @@ The result is backed up:
 "Stage: failover":
   kvmha.stage:
     - name: failover
-    - text: checking that a virtual machine survives the loss of its host
+    - text: one test, if the plan announced it; otherwise no host is fenced
     - require:
       - kvmha_backup: The result is backed up
 

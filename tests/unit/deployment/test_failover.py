@@ -175,7 +175,7 @@ def test_report_tells_stages_changes_and_failover():
     assert record["failover"]["fencing"] == 21.0
     assert record["vms"].endswith("on ha-host2")
     assert record["result"] is True
-    assert "back on ha-host2 after 62 s" in text(record)
+    assert "restarted on ha-host2 after 62 s" in text(record)
 
 
 def summary(*plans: Plan) -> str:

@@ -224,7 +224,7 @@ def test_dc_of_nobody_and_vm_that_runs_nowhere(spec):
     silent = replace(snapshot, nodes=tuple(replace(node, dc="") for node in snapshot.nodes))
     with pytest.raises(KvmhaError, match="has a DC"):
         node_of("dc", spec, silent)
-    with pytest.raises(KvmhaError, match="web1 is not running"):
+    with pytest.raises(KvmhaError, match="no responding node reports web1"):
         node_of("host-of:1", spec, snapshot)
 
 

@@ -370,6 +370,9 @@ def _change(runner: Runner, command: list[str]) -> Result:
                 f"refused: the volume is active on another node: {error.output}",
                 hint="find the node with crm_mon; then stop the resource, or run this on that node",
             ) from None
+        if "duplicate PV" in error.output:
+            hint = "LVM sees a disk under two names; hide one with storage.lvm.filter"
+            raise KvmhaError(error.message, hint=hint) from None
         raise
 
 
