@@ -10,7 +10,8 @@ from typing import NamedTuple
 
 import yaml
 
-from kvmha.pillar import validate
+from kvmha.pillar import validate  # noqa: F401 - registers the rules
+from kvmha.schema.rules import RULES
 
 ROOT = Path(__file__).resolve().parent.parent
 MOST_EXAMPLES = 3
@@ -53,7 +54,7 @@ def _examples() -> dict[str, list[Example]]:
 
 def _rule(code: str, case: str) -> str:
     """Return what the rule of ``case`` requires, if the code is one of that rule's module."""
-    rule = validate.rules.RULES.get(case)
+    rule = RULES.get(case)
     if not rule or f'"{code}"' not in inspect.getsource(inspect.getmodule(rule.check)):
         return ""
     return " ".join(inspect.getdoc(rule.check).partition("\n\n")[0].split()).replace("``", "`")

@@ -78,7 +78,7 @@ def test_databases_that_stop_take_along_what_cannot_start_without(node):
     for name in ("vm-db1", "vm-db2"):
         stop(node, name)
     eventually(lambda: "" if running(node) == set() else str(running(node)), timeout=60)
-    assert ADDRESS not in addresses(node)
+    eventually(lambda: ADDRESS if ADDRESS in addresses(node) else "", timeout=60)  # in no order
 
 
 def stop(node, name):

@@ -53,7 +53,7 @@ def test_a_run_that_was_cut_short_is_followed_by_one_that_waits(spec, libvirt, i
 
     def end_it(said):
         told.append(said)
-        if said.endswith("runs"):
+        if said.endswith("is running"):
             virsh(libvirt, "shutdown", "web1")
 
     install(60_000, end_it)

@@ -65,5 +65,5 @@ def test_an_sls_file_can_ask_what_would_be(run, name):
 
 
 def test_name_of_a_look_fences_nobody(functions):
-    with pytest.raises(salt.exceptions.CommandExecutionError, match="prove_failover now"):
+    with pytest.raises(salt.exceptions.CommandExecutionError, match=r"renamed to .*prove_failover"):
         functions["kvmha_view.drill"](vm="web1", node="ha-host2", confirm="ha-host2")

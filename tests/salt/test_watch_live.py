@@ -22,8 +22,8 @@ def test_piped_it_prints_lines_of_events(salt):
     done = salt.run("salt-run", "kvmha.watch", "interval=1", "count=2", "silent=10")
     assert done.returncode == 0, done.stderr
     events = [line.split(None, 1)[1].split() for line in done.stdout.splitlines()]
-    assert ["ha-host1", "answers"] in events
-    assert ["ha-host3", "does", "not", "answer"] in events
+    assert ["ha-host1", "responds"] in events
+    assert ["ha-host3", "does", "not", "respond"] in events
     assert all(line.startswith("20") for line in done.stdout.splitlines()), done.stdout
 
 

@@ -29,7 +29,7 @@ _Path = tuple[str | int, ...]
     *("cib.properties", "cib.rsc_defaults", "cib.nodes", "nodes[].name", "vms[].name"),
 )
 def values_have_one_place(objects: Objects) -> Iterator[Problem]:
-    """A value under ``cib`` must not contradict the pillar key that also sets it.
+    """Refuse a value under ``cib`` that contradicts the pillar key that also sets it.
 
     What is only a default, or derived from other words, is replaced by what ``cib`` says.
     """
@@ -45,7 +45,7 @@ def values_have_one_place(objects: Objects) -> Iterator[Problem]:
 
 @objects_rule("cib.fencing_levels", "fencing.levels", "nodes[].name")
 def fencing_levels_have_one_place(objects: Objects) -> Iterator[Problem]:
-    """A fencing level that is specified twice must have the same devices."""
+    """Require the same devices in a fencing level that is specified twice."""
     own = {level_target(item): item.devices for item in objects.own.fencing_levels}
     for index, level in enumerate(objects.spec.cib.fencing_levels):
         ours = own.get(level_target(level), level.devices)
