@@ -160,7 +160,7 @@ def test_what_is_blocked_is_no_consequence():
 
 @pytest.mark.parametrize("text", ["", "crm_simulate: Aborted", "<pacemaker-result/>"])
 def test_what_is_no_simulation_is_an_error(text):
-    with pytest.raises(KvmhaError, match=r"crm_simulate (printed no actions|is no XML)"):
+    with pytest.raises(KvmhaError, match=r"crm_simulate (printed no actions|is not valid XML)"):
         crm_simulate.parse(text)
 
 
