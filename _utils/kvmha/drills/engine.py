@@ -111,6 +111,8 @@ class Run:
         action, predicted = self._apply(step, action)
         for outcome in predicted:
             self.backend.say(f"  predicted: {outcome_text(outcome)}")
+        if action:
+            self.backend.say(f"  watching the cluster's reaction (up to {limit:.0f} s)")
         first = len(self.snapshots) - 1
         expected = Expectations(self.setting, predicted, action, self._places)
 

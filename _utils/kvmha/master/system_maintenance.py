@@ -150,7 +150,7 @@ def bring_back(job: Job, node: str, allowed: Allowance, command: str) -> None:
         minions = [other.minion_id for other in job.cluster.nodes if other.name == node]
         for sls in ("kvmha.node.packages", "kvmha.node.configured"):
             require_states(job.master, minions, sls)
-    job.master.progress(f"{node}: starting the cluster services")
+    job.master.progress(f"{node}: starting the cluster services, after any SBD start delay")
     job.call([node], "start", confirm=job.cluster.cluster.name)
     job.wait("fencing" if set(_away(job)) - {node} else "quorate")  # a dead host is fenced first
     _standby(job, node, "", allowed, command)

@@ -26,8 +26,8 @@ _KEYS = {
 }
 _NO_KEY = ("the master has no Salt key for it", "start salt-minion there with the id {0}")
 _HOST_RUNS = (
-    "the host is still a cluster member: unless it has just failed, its minion has stopped, hangs,"
-    " or has a full disk",
+    "the host is still a cluster member: unless it has just failed, its minion is slow,"
+    " has stopped, or has a full disk",
     "on that host: systemctl status salt-minion; df -h /var/cache",
 )
 
