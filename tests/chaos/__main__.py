@@ -12,12 +12,10 @@ import tempfile
 import time
 from itertools import count
 from pathlib import Path
-from random import Random
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "_utils"))
 
-from tests.chaos.rounds import play
-from tests.chaos.tasks import TASKS
+from tests.chaos.rounds import play, task_of
 from tests.cluster.story import Story
 from tests.long.day_two import lived_in
 
@@ -26,11 +24,9 @@ def rounds(story: Story, first: int, minutes: float) -> None:
     """Play rounds until ``minutes`` are over; one that has begun is finished."""
     began = time.monotonic()
     for seed in count(first):
-        chance = Random(seed)
-        prepare = chance.choice(TASKS)
-        print(f"=== seed {seed}: {prepare.__name__}", flush=True)
+        print(f"=== seed {seed}: {task_of(seed).__name__}", flush=True)
         try:
-            play(story, chance, prepare(story, chance))
+            play(story, seed)
         except Exception:
             print(f"=== FINDING with --seed {seed}; logs are in {story.lab.evidence()}")
             raise
@@ -50,7 +46,7 @@ def main() -> None:
     with (
         tempfile.TemporaryDirectory() as folder,
         lived_in("chaos", Path(folder), hosts=4) as story,
-        story.watched(),
+        story.watched(every=15),  # in between, the guests notice a second writer themselves
     ):
         rounds(story, chosen.seed, chosen.minutes)
 

@@ -4,33 +4,73 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from random import Random
 
 from tests.cluster.drilling import SLOW
-from tests.cluster.story import Story
+from tests.cluster.story import RUNNING_VMS, Story
 from tests.long.base import LINK
-from tests.long.day_two import OFFER, confirm, edited, link, nodes, run
+from tests.long.day_two import (
+    OFFER,
+    accept_key,
+    backup,
+    confirm,
+    edited,
+    link,
+    nodes,
+    reinstall,
+    run,
+)
 
 VMS = ("web1", "db1")
 MEMBERS = ("ha-host1", "ha-host2", "ha-host3")
 
 
 @dataclass(frozen=True)
+class Losses:
+    """The ``hosts`` that boot again, and the ``vms`` that do."""
+
+    hosts: frozenset[str] = frozenset()
+    vms: frozenset[str] = frozenset()
+
+    def __or__(self, other: Losses) -> Losses:
+        return Losses(self.hosts | other.hosts, self.vms | other.vms)
+
+    def __str__(self) -> str:
+        hosts, vms = (", ".join(sorted(names)) or "none" for names in (self.hosts, self.vms))
+        return f"hosts reset: {hosts}; VMs restarted: {vms}"
+
+
+@dataclass(frozen=True)
 class Task:
     """``commands`` follow ``salt-run kvmha.``; they may restart ``vms``, and take ``seconds``.
 
-    They may reboot ``hosts``. A drill may reset any host; it heals by itself, and is not continued.
+    They may reboot ``hosts``. With ``migrates``, they move VMs live. A drill heals by itself, and
+    is not continued.
     """
 
     commands: tuple[str, ...] = ("deploy",)
-    vms: tuple[str, ...] = ()
+    vms: Collection[str] = ()
     seconds: int = 70
-    hosts: tuple[str, ...] = ()
+    hosts: Collection[str] = ()
+    migrates: bool = False
     is_drill: bool = False
 
+    @property
+    def losses(self) -> Losses:
+        """What the task itself excuses."""
+        return Losses(frozenset(self.hosts), frozenset(self.vms))
 
+
+Prepare = Callable[[Story, Random], Task]
 _STOP = Task(("deploy allow=cluster_stop",), VMS, 180)
+
+
+def vms_on(story: Story, node: str) -> list[str]:
+    """Return the VMs that have a process on ``node``."""
+    processes = story.lab.node(node).run(RUNNING_VMS, check=False).stdout
+    return re.findall(r"guest=([^,]+)", processes)
 
 
 def _other(chance: Random, current: object, *values: str) -> str:
@@ -93,7 +133,19 @@ def fourth_node(story: Story, chance: Random) -> Task:
         return qdevice(story, chance)
     link(story, _network(story))
     allow = "allow='{cluster_stop: [ha-host4], resource_restart: [web1]}'"
-    return Task((f"deploy {allow}",), ("web1",), 120) if leaves else Task(seconds=180)
+    if leaves:
+        return Task((f"deploy {allow}",), ("web1",), 120, migrates=True)
+    return Task(seconds=180)
+
+
+def new_machine(story: Story, chance: Random) -> Task:
+    """Replace a node, with whatever runs on it, by a bare machine of the same name."""
+    node = chance.choice(MEMBERS)
+    vms = vms_on(story, node)
+    reinstall(story, node)
+    accept_key(story, node)
+    link(story, _network(story))
+    return Task(vms=vms, seconds=180, hosts=(node,))
 
 
 def qdevice(story: Story, chance: Random) -> Task:
@@ -108,9 +160,41 @@ def qdevice(story: Story, chance: Random) -> Task:
             pillar["qdevice"] = {"minion": "ha-host4"}
     if is_node:
         return fourth_node(story, chance)
-    (story.lab.paths.salt / "srv/pillar/kvmha_secrets.sls").write_text("kvmha_qnetd: [alpha]")
-    story.lab.master.run("salt ha-host4 saltutil.refresh_pillar wait=True")
+    _let_qnetd_serve(story)
     return Task(seconds=120)
+
+
+def _let_qnetd_serve(story: Story) -> None:
+    with edited(story) as pillar:
+        names = [pillar["cluster"]["name"], *pillar["cluster"].get("former_names", ())]
+    (story.lab.paths.salt / "srv/pillar/kvmha_secrets.sls").write_text(f"kvmha_qnetd: {names}")
+    story.lab.master.run("salt ha-host4 saltutil.refresh_pillar wait=True")
+
+
+def rename(story: Story, _chance: Random) -> Task:
+    with edited(story) as pillar:
+        former = [*pillar["cluster"].get("former_names", ()), pillar["cluster"]["name"]]
+        pillar["cluster"] = {"name": f"alpha{len(former)}", "former_names": former}
+    _let_qnetd_serve(story)
+    return _STOP
+
+
+def third_vm(story: Story, _chance: Random) -> Task:
+    """Add a VM, or take it away with its disks."""
+    with edited(story) as pillar:
+        leaves = len(pillar["vms"]) == 3 and "state" not in pillar["vms"][2]
+        pillar["vms"][2:] = [
+            pillar["vms"][1] | {"name": "tmp1"} | ({"state": "absent"} if leaves else {})
+        ]
+    if not leaves:
+        return Task()
+    delete = "delete_disks tmp1 confirm=tmp1 allow='{data_loss: [tmp1]}'"
+    return Task(("deploy allow='{resource_restart: [tmp1]}'", delete))
+
+
+def migration_key(story: Story, chance: Random) -> Task:
+    story.lab.node(chance.choice(MEMBERS)).run("rm /root/.ssh/kvmha_migration")
+    return Task()
 
 
 def patch(story: Story, chance: Random) -> Task:
@@ -118,7 +202,7 @@ def patch(story: Story, chance: Random) -> Task:
     node = chance.choice(MEMBERS)
     story.lab.node(node).run(OFFER.format(script=script) + "sync", timeout=300)
     command = f"patch {confirm(story)} allow='{{resource_restart: [web1]}}'"
-    return Task((command,), ("web1",), 200, hosts=(node,))
+    return Task((command,), ("web1",), 200, hosts=(node,), migrates=True)
 
 
 def key(story: Story, _chance: Random) -> Task:
@@ -130,7 +214,7 @@ def key(story: Story, _chance: Random) -> Task:
 def maintenance(_story: Story, chance: Random) -> Task:
     node = chance.choice(MEMBERS)
     command = f"maintenance {node} confirm={node} allow='{{resource_restart: [web1]}}'"
-    return Task((command, f"{command} end=True"), ("web1",))
+    return Task((command, f"{command} end=True"), ("web1",), migrates=True)
 
 
 def stop(story: Story, _chance: Random) -> Task:
@@ -138,7 +222,7 @@ def stop(story: Story, _chance: Random) -> Task:
 
 
 def mistake(story: Story, chance: Random) -> Task:
-    name = re.findall(r"\d{4}-\S+Z", run(story, "backup"))[0]
+    name = backup(story)
     slips = (
         "rm /etc/corosync/corosync.conf",
         "rm /etc/corosync/authkey",
@@ -149,6 +233,12 @@ def mistake(story: Story, chance: Random) -> Task:
     return Task((chance.choice(["deploy", f"restore {name} {confirm(story)}"]),), seconds=25)
 
 
+def erased_cib(story: Story, chance: Random) -> Task:
+    name = backup(story)
+    story.lab.node(chance.choice(MEMBERS)).run("cibadmin --erase --force")
+    return Task((f"restore {name} {confirm(story)}",), VMS)
+
+
 def drill(story: Story, chance: Random) -> Task:
     """Take any drill that this cluster can run with fencing on."""
     listed = story.lab.master.run("salt-run --out=json kvmha.drills").stdout
@@ -157,11 +247,12 @@ def drill(story: Story, chance: Random) -> Task:
     preview = f"salt-run kvmha.drill {{}} {SLOW} test=True"
     for name in names:
         if not story.lab.master.run(preview.format(name), check=False).returncode:
-            return Task((f"drill {name} {SLOW} {confirm(story)}",), VMS, is_drill=True)
+            hosts = [node.name for node in story.nodes]  # the drill judges who may be fenced
+            return Task((f"drill {name} {SLOW} {confirm(story)}",), VMS, hosts=hosts, is_drill=True)
     raise AssertionError("every drill is refused")
 
 
-TASKS = (
+TASKS: tuple[Prepare, ...] = (
     token,
     cipher,
     watchdog,
@@ -176,4 +267,9 @@ TASKS = (
     second_link,
     qdevice,
     patch,
+    new_machine,
+    rename,
+    third_vm,
+    migration_key,
+    erased_cib,
 )

@@ -217,10 +217,10 @@ class Story:
         return set(mounted.values()) == {"yes"} and self.succeeds("ha-host1", online)
 
     @contextmanager
-    def watched(self) -> Iterator[None]:
-        """Look at every node again and again for a VM that is active twice."""
+    def watched(self, every: float = 3) -> Iterator[None]:
+        """Look at all nodes, ``every`` so many seconds, for a VM that is active twice."""
         stop = threading.Event()
-        watcher = threading.Thread(target=self._watch, args=(stop,), daemon=True)
+        watcher = threading.Thread(target=self._watch, args=(stop, every), daemon=True)
         watcher.start()
         try:
             yield
@@ -228,8 +228,8 @@ class Story:
             stop.set()
             watcher.join(timeout=60)
 
-    def _watch(self, stop: threading.Event) -> None:
-        while not stop.wait(3):
+    def _watch(self, stop: threading.Event, every: float) -> None:
+        while not stop.wait(every):
             seen = self._look()
             if any(len(hosts) > 1 for hosts in seen.values()):
                 # The looks at two nodes are seconds apart: only what is still so is a double.

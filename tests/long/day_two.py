@@ -91,6 +91,24 @@ def confirm(story: Story) -> str:
     return f"confirm={pillar['kvmha']['cluster']['name']}"
 
 
+def backup(story: Story) -> str:
+    """Take a backup; return its name."""
+    return str(re.findall(r"\d{4}-\S+Z", run(story, "backup"))[0])
+
+
+def reinstall(story: Story, node: str) -> None:
+    """Replace ``node`` by a bare machine; wait until the master has denied its new Salt key."""
+    story.lab.reinstall(node)
+    story.until((story.lab.paths.salt / "pki/minions_denied" / node).exists)
+
+
+def accept_key(story: Story, node: str) -> None:
+    """Replace the Salt key of a reinstalled ``node``."""
+    story.lab.master.run(f"salt-key -y -d {node}")
+    story.lab.node(node).run("systemctl restart salt-minion")  # the lab accepts its key
+    story.lab.wait_minions()
+
+
 @contextmanager
 def undisturbed(story: Story, *vms: str) -> Iterator[None]:
     """Fail if, within the block, a host is reset, or one of ``vms`` boots or stands still."""

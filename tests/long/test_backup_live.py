@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import json
-import re
 
 import pytest
 
 from tests.long.day_two import (
     DISK,
+    backup,
     confirm,
     edited,
     lived_in,
@@ -24,10 +24,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
 def story(tmp_path_factory):
     with lived_in("backup", tmp_path_factory.mktemp("lab")) as made:
         yield made
-
-
-def backup(story) -> str:
-    return re.findall(r"\d{4}-\S+Z", run(story, "backup"))[0]
 
 
 def test_lost_files_and_a_changed_resource_come_back(story):

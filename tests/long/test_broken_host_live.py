@@ -5,8 +5,10 @@ from __future__ import annotations
 import pytest
 
 from tests.long.day_two import (
+    accept_key,
     edited,
     lived_in,
+    reinstall,
     run,
     undisturbed,
 )
@@ -59,12 +61,9 @@ def test_a_hung_daemon_is_named(story):
 
 def test_a_new_machine_takes_the_place_of_a_node(story):
     name = min({"ha-host1", "ha-host2", "ha-host3"} - {story.host_of("web1"), story.host_of("db1")})
-    story.lab.reinstall(name)
-    story.until((story.lab.paths.salt / "pki/minions_denied" / name).exists)
+    reinstall(story, name)
     assert "the master denied a minion" in run(story, "status", 1)
-    story.lab.master.run(f"salt-key -y -d {name}")
-    story.lab.node(name).run("systemctl restart salt-minion")  # the lab accepts its key
-    story.lab.wait_minions()
+    accept_key(story, name)
     with undisturbed(story, "web1", "db1"):
         run(story, "deploy")
         story.nodes[0].run(f"crm_resource -r vm-db1 --move -N {name} && crm_resource --wait")
