@@ -73,3 +73,10 @@ def test_files_that_a_new_mount_would_hide_are_found(tmp_path, example, changed)
     assert system_host.facts(spec)["hidden"] == {}
     (tmp_path / "empty/old.qcow2").touch()
     assert system_host.facts(spec)["hidden"] == {str(tmp_path): f"{tmp_path}/empty/old.qcow2"}
+
+
+def test_a_mount_point_behind_a_symlink_is_found(disk, tmp_path, example, changed):
+    (tmp_path / "link").symlink_to(disk)
+    spec = load(changed(example("lab"), {"storage.filesystems[0].mount": f"{tmp_path}/link"}))
+    facts = system_host.facts(spec)
+    assert (facts["linked"], facts["hidden"]) == ({f"{tmp_path}/link": str(disk)}, {})

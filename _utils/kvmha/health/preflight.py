@@ -140,6 +140,8 @@ def _kvm(spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
 
 
 def _mounts(_spec: ClusterSpec, _node: Node, facts: Facts) -> Iterator[str]:
+    for mount, real in facts.get("linked", {}).items():  # the kernel lists a mount by its real path
+        yield f"the mount point {mount} resolves to another path (hint: set mount: {real})"
     for mount, path in facts.get("hidden", {}).items():
         yield (
             f"mounting {mount} would hide local files, such as {path} (hint: move them away, or "

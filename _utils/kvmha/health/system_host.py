@@ -31,7 +31,7 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "kvm": Path("/dev/kvm").exists(),
         "memory": host.memory(),
         "in_use": in_use(),
-        "hidden": _hidden(spec),
+        **_mount_points(spec),
         **disks(spec),
         "addresses": [address for address in links if host.has_address(address)],
         **(watchdog.facts(sbd) if sbd else {}),
@@ -39,14 +39,20 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
     }
 
 
-def _hidden(spec: ClusterSpec) -> dict[str, str]:
-    """Return mount point -> a local file below it, for filesystems that are new to this host."""
-    hidden = {}
+def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:
+    """Return what is wrong with the mount points that are not in use.
+
+    ``linked`` has the real path of each that is behind a symlink. ``hidden`` has a local file below
+    each that is new to this host.
+    """
+    linked, hidden = {}, {}
     for mount in {item.mount for item in spec.storage.filesystems} - set(host.mounts()):
-        if f'"{mount}"' not in (host.cib() or ""):
+        if (real := os.path.realpath(mount)) != mount:
+            linked[mount] = real
+        elif f'"{mount}"' not in (host.cib() or ""):
             paths = (f"{folder}/{names[0]}" for folder, _, names in os.walk(mount) if names)
             hidden[mount] = next(paths, "")
-    return {mount: path for mount, path in hidden.items() if path}
+    return {"linked": linked, "hidden": {mount: path for mount, path in hidden.items() if path}}
 
 
 def in_use() -> list[str]:

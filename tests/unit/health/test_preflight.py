@@ -19,6 +19,8 @@ AMISS = [
     (("hostname",), "localhost", "ha-host2: the host name is localhost"),
     (("addresses",), [], "ha-host2: has no address 192.168.56.102 for link 0"),
     (("time",), 1010.0, "clocks:"),
+    (("hidden",), {"/srv/vms": "/srv/vms/a"}, "mounting /srv/vms would hide local files"),
+    (("linked",), {"/srv/vms": "/data/vms"}, "(hint: set mount: /data/vms)"),
     (("corosync",), 2, "ha-host2 has 2"),
     (
         ("watchdog_module",),
