@@ -168,3 +168,16 @@ def _processes_of(node: Inside, *names: str) -> list[int]:
         if inside and name.startswith(names):
             processes.append(int(folder.name))
     return processes
+
+
+def test_corosync_conf_is_compared_by_its_settings(node, spec):
+    """pcs and kvmha write the same settings in different layouts."""
+
+    def digest(text: str) -> str:
+        corosync.CONF.write_text(text)
+        observed = look.examine(node, spec, ObservedNode("ha-host2"), [str(corosync.CONF)])
+        return observed.files[str(corosync.CONF)]
+
+    ours = digest("totem {\n\ttoken: 3000\n\tversion: 2\n}\n")
+    assert digest("# by pcs\ntotem {\n    version: 2\n\n    token: 3000\n}\n") == ours
+    assert digest("totem {\n\ttoken: 5000\n\tversion: 2\n}\n") != ours

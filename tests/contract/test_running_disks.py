@@ -12,7 +12,9 @@ from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
+from kvmha.pacemaker import desired as pacemaker
 from kvmha.pacemaker.cib.document import EMPTY
+from kvmha.pacemaker.cib.merge import edit
 from kvmha.pillar import load
 from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_move as moves
@@ -41,9 +43,9 @@ class Site:
         vm = self.pillar["vms"][0]
         return load(self.pillar | {"vms": [vm | {"disks": [vm["disks"][0] | disk]}]})
 
-    def apply(self, runner=None, **disk) -> None:
+    def apply(self, runner=None, cluster=None, **disk) -> None:
         blocks = Blocks(runner or Runner(), self.uri)
-        running_disks.apply(Runner(), blocks, self.spec(**disk), lambda _: print)
+        running_disks.apply(cluster or Runner(), blocks, self.spec(**disk), lambda _: print)
 
     def assert_counts_on(self, disk: Path) -> None:
         eventually(count_reaches(disk, guest.read_record(disk.read_bytes()).count + 1), timeout=60)
@@ -116,15 +118,19 @@ class Dying(Runner):
         return os._exit(9) if self.word in argv else done
 
 
-@pytest.mark.parametrize("word", ["blockcopy", "suspend", "--pivot", "resume"])
-@pytest.mark.filterwarnings("ignore:.*fork")
-def test_a_killed_move_is_continued_and_the_xml_always_names_current_data(site, word):
+def kill_after(site, word: str, **arguments) -> None:
     if not (child := os.fork()):
         try:
-            site.apply(Dying(word), filesystem="fast")
+            site.apply(Dying(word), **arguments)
         finally:
             os._exit(0)
     assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 9
+
+
+@pytest.mark.parametrize("word", ["blockcopy", "suspend", "--pivot", "resume"])
+@pytest.mark.filterwarnings("ignore:.*fork")
+def test_a_killed_move_is_continued_and_the_xml_always_names_current_data(site, word):
+    kill_after(site, word, filesystem="fast")
     if site.blocks.listed()["web1"][0].path not in site.xml.read_text():
         assert site.blocks.is_paused("web1") and site.old.read_bytes() == site.new.read_bytes()
     site.apply(filesystem="fast")
@@ -132,6 +138,17 @@ def test_a_killed_move_is_continued_and_the_xml_always_names_current_data(site, 
     site.apply()
     site.assert_counts_on(site.old)
     assert not moves.begun(site.spec(), site.spec().vms[0])
+
+
+@pytest.mark.filterwarnings("ignore:.*fork")
+def test_a_vm_is_tied_to_a_filesystem_until_a_killed_move_has_left_it(site, tmp_path):
+    cib = tmp_path / "cib.xml"
+    site.apply(filesystem="fast")
+    cib.write_text(edit(EMPTY, pacemaker.build(site.spec(filesystem="fast"), "external/sbd"))[0])
+    kill_after(site, "resume", cluster=Reading(cib))
+    assert "disk-fast" in cib.read_text()
+    site.apply(cluster=Reading(cib))
+    assert "disk-fast" not in cib.read_text()
 
 
 def test_files_of_a_former_vm_go_unless_another_stands_on_them(site, tmp_path, monkeypatch):
