@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 import re
-import textwrap
-
-import yaml
 
 from kvmha.core.plan import Allowance, Plan
 from kvmha.corosync import desired as corosync_conf
@@ -17,28 +14,12 @@ from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
-from tests.check_all import check_all
 from tests.conftest import ROOT
 
 SBD = "/etc/sysconfig/sbd"
 MANAGED = (
     ROOT / "docs/how-to/multi-linux-manager.md"
 )  # its pillars go into the form's field for YAML
-INSTALL = ROOT / "docs/how-to/install.md"  # configures Salt, not a cluster
-FIRST = ROOT / "docs/how-to/first-pillar.md"  # tests/unit/first_pillar compares its whole pillar
-MANUALS = sorted({*(ROOT / "docs" / "how-to").glob("*.md")} - {MANAGED, INSTALL, FIRST})
-
-
-@check_all("manual", {path.stem: path for path in MANUALS})
-def test_pillars_in_a_manual_load_and_build(manual, example):
-    examples = re.findall(r"```yaml\n(.*?)```", manual.read_text(encoding="utf-8"), re.DOTALL)
-    blocks = map(textwrap.dedent, examples)
-    pillars = [yaml.safe_load(block) for block in blocks if block.startswith("kvmha:")]
-    assert pillars, "a manual without a pillar"
-    for pillar in pillars:
-        spec = load(example("three_node") | pillar["kvmha"])
-        desired = build.build(spec, "external/sbd", secrets={"ipmi1": "x"})
-        assert cib_merge.edit(cib.EMPTY, desired)[1]
 
 
 def test_yaml_for_a_form_leaves_its_virtual_machines_as_large_as_they_are(example):
@@ -53,7 +34,7 @@ def test_yaml_for_a_form_leaves_its_virtual_machines_as_large_as_they_are(exampl
 
 
 def test_preview_of_a_longer_token_is_what_a_run_prints(example, changed):
-    manual = next(path for path in MANUALS if path.stem == "changes").read_text(encoding="utf-8")
+    manual = (ROOT / "docs/how-to/changes.md").read_text(encoding="utf-8")
     before = load(example("three_node"))
     after = load(changed(example("three_node"), {"corosync.token": "10s"}))
 

@@ -7,6 +7,9 @@ import re
 import yaml
 from markdown_it import MarkdownIt
 
+from kvmha.pacemaker import desired as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
 from tests.check_all import check_all
 from tests.checkout.test_manuals import MANAGED
@@ -22,7 +25,9 @@ PILLARS = {
 
 
 @check_all("text", PILLARS)
-def test_pillars_on_all_pages_load(text, example):
+def test_pillars_on_all_pages_load_and_build(text, example):
     pillar = yaml.safe_load(text)["kvmha"]
     is_whole = {"cluster", "nodes", "fencing"} <= pillar.keys()
-    load(pillar if is_whole else example("three_node") | pillar)
+    spec = load(pillar if is_whole else example("three_node") | pillar)
+    desired = pacemaker.build(spec, "external/sbd", secrets={"ipmi1": "x"})
+    assert cib_merge.edit(cib.EMPTY, desired)[1]
