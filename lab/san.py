@@ -57,6 +57,13 @@ def grow(spec: LabSpec, number: int, mebibytes: int) -> None:
     _export(spec, number)
 
 
+def set_password(spec: LabSpec, password: str) -> None:
+    """Change the password that nodes must give. Open sessions go on."""
+    _admin(spec, "account", "delete", f"--user={USER}")
+    _admin(spec, "account", "new", f"--user={USER}", f"--password={password}")
+    _admin(spec, "account", "bind", "--tid=1", f"--user={USER}")
+
+
 def _export(spec: LabSpec, number: int) -> None:
     lun, name = ("--tid=1", f"--lun={number}"), LUNS[number]
     _admin(spec, "logicalunit", "new", *lun, f"--backing-store={spec.paths.disk(name)}")

@@ -13,12 +13,14 @@ from typing import Any
 
 import yaml
 
+from lab import san
 from lab.api import Lab
 from lab.model import CHECKOUT
 from tests.cluster.story import Story, background
 from tests.long.base import LINK, deployed
 
 DISK = "/dev/disk/by-id/scsi-lab-"
+LUN = "/dev/mapper/data"
 # Installs version 1 of a package, and offers a version 2 with the script {script}.
 OFFER = r"""
 set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
@@ -83,6 +85,24 @@ def link(story: Story, network: int | None) -> None:
     with edited(story) as pillar:
         for node in pillar["nodes"]:
             node["links"][1:] = [f"10.0.{network}.{node['id']}"] if network else []
+
+
+def set_secrets(story: Story, secrets: dict[str, str]) -> None:
+    """Put ``secrets`` into the nodes' ``kvmha_secrets``, beside those that are there."""
+    path = story.lab.paths.salt / "srv/pillar/kvmha_secrets.sls"
+    pillar = yaml.safe_load(path.read_text())
+    pillar.setdefault("kvmha_secrets", {}).update(secrets)
+    path.write_text(json.dumps(pillar))
+
+
+def attach_san(story: Story) -> None:
+    """Put the lab's iSCSI target into the pillar; its first disk becomes LUN."""
+    example = CHECKOUT / "pillar/examples/iscsi.sls"
+    storage = yaml.safe_load(example.read_text())["kvmha"]["storage"]
+    storage["multipath"]["aliases"][0]["name"] = Path(LUN).name
+    set_secrets(story, {"san": san.PASSWORD, "san.back": san.MUTUAL_PASSWORD})
+    with edited(story) as pillar:
+        pillar["storage"] |= {key: storage[key] for key in ("iscsi", "multipath")}
 
 
 def confirm(story: Story) -> str:

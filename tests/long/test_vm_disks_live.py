@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 
 import pytest
-import yaml
 
 from lab import san
-from lab.model import CHECKOUT
 from tests.long.day_two import (
     DISK,
+    LUN,
+    attach_san,
     edited,
     lived_in,
     run,
@@ -27,7 +27,6 @@ def story(tmp_path_factory):
 
 
 MIB = 1024**2
-LUN = "/dev/mapper/data"
 
 
 def on_host(story, vm: str, command: str) -> str:
@@ -54,14 +53,10 @@ def test_a_disk_moves_and_grows_while_its_guest_writes(story):
 
 
 def test_a_vm_with_a_volume_and_a_lun_comes_and_the_disk_moves_back(story):
-    examples = CHECKOUT / "pillar/examples"
-    storage = yaml.safe_load((examples / "iscsi.sls").read_text())["kvmha"]["storage"]
-    storage["multipath"]["aliases"][0]["name"] = "data"
-    secrets = story.lab.paths.salt / "srv/pillar/kvmha_secrets.sls"
-    secrets.write_text((examples / "secrets/iscsi.sls").read_text())
+    attach_san(story)
     volumes = [{"name": "data", "size": "16MiB"}]
     with edited(story) as pillar:
-        pillar["storage"] |= {key: storage[key] for key in ("iscsi", "multipath")} | {
+        pillar["storage"] |= {
             "lvm": {"filter": ["r|^/dev/ubd|"]},
             "volume_groups": [{"name": "vg", "devices": [f"{DISK}lvm"], "volumes": volumes}],
         }

@@ -1,0 +1,47 @@
+"""The passwords of a fence device and of the SAN are rotated beside VMs that count on."""
+
+from __future__ import annotations
+
+import pytest
+
+from lab import bmc, san
+from lab.model import MASTER_ADDRESS
+from tests.long.day_two import LUN, attach_san, edited, lived_in, run, set_secrets, undisturbed
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+
+NEW = {"ipmi": "rotated-board", "san": "rotated-storage"}
+PORT = bmc.port("ha-host3")
+IPMITOOL = f"ipmitool -I lanplus -C 3 -H {MASTER_ADDRESS} -p {PORT} -U {bmc.USER}"
+ASK_BOARD = "stonith_admin --query fencing-board"
+SESSIONS = "iscsiadm --mode session"  # a new login gets a new number
+PATH = f"iscsiadm --mode node --targetname {san.TARGET} --portal {san.PORTALS[1]}"
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory):
+    with lived_in("passwords", tmp_path_factory.mktemp("lab"), bmc=True, iscsi=True) as made:
+        attach_san(made)
+        set_secrets(made, {"ipmi": bmc.PASSWORD})
+        params = {"ip": MASTER_ADDRESS, "ipport": PORT, "username": bmc.USER}
+        board = {"name": "board", "agent": "fence_ipmilan", "nodes": ["ha-host3"]}
+        board |= {"params": params | {"lanplus": True, "cipher": 3}}
+        with edited(made) as pillar:
+            pillar["fencing"]["devices"] = [board | {"secrets": {"password": "ipmi"}}]
+        run(made, "deploy")
+        yield made
+
+
+def test_new_passwords_work_and_nothing_is_interrupted(story):
+    first, sessions = story.nodes[0], story.everywhere(SESSIONS)
+    with undisturbed(story, "web1", "db1"):
+        first.run(f"{IPMITOOL} -P {bmc.PASSWORD} user set password 2 {NEW['ipmi']} 20")
+        san.set_password(story.lab.spec, NEW["san"])
+        assert not story.succeeds(first.name, ASK_BOARD)
+        set_secrets(story, NEW)
+        printed = run(story, "plan") + run(story, "deploy") + run(story, "status")
+    assert not any(password in printed for password in NEW.values())
+    assert story.everywhere(SESSIONS) == sessions
+    first.run(ASK_BOARD)
+    first.run(f"{PATH} --logout && {PATH} --login && dd if={LUN} of=/dev/null count=1 iflag=direct")
+    assert "Nothing to change" in run(story, "plan")
