@@ -21,6 +21,9 @@ from tests.long.base import LINK, deployed
 
 DISK = "/dev/disk/by-id/scsi-lab-"
 LUN = "/dev/mapper/data"
+# Beside other labs, QEMU takes minutes to start. A start that times out ends in a fenced host.
+_PATIENT_VM = {"start_timeout": "10min", "monitor_timeout": "5min", "monitor_interval": "60s"}
+_DEADLINES = {"membership": "10min", "resources": "15min", "heartbeat": "3min"}
 # Installs version 1 of a package, and offers a version 2 with the script {script}.
 OFFER = r"""
 set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
@@ -55,6 +58,8 @@ def lived_in(
         yield Story(Lab(given))
         return
     document = yaml.safe_load((CHECKOUT / "pillar/examples/lab.sls").read_text())["kvmha"]
+    document["vms"][0] |= _PATIENT_VM
+    document["deadlines"] = _DEADLINES
     document["vms"].append(document["vms"][0] | {"name": "db1", "migrate": True})
     document["storage"]["filesystems"][0]["max_nodes"] = slots or hosts
     fast = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}

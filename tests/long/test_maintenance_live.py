@@ -61,7 +61,7 @@ def test_an_update_that_hangs_reaches_its_deadline(story: Story) -> None:
     node, command = story.nodes[2], "patch confirm=alpha allow=resource_restart"
     node.run(OFFER.format(script="until test -e /root/go; do sleep 1; done"), timeout=300)
     with edited(story) as document:
-        document["deadlines"] = {"packages": "90s"}
+        document["deadlines"]["packages"] = "90s"
     assert "the package manager did not finish in 90 s" in run(story, command, 1)
     node.run("touch /root/go")
     story.until(lambda: not story.succeeds(node.name, "pgrep -x apt-get"), timeout=120)
