@@ -159,10 +159,13 @@ def test_files_of_a_former_vm_go_unless_another_stands_on_them(site, tmp_path, m
         disk = f'<disk><driver type="qcow2"/><source file="{store}/{name}/disk"/></disk>'
         files.write(store / name / f"{name}.xml", f"<domain><devices>{disk}</devices></domain>")
         runner.run(["qemu-img", "create", "-f", "qcow2", *backing, f"{store}/{name}/disk", "1M"])
-    for name, reason in (("base", "clone uses"), ("web1", "is still in the pillar")):
+    kernel = f"<domain><os><kernel>{store}/clone/vmlinuz</kernel></os></domain>"
+    files.write(store / "direct/direct.xml", kernel)
+    reasons = {"base": "clone uses", "clone": "direct uses", "web1": "is still in the pillar"}
+    for name, reason in reasons.items():
         with pytest.raises(Refused, match=reason):
             leftovers.plan(runner, site.spec(), name)
     assert not leftovers.plan(runner, site.spec(), "../vmstore/web1")
-    for name in ("clone", "base"):
+    for name in ("direct", "clone", "base"):
         leftovers.apply(site.spec(), name, leftovers.plan(runner, site.spec(), name))
     assert [path.name for path in store.iterdir() if path.is_dir()] == ["web1"]

@@ -86,7 +86,7 @@ def refuse_shared(runner: Runner, spec: ClusterSpec, vm: str, path: str) -> None
     """Raise Refused if the file ``path`` of ``vm`` is a disk or a backing file of another VM."""
     for home in (home for home in _homes(spec) if home.name != vm):
         text = files.read(_xml(home)) or ""
-        used = {Path(name).resolve() for name in (*_sources(text), *_backing_files(runner, text))}
+        used = {Path(name).resolve() for name in _needed_by(runner, text)}
         if Path(path).resolve() in used:
             hint = f"give {home.name} its own copy first"
             raise Refused(f"cannot move {path}: {home.name} uses it too", hint=hint)
@@ -117,7 +117,13 @@ def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str
     texts += [(name, libvirt.xml(name)) for name in libvirt.domains()]
     texts += [(home.name, files.read(_xml(home)) or "") for home in _homes(spec) if home.name != vm]
     for name, text in texts:
-        yield from ((name, path) for path in (*_sources(text), *_backing_files(runner, text)))
+        yield from ((name, path) for path in _needed_by(runner, text))
+
+
+def _needed_by(runner: Runner, text: str) -> list[str]:
+    """Return every path that a domain needs: disks, kernel, firmware, shared folders and so on."""
+    named = documents.parse(text).xpath("(//@* | //text())[starts-with(., '/')]")
+    return [*named, *_backing_files(runner, text)]
 
 
 def _backing_files(runner: Runner, text: str) -> Iterator[str]:
