@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from kvmha.core.errors import Problem
-from kvmha.core.plan import Action, Allowance, Change, Plan
+from kvmha.core.errors import Problem, Refused
+from kvmha.core.plan import DEPLOY, Action, Allowance, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pacemaker import desired as pacemaker
 from kvmha.salt_adapter.steps import DOMAIN, PACEMAKER, RESTART, Step
@@ -81,6 +81,23 @@ class ClusterPlan:
             for change in done.changes
             if _is_surprise(change, planned.get(change.address))
         ]
+
+    def missed_by(self, node: str, away: Collection[str]) -> Plan:
+        """Return what ``node`` has to apply before it rejoins; ``away`` are out of service.
+
+        That is nothing if the others lack all the same changes, which cost less on a stopped node.
+        Raises Refused if catching up would also give ``node`` values that the others do not have.
+        """
+        own = {line.change.address: line.change for line in self.lines if node in line.who}
+        others = [line for line in self.lines if set(line.who) - {node, *away}]
+        shared = [(line.change.address, line.change.old, line.change.new) for line in others]
+        if all((change.address, change.old, change.new) in shared for change in own.values()):
+            return Plan()
+        if undeployed := [line.text() for line in others if line.change.address in own]:
+            text = "\n".join(["the pillar has changes that are not deployed:", *undeployed])
+            hint = f"{DEPLOY} first, or take them out of the pillar until {node} is back"
+            raise Refused(text, hint=hint)
+        return Plan(tuple(own.values()))
 
 
 def _is_surprise(done: Change, planned: Change | None) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
@@ -20,6 +21,8 @@ from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.rule_helpers import known
+
+_VOTES = re.compile(r"corosync\.conf:(nodelist\.node\[[^]]+\](\.quorum_votes)?|quorum\..+)")
 
 
 @dataclass
@@ -101,6 +104,20 @@ class Job:
         expected = {NOT_DEPLOYED, *["NODE_AWAY"] * all(map(snapshot.is_member, names))}
         problems = gates.gate(gate).problems(self.cluster, snapshot)
         return texts(problem for problem in problems if problem.code not in expected)
+
+    def undeployed_votes(self) -> list[str]:
+        """Return a reason to refuse if the pillar's nodes or quorum settings are not the cluster's.
+
+        Jobs take from the pillar whom to stop and start, and whether the rest keeps quorum.
+        """
+        nodes = self.snapshot.nodes
+        names = [node.name for node in nodes if node.corosync]
+        names += [node.name for node in nodes if node.answered]
+        answers = self.call(names[:1], "corosync.plan") if names else {}
+        changes = Plan.joined(plan_of(node, answer) for node, answer in answers.items()).changes
+        lines = "; ".join(change.text() for change in changes if _VOTES.fullmatch(change.address))
+        hint = "deploy that first, or undo it in the pillar for now"
+        return [f"the pillar is ahead of the cluster: {lines} (hint: {hint})"] if lines else []
 
     def wait(self, gate: str = "vms") -> None:
         """Look until ``gate`` is open; raise TimedOut with what keeps it closed."""

@@ -79,7 +79,7 @@ def plan_leave(job: Job, node: str, reason: str) -> Plan:
         away = _away(job)
         if not restarts.keeps_quorum(job.cluster, node, *away):
             reasons.append(f"the other nodes would lose quorum without {', '.join([node, *away])}")
-        reasons += obstacles(job, node)
+        reasons += [*job.undeployed_votes(), *obstacles(job, node)]
     try:
         todo = job.plan(job.able(without=[node]), "standby", hosts=[node], reason=reason)
     except KvmhaError as error:
@@ -178,12 +178,5 @@ def _missed(job: Job, node: str) -> Plan:
     own = {node: observed[node]}
     if problems := texts([*answers.silent(own), *answers.broken(own)]):
         raise Refused("\n".join(problems))
-    lines = cluster_plan.joined(read(observed), Allowance()).lines
-    others = [line for line in lines if set(line.who) - {node, *job.snapshot.out_of_service}]
-    if all(line in others for line in lines if node in line.who):
-        return Plan()
-    ours = {line.change.address: line.change for line in lines if node in line.who}
-    if undeployed := [line.text() for line in others if line.change.address in ours]:
-        text = "\n".join(["the pillar has changes that are not deployed:", *undeployed])
-        raise Refused(text, hint="salt-run kvmha.deploy first")
-    return Plan(tuple(ours.values()))
+    whole = cluster_plan.joined(read(observed), Allowance())
+    return whole.missed_by(node, job.snapshot.out_of_service)

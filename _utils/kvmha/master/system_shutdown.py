@@ -113,4 +113,4 @@ def _refuse_missing(job: Job) -> None:
             reasons.append(
                 f"{node.name} does not respond, and would be fenced at the start (hint: {hint})"
             )
-    refuse(reasons)
+    refuse(reasons or job.undeployed_votes())

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import shlex
+from dataclasses import replace
 
 import pytest
 import yaml
 
+from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Allowance, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
@@ -155,3 +157,18 @@ def test_shared_storage_is_not_read_while_dlm_waits(example, quorate, flag, is_f
         "ha-host1", quorate=quorate, flags={"ha-host2": (flag,)}, mounts=("/", "/srv/vmstore")
     )
     assert list(cluster_plan.frozen(load(example("lab")), node)) == ["/srv/vmstore"] * is_frozen
+
+
+def test_a_host_comes_back_with_the_old_key_while_a_new_one_waits_for_a_stop():
+    key = Change(Action.UPDATE, "corosync:authkey", "0badf00d", "c0ffee00")
+    running = Plan((replace(key, disruption=Disruption.CLUSTER_STOP),))
+    pending = Part({"ha-host1": running, "ha-host2": running, "ha-host3": Plan((key,))})
+    missed = Part({"ha-host3": Plan((TOKEN,))})
+
+    def catch_up(*parts: Part) -> Plan:
+        return cluster_plan.joined(parts, Allowance()).missed_by("ha-host3", ["ha-host3"])
+
+    assert not catch_up(pending)
+    assert catch_up(missed).changes == (TOKEN,)
+    with pytest.raises(Refused, match=r"not deployed:\n.*authkey"):
+        catch_up(pending, missed)

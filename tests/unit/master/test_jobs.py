@@ -1,0 +1,46 @@
+"""Jobs on a stopped cluster, whose pillar has been edited since the last deployment."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Plan
+from kvmha.core.serialize import to_dict
+from kvmha.corosync import desired
+from kvmha.corosync.diff import diff
+from kvmha.health.snapshot import ObservedNode
+from kvmha.master import system_shutdown as shutdown
+from kvmha.pillar import load
+
+FOURTH = {"name": "ha-host4", "id": 4, "links": ["192.168.56.104"]}
+
+
+class Stopped:
+    """Nodes with the corosync.conf of the pillar ``deployed``, and the pillar ``edited``."""
+
+    def __init__(self, deployed, edited) -> None:
+        conf = desired.build(load(deployed), None)
+        self.plan = Plan(tuple(diff(conf, desired.build(load(edited), conf), running=False)))
+
+    def cmd(self, minions, function, **_options):
+        def answer(name):
+            node = ObservedNode(name, answered=True, held=True)
+            return self.plan.to_dict() if function == "corosync.plan" else to_dict(node)
+
+        return {name: {"ret": answer(name), "retcode": 0} for name in minions}
+
+
+@pytest.mark.parametrize("count", [2, 4])
+def test_a_cluster_does_not_start_with_other_nodes_than_it_has(make_master, example, count):
+    """A node that only the pillar has lost would stay masked, and be fenced."""
+    deployed = example("lab")
+    edited = deployed | {"nodes": [*deployed["nodes"], FOURTH][:count]}
+    with pytest.raises(Refused, match=r"ahead of the cluster: .*corosync.conf:nodelist.node"):
+        shutdown.start(make_master(Stopped(deployed, edited), {"kvmha": edited}), test=True)
+
+
+def test_other_edits_do_not_keep_it_from_starting(make_master, example):
+    edited = example("lab") | {"corosync": {"token": "12s"}}
+    master = make_master(Stopped(example("lab"), edited), {"kvmha": edited})
+    assert Plan.from_dict(shutdown.start(master, test=True))
