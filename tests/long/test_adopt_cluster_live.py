@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from lab import guest
 from lab.api import Lab
 from tests.cluster.story import DAEMONS, Story
 from tests.long.day_two import DISK, boots, edited, run
@@ -21,6 +22,30 @@ TIMEOUTS = "watchdog-timeout=15 msgwait-timeout=30"
 AS_ON_SUSE = (
     "chown hacluster /var/lib/pacemaker; ln -sT default /etc/sysconfig"
     "; install -D /etc/default/sbd /usr/share/fillup-templates/sysconfig.sbd"
+)
+QEMU_CONF = 'user="root"\ngroup="root"\nsecurity_driver="none"\nstdio_handler="file"'
+DOMAIN = """<domain type="qemu"><name>mail</name><memory unit="MiB">32</memory>
+<os><type arch="x86_64">hvm</type></os><features><acpi/></features><devices>
+<disk type="file"><source file="/srv/store/mail.raw"/><target dev="hda"/></disk>
+<serial type="file"><source path="/srv/store/mail.log" append="on"/></serial></devices></domain>"""
+GUEST = base64.b64encode(guest.boot_sector()).decode()
+CLONE = "clone interleave=true"
+# A VM on GFS2, as Red Hat's guides set it up.
+VM_BY_PCS = (
+    f"mkfs.gfs2 -O -p lock_dlm -t old:store -j 2 -J 16 {DISK}gfs",
+    "pcs property set no-quorum-policy=freeze",
+    f"pcs resource create dlm ocf:pacemaker:controld {CLONE}",
+    f"pcs resource create store ocf:heartbeat:Filesystem device={DISK}gfs directory=/srv/store"
+    f" fstype=gfs2 {CLONE} --disabled",
+    "pcs constraint order dlm-clone then store-clone",
+    "pcs constraint colocation add store-clone with dlm-clone",
+    "pcs resource enable store-clone --wait=300",
+    f"cd /srv/store; echo '{DOMAIN}' >mail.xml; echo {GUEST} | base64 -d >mail.raw"
+    "; truncate -s 1M mail.raw",
+    "pcs resource create mail ocf:heartbeat:VirtualDomain config=/srv/store/mail.xml"
+    " hypervisor=qemu:///system op start timeout=300s",
+    "pcs constraint order store-clone then mail",
+    "pcs constraint colocation add mail with store-clone",
 )
 BUILT = {
     "crmsh": (
@@ -40,6 +65,7 @@ BUILT = {
         (0, f"pcs stonith create fence fence_sbd devices={SBD} power_timeout=40"),
         (0, "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.168.56.200 --group web"),
         (0, "pcs resource create app ocf:pacemaker:Dummy passwd=hunter2 --group web"),
+        *((0, command) for command in VM_BY_PCS),
     ),
 }  # fmt: skip
 
@@ -58,7 +84,7 @@ def install(story: Story, tool: str, folder) -> None:
         "set -e; mkdir -p ~/new ~/.ssh; cd ~/new; base64 -d | tar -x; cp id_rsa* ../.ssh"
         "; cat id_rsa.pub >>~/.ssh/authorized_keys; echo StrictHostKeyChecking no > ../.ssh/config"
         "; DEBIAN_FRONTEND=noninteractive eatmydata dpkg -i *.deb; modprobe softdog"
-        "; systemctl start libvirtd.socket"
+        f"; echo '{QEMU_CONF}' >>/etc/libvirt/qemu.conf; systemctl start libvirtd.socket"
     )
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda node: node.run(script, text=packed, timeout=900), story.nodes))
@@ -81,6 +107,8 @@ def test_its_pillar_plans_to_nothing_and_its_advice_can_be_followed(story):
     path.unlink(missing_ok=True)
     story.nodes[0].run("crm_resource --wait")
     before, hosts = (story.fingerprint(), story.everywhere(DAEMONS)), boots(story)
+    has_vm = bool(story.host_of("mail"))
+    assert has_vm == story.succeeds("ha-host1", "command -v pcs")
     names = story.nodes[0].run("crm_node --partition").stdout.split()
     run(story, f"adopt {','.join(names)} confirm=old path={path}")
     assert "hunter2" not in path.read_text()
@@ -93,3 +121,4 @@ def test_its_pillar_plans_to_nothing_and_its_advice_can_be_followed(story):
     assert "Nothing to change" in run(story, "plan")
     assert "hunter2" in story.nodes[0].run("crm_resource -r app -g passwd").stdout
     assert boots(story) == hosts
+    assert bool(story.host_of("mail")) == has_vm
