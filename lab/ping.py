@@ -13,8 +13,13 @@ from typing import Any
 
 
 def main(config: str, seconds: float, minions: set[str]) -> int:
-    """Ask those whose keys the master has accepted, again and again, until all have answered."""
-    deadline = time.monotonic() + seconds
+    """Ask those whose keys the master has accepted, again and again, until all have answered.
+
+    The pauses grow. Each ping forks a busy minion once more, and a steady stream of them has kept
+    minions from returning any answer for minutes (chaos, seed 192).
+    """
+    began = time.monotonic()
+    deadline = began + seconds
     accepted = Path(config).parent / "pki/minions"
     client: Any = None
     jobs: list[str] = []
@@ -24,7 +29,7 @@ def main(config: str, seconds: float, minions: set[str]) -> int:
             client = client or _client(config)
             job = client.run_job(known, "test.ping", tgt_type="list", listen=False)
             jobs += [job["jid"]] if job else []
-        again = time.monotonic() + 3
+        again = min(time.monotonic() + max(3, (time.monotonic() - began) / 2), deadline)
         while minions and time.monotonic() < again:
             time.sleep(0.3)
             for minion in sorted({m for j in jobs for m in client.get_cache_returns(j)} & minions):
