@@ -247,7 +247,7 @@ def node(
     spec: dict[str, Any] | None = None,
     light: bool = False,
     drift: bool | str = False,
-    seconds: float = look_tool.SECONDS,
+    seconds: float = 0.0,
     thorough: bool = False,
 ) -> dict[str, Any]:
     """Return this node's view of the cluster and of itself.
@@ -262,7 +262,8 @@ def node(
         cluster services and, on the DC, the CIB with the pillar. ``all`` adds libvirt's settings
         and, on the DC, every VM's disks and XML. Default: ``False``.
     seconds
-        Timeout in seconds for each program and disk. Three programs run in parallel.
+        Timeout in seconds for each program and disk. Three programs run in parallel. Default:
+        ``deadlines.check``, or 5 with ``light``.
     thorough
         Also query each fencing device and read the other nodes' test files (boolean). This can
         take minutes. Default: ``False``.

@@ -1183,6 +1183,13 @@ kvmha:
       $default: 30s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
       $help: Time for a Salt minion to respond. For example 30s.
+    check:
+      $name: Check
+      $type: text
+      $default: 5s
+      $match: (\d+(\.\d+)? *(ms|s|min|h))?
+      $help: Time for a node's programs and disks to respond to a health check. Raise it if busy hosts
+        report 'cannot check'. For example 5s.
     membership:
       $name: Membership
       $type: text

@@ -75,11 +75,12 @@ def test_a_node_that_somebody_says_is_off_proves_nothing(node, spec):
 def test_a_frozen_pacemaker_is_told_in_time(node, spec):
     frozen = _processes_of(node, "pacemaker-based", "pacemakerd", "pacemaker-fence")
     assert frozen
+    impatient = replace(spec, deadlines=replace(spec.deadlines, check=2000))
     for pid in frozen:
         os.kill(pid, signal.SIGSTOP)
     began = time.monotonic()
     try:
-        observed = look.observe(node, spec, "ha-host1", light=True, seconds=2)
+        observed = look.observe(node, impatient, "ha-host1")
     finally:
         for pid in frozen:
             os.kill(pid, signal.SIGCONT)

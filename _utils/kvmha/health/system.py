@@ -42,7 +42,7 @@ from kvmha.vms import system_move as moves
 from kvmha.vms.domain import system as vm_files
 from kvmha.vms.libvirt.system_client import Libvirt
 
-SECONDS = 5.0
+_POLL_SECONDS = 5.0
 _EXAMINE_SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
 _VERIFY, _FENCING = "crm_verify", "fencing devices"
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
@@ -57,7 +57,7 @@ def observe(
     *,
     light: bool = False,
     planned: bool = False,
-    seconds: float = SECONDS,
+    seconds: float = 0.0,
 ) -> ObservedNode:
     """Return what is seen of the cluster from here, the node ``name``.
 
@@ -65,8 +65,10 @@ def observe(
     else a block is written on each mounted filesystem, to see whether that answers. See
     ``examine`` for what takes longer. With ``planned`` a VM's ``pending`` changes are those after a
     deployment.
-    No program and no disk is waited for longer than ``seconds``. Safe at any time.
+    No program and no disk is waited for longer than ``seconds``; by default ``deadlines.check``, or
+    5 with ``light``. Safe at any time.
     """
+    seconds = seconds or (_POLL_SECONDS if light else spec.deadlines.check / 1000)
     names = corosync.node_names(files.read(corosync.CONF)) or {
         str(node.id): node.name for node in spec.nodes
     }

@@ -156,6 +156,13 @@ class Deadlines:
     answer: int = field(
         "duration", "Time for a Salt minion to respond.", default=30_000, example="30s"
     )
+    check: int = field(
+        "duration",
+        "Time for a node's programs and disks to respond to a health check. Raise it if busy "
+        "hosts report `cannot check`.",
+        default=5_000,
+        example="5s",
+    )
     membership: int = field(
         "duration", "Time for all nodes to join the cluster.", default=180_000, example="3min"
     )
