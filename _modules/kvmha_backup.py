@@ -50,7 +50,7 @@ def restore_plan(sealed: str, spec: dict[str, Any] | None = None) -> dict[str, A
         salt ha-host1 kvmha_backup.restore_plan SEALED
     """
     return restore.plan(
-        Runner(), _here(spec), **Keys.with_master(__opts__).unseal(sealed)
+        Runner(), _here(spec), **Keys.with_master(__opts__).unseal_order(sealed)
     ).to_dict()
 
 
@@ -66,7 +66,7 @@ def restore_apply(
 
         salt ha-host1 kvmha_backup.restore_apply SEALED expect=0123456789abcdef
     """
-    runner, here, content = Runner(), _here(spec), Keys.with_master(__opts__).unseal(sealed)
+    runner, here, content = Runner(), _here(spec), Keys.with_master(__opts__).unseal_order(sealed)
     plan = restore.plan(runner, here, **content)
     return plan.carry_out(expect, lambda: restore.apply(runner, here, **content)).to_dict()
 

@@ -40,6 +40,25 @@ def test_only_the_addressee_reads_and_only_from_the_sender():
             keys(own, NODE).unseal(sealed)
 
 
+def test_an_order_cannot_be_replayed_later():
+    master, node = keys(MASTER, NODE), keys(NODE, MASTER)
+    assert node.unseal_order(master.seal_order({"only": ""})) == {"only": ""}
+    with pytest.raises(KvmhaError, match="has expired"):
+        node.unseal_order(master.seal_order({"only": ""}, seconds=-1))
+
+
+def test_a_node_supplies_only_its_own_objects_under_names_that_unpack():
+    good = ("cib", "domain/web1", "authkey/a", "lvm/vg-vms", "sbd-header/scsi-sbd")
+    bad = ("cib/x", "domain", "domain/..", "lvm/a/b", "authkey/b", "pillar", "other/x")
+    assert tuple(name for name in (*good, *bad) if objects.may_come_from("a", name)) == good
+
+
+def test_an_empty_id_does_not_select_the_whole_cib():
+    assert objects.select({"cib": "x"}, "cib/vm-a") == {"cib": "x"}
+    with pytest.raises(KvmhaError, match="has no 'cib/'"):
+        objects.select({"cib": "x"}, "cib/")
+
+
 @pytest.fixture
 def store(tmp_path) -> Store:
     return Store(tmp_path / "kvmha/alpha/backups", keys(MASTER, MASTER))
@@ -68,6 +87,14 @@ def test_a_damaged_backup_is_named_and_prevents_no_other(store):
     with pytest.raises(KvmhaError, match=name):
         store.load(name)
     assert store.load(store.add({"cib": "a"}, "test", 10)) == {"cib": "a"}
+
+
+def test_wrong_dates_spoil_no_later_backup(store):
+    first = store.add({"cib": "a"}, "test", 1)
+    for name in ("2026-12-32T10:00:00Z", "2999-01-01T00:00:00Z"):
+        (store.folder / f"{name}.json").write_text("{}")
+    second = store.add({"cib": "b"}, "test", None)
+    assert store.names() == [first, second, "2999-01-01T00:00:00Z"]
 
 
 def test_a_difference_shows_no_password():

@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 import hashlib
 import json
+import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any
@@ -29,7 +30,7 @@ BY_HAND = {
     "pillar": "edit the pillar, or the next deployment applies it again",
     "sbd-header": "a deployment writes the header that the pillar describes",
 }
-KINDS = ("cib", "lvm", *OF_NODE, *OF_VM, *BY_HAND)
+_OWNER = re.compile(r"\w[\w.:@+-]*")
 
 
 def kind_of(name: str) -> str:
@@ -37,9 +38,18 @@ def kind_of(name: str) -> str:
     return name.partition("/")[0]
 
 
+def may_come_from(node: str, name: str) -> bool:
+    """Tell whether ``node`` may supply the object ``name``, which is a path once it is unpacked."""
+    kind, _, owner = name.partition("/")
+    if kind in OF_NODE:
+        return owner == node
+    is_shared = kind in ("lvm", "sbd-header", *OF_VM)
+    return name == "cib" or (is_shared and bool(_OWNER.fullmatch(owner)))
+
+
 def select(objects: Objects, only: str) -> dict[str, str]:
     """Return the objects that ``only`` names: one, or all of a kind; all where it is empty."""
-    wanted = "cib" if kind_of(only) == "cib" else only
+    wanted = "cib" if only.removeprefix("cib/") not in ("", only) else only
     selected = {name: text for name, text in objects.items() if wanted in ("", name, kind_of(name))}
     if not selected:
         raise KvmhaError(f"the backup has no {only!r}", hint=f"it has: {', '.join(objects)}")

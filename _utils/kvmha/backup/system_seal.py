@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import base64
 import json
+import time
 import zlib
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -66,6 +67,18 @@ class Keys:
             return json.loads(zlib.decompressobj().decompress(packed, _LARGEST))
         except (InvalidSignature, InvalidToken, ValueError, zlib.error):
             raise KvmhaError("the data is damaged, or was sealed with another Salt key") from None
+
+    def seal_order(self, data: Any, seconds: float = 900) -> str:
+        """Seal ``data`` for use within ``seconds``: the job cache keeps it for anyone to replay."""
+        return self.seal({"order": data, "expires": time.time() + seconds})
+
+    def unseal_order(self, text: str) -> Any:
+        """Return what ``seal_order`` has sealed; raise KvmhaError once it has expired."""
+        content = self.unseal(text)
+        if time.time() > content.get("expires", 0):
+            hint = "repeat the command on the master; check that the clocks agree"
+            raise KvmhaError("the master's request has expired", hint=hint)
+        return content["order"]
 
 
 def _key(path: Path) -> Any:

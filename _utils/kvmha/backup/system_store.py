@@ -21,6 +21,7 @@ from kvmha.corosync import system_authkey as authkey
 
 _DATE = re.compile(r"\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?")
 _NAME = "%Y-%m-%dT%H:%M:%SZ"
+_SKEW = 3600  # seconds
 _LIST = "salt-run kvmha.backups lists them"
 
 
@@ -34,8 +35,7 @@ class Store:
 
     def names(self) -> list[str]:
         """Return the names of all backups, oldest first."""
-        names = (path.stem for path in self.folder.glob("*:*:*Z.json"))
-        return sorted(filter(_DATE.fullmatch, names))
+        return sorted(filter(_time_of, (path.stem for path in self.folder.glob("*Z.json"))))
 
     def reason(self, name: str) -> str:
         """Return why the backup ``name`` was taken."""
@@ -61,22 +61,23 @@ class Store:
         except KvmhaError as error:
             raise KvmhaError(f"{self._path(name)}: {error}", hint="use an earlier backup") from None
 
-    def add(self, objects: Objects, reason: str, keep: int) -> str:
+    def add(self, objects: Objects, reason: str, keep: int | None) -> str:
         """Keep ``objects`` unless the last backup has the same; return the name under which.
 
-        Of all backups, the last ``keep`` stay.
+        Of all backups, the last ``keep`` stay; all with None. One that a wrong clock has dated far
+        ahead does not count, or all later names would have to follow it.
         """
         with authkey.alone(self.folder.parents[2], owner=self.owner):
-            names = self.names()
+            names = [name for name in self.names() if _time_of(name) < time.time() + _SKEW]
             with suppress(KvmhaError):  # a damaged backup must not prevent the next
                 if names and self.load(names[-1]) == objects:
                     return names[-1]
             # Names keep their order, though the clock may be set back.
-            last = calendar.timegm(time.strptime(names[-1], _NAME)) if names else 0
+            last = _time_of(names[-1]) if names else 0
             name = utc(max(time.time(), last + 1), _NAME)
             text = json.dumps({"reason": reason, "sealed": self.keys.seal(objects)}) + "\n"
             authkey.keep(self._path(name), text.encode(), mode=0o600, owner=self.owner)
-            for old in [*names, name][:-keep]:
+            for old in [*names, name][:-keep] if keep else ():
                 files.remove(self._path(old))
         return name
 
@@ -85,3 +86,11 @@ class Store:
 
     def _read(self, name: str) -> Mapping[str, str]:
         return from_json(files.read(self._path(name)))
+
+
+def _time_of(name: str) -> int:
+    """Return the seconds since the epoch that ``name`` stands for; 0 if it names no backup."""
+    try:
+        return calendar.timegm(time.strptime(name, _NAME))
+    except ValueError:
+        return 0

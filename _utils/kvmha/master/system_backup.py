@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from pathlib import Path
 from typing import Any
 
@@ -17,8 +16,6 @@ from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.modules import own_path
 from kvmha.schema.cluster import Node
-
-_NAME = re.compile(r"[\w.-]+(/\w[\w.:@+-]*)?")  # becomes a path when it is unpacked
 
 
 def store_of(master: Master) -> Store:
@@ -61,38 +58,36 @@ def _part(
     if not answer or "error" in answer:
         raise KvmhaError(answer["error"] if answer else "its minion does not respond")
     content = keys.with_minion(master.opts, node.minion_id).unseal(answer["sealed"])
-    kinds = set(backup.KINDS) - {"pillar", *backup.OF_NODE}
-    own = {f"{kind}/{node.name}" for kind in backup.OF_NODE}
     objects = {
         name: str(text)
         for name, text in content["objects"].items()
-        if _NAME.fullmatch(name) and (name in own or backup.kind_of(name) in kinds)
+        if backup.may_come_from(node.name, name)
     }
     return bool(content["live"]), objects, list(content["errors"].items())
 
 
-def take(master: Master, reason: str = "on request") -> dict[str, Any]:
+def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:
     """Take a backup; return its name as ``backup``, and as ``problems`` what it lacks.
 
-    There is none of hosts that never were a cluster.
+    There is none of hosts that never were a cluster. With ``prune``, the oldest make room.
     """
     store = store_of(master)
     objects, gaps = collect(master, store.keys)
     if "cib" not in objects:
         return {"backup": "", "problems": gaps}
     reason += "; incomplete" * bool(gaps)
-    name = store.add(objects, reason, master.cluster(None)[1].backups)
+    name = store.add(objects, reason, master.cluster(None)[1].backups if prune else None)
     return {"backup": name, "problems": gaps}
 
 
-def around_change(master: Master, reason: str) -> Plan:
+def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
     """Take a backup for a job; return notes about what it lacks.
 
     What cannot be read holds up nothing, since the job may be the repair. A master that cannot
     write does: OSError.
     """
     try:
-        taken = take(master, reason)
+        taken = take(master, reason, prune=prune)
     except KvmhaError as error:
         return Plan(notes=(f"no backup was taken: {error}",))
     if taken["backup"]:

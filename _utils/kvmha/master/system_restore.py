@@ -35,15 +35,15 @@ def apply(
     job = Job.begin(master, "a restore", test=test)
     job.leave_out([node.name for node in job.snapshot.nodes if not node.answered])
     shares, notes = _shares(job, saved, backups.collect(master, store.keys)[0], only)
-    content = {"only": only.removeprefix("cib/") if only.startswith("cib/") else ""}
-    sealed = {
-        node.name: store.keys.with_minion(master.opts, node.minion_id).seal(
-            content | {"objects": shares[node.name]}
-        )
-        for node in job.cluster.nodes
-        if node.name in shares
-    }
-    plans = _plans(job, sealed)
+    part = only.removeprefix("cib/") if only.startswith("cib/") else ""
+
+    def sealed(node: str) -> str:
+        minion = next(other.minion_id for other in job.cluster.nodes if other.name == node)
+        keys = store.keys.with_minion(master.opts, minion)
+        return keys.seal_order({"only": part, "objects": shares[node]})
+
+    nodes = [node.name for node in job.cluster.nodes if node.name in shares]
+    plans = _plans(job, {node: sealed(node) for node in nodes})
     todo, cluster = Plan.joined(plans.values()).noted(*notes), job.cluster.cluster.name
     if not todo:
         return todo.noted(f"nothing to restore from {name}").to_dict()
@@ -53,10 +53,11 @@ def apply(
     if test:
         return todo.noted(f"to proceed: {command}").to_dict()
     refuse_unconfirmed(confirm, cluster, f"restores the backup {name}")
-    gaps = backups.around_change(master, "before a restore").notes
+    # Pruning could delete the backup that an interrupted restore has to continue with.
+    gaps = backups.around_change(master, "before a restore", prune=False).notes
     for node, plan in plans.items():
         master.progress(f"{node}: restoring {', '.join(shares[node])}")
-        job.apply(node, _NOUN, plan, sealed=sealed[node])
+        job.apply(node, _NOUN, plan, sealed=sealed(node))
     return todo.noted(*gaps, f"restored {name}; next, run: salt-run kvmha.status").to_dict()
 
 

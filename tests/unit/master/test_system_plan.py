@@ -118,6 +118,12 @@ def test_a_stop_that_was_cut_short_is_all_that_is_planned(plan, tmp_path, record
     assert "resume the stop" in line
 
 
+@pytest.mark.parametrize("record", ["", '{"4": "ha-', "[]"])
+def test_a_damaged_record_of_removed_nodes_is_named(plan, tmp_path, record):
+    files.write(tmp_path / "kvmha/alpha/retired_ids.json", record)
+    assert "retired_ids.json is damaged" in plan()["problems"][0]
+
+
 def test_it_is_not_continued_for_other_nodes(plan, tmp_path):
     files.write(tmp_path / "kvmha/alpha/stop.json", '{"subject": "cluster alpha with ha-host9"}')
     with pytest.raises(Refused, match="ha-host9"):
