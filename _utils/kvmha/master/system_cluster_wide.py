@@ -99,7 +99,7 @@ def _away(job: Job) -> Iterator[str]:
 def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
     if removal.former_minions(job.master, job.cluster):
         yield "no node is removed in a run that stops the cluster (hint: deploy them separately)"
-    for vm in set(job.snapshot.places) - set(_running(job)):
+    for vm in set(job.snapshot.places) - set(_running(job)) if job.snapshot.trusted else ():
         yield f"{vm} runs outside the cluster, and could lose its storage (hint: shut it down)"
     ours = {node.name for node in job.cluster.nodes} | set(removal.retired_ids(job).values())
     for disk in cluster_wide.disks(todo.to_dict()):

@@ -38,7 +38,8 @@ class Job:
     def begin(cls, master: Master, title: str, *, test: bool, node: str = "") -> Job:
         """Lock the cluster for ``title``, unless this is a ``test``, and look at it.
 
-        Raises KvmhaError where the pillar has no ``node``.
+        Raises KvmhaError where the pillar has no ``node``, and Refused where Pacemaker may run but
+        no node could ask it.
         """
         pillar, cluster = master.cluster(None)
         if node and not cluster.node(node):
@@ -51,7 +52,18 @@ class Job:
             master.progress(f"waiting for an earlier run: {busy}")
             eventually(job._busy, timeout=cluster.deadlines.resources / 1000, interval=3)
             job.snapshot = observe(master, cluster, pillar)
+        job._refuse_blind()
         return job
+
+    def _refuse_blind(self) -> None:
+        """Without Pacemaker's word, each VM would seem to run outside the cluster."""
+        reasons = [
+            f"{node.name}: cannot check pacemaker: {node.errors['pacemaker']}"
+            for node in self.snapshot.nodes
+            if "pacemaker" in node.errors
+        ]
+        if reasons and not self.snapshot.trusted:
+            refuse([*reasons, "If the hosts are only busy, try again or raise deadlines.check."])
 
     def activity(self, nodes: Collection[str]) -> dict[str, dict[str, Any]]:
         """Return what ``kvmha_maintenance.activity`` says on ``nodes``; empty for a silent one."""

@@ -19,6 +19,7 @@ from kvmha.master.system_salt import Master
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 
 _REASON = "patch"
+_WINDOW = "after the first host, those that would not finish by {:%Y-%m-%d %H:%M} are skipped"
 _MOST = 5  # packages that a line names
 
 
@@ -32,7 +33,7 @@ def apply(
 ) -> dict[str, Any]:
     """Update each host that has updates or needs a reboot; see ``salt-run kvmha.patch``."""
     deadline = next_time(until, datetime.now()).timestamp() if until else float("inf")
-    ends = [f"to be done by {datetime.fromtimestamp(deadline):%Y-%m-%d %H:%M}"] if until else []
+    ends = [_WINDOW.format(datetime.fromtimestamp(deadline))] if until else []
     job = Job.begin(master, "the update of its hosts", test=test)
     name, allowed = job.cluster.cluster.name, job.allowance(allow)
     command = f"salt-run kvmha.patch confirm={name}" + f" until={until}" * bool(until)
@@ -100,7 +101,7 @@ def _summary(updates: Plan) -> str:
         change.address.partition(":")[2] for change in updates.changes if change.address != REBOOT
     ]
     more = f" and {len(names) - _MOST} more" if len(names) > _MOST else ""
-    install = f"update {', '.join(names[:_MOST])}{more}" if names else "no updates"
+    install = f"update packages: {', '.join(names[:_MOST])}{more}" if names else "no updates"
     return f"{install}; {'reboot' if _needs_reboot(updates) else 'reboot if needed'}"
 
 

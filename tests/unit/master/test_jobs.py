@@ -1,4 +1,4 @@
-"""Jobs on a stopped cluster, whose pillar has been edited since the last deployment."""
+"""Jobs that must not trust what they are given: an edited pillar, or an incomplete look."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from kvmha.core.serialize import to_dict
 from kvmha.corosync import desired
 from kvmha.corosync.diff import diff
 from kvmha.health.snapshot import ObservedNode
+from kvmha.master import system_patch as patch
 from kvmha.master import system_shutdown as shutdown
 from kvmha.pillar import load
 
@@ -44,3 +45,22 @@ def test_other_edits_do_not_keep_it_from_starting(make_master, example):
     edited = example("lab") | {"corosync": {"token": "12s"}}
     master = make_master(Stopped(example("lab"), edited), {"kvmha": edited})
     assert Plan.from_dict(shutdown.start(master, test=True))
+
+
+class Busy:
+    """Members on which crm_mon times out; the first one runs a VM."""
+
+    def cmd(self, minions, _function, **_options):
+        def answer(name):
+            domains = {"web1": "running"} if name == minions[0] else {}
+            node = ObservedNode(name, True, True, tuple(minions), quorate=True, domains=domains)
+            return to_dict(node) | {"errors": {"pacemaker": "stopped after 5 s"}}
+
+        return {name: {"ret": answer(name), "retcode": 0} for name in minions}
+
+
+def test_no_vm_is_called_foreign_because_pacemaker_was_late(make_master, example):
+    """The advice for a foreign VM is to shut it down."""
+    with pytest.raises(Refused, match=r"deadlines\.check") as refusal:
+        patch.apply(make_master(Busy(), {"kvmha": example("lab")}), test=True)
+    assert "web1" not in str(refusal.value)
