@@ -24,7 +24,9 @@ AS_ON_SUSE = (
     "; install -D /etc/default/sbd /usr/share/fillup-templates/sysconfig.sbd"
 )
 QEMU_CONF = 'user="root"\ngroup="root"\nsecurity_driver="none"\nstdio_handler="file"'
-DOMAIN = """<domain type="qemu"><name>mail</name><memory unit="MiB">32</memory>
+DOMAIN = """<domain type="qemu">
+<name>mail</name>
+<memory unit="MiB">32</memory>
 <os><type arch="x86_64">hvm</type></os><features><acpi/></features><devices>
 <disk type="file"><source file="/srv/store/mail.raw"/><target dev="hda"/></disk>
 <serial type="file"><source path="/srv/store/mail.log" append="on"/></serial></devices></domain>"""
