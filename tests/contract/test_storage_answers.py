@@ -14,6 +14,7 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.wait import eventually
+from kvmha.pillar import load
 from kvmha.storage import system_answers as answers
 from kvmha.storage.schema import Filesystem
 from tests.contract import disks
@@ -52,12 +53,12 @@ def silence(store, **how):
 
 
 def test_filesystem_that_answers_has_nothing_to_say(store):
-    answers.require(store)
+    answers.require(store, 5)
     assert Path(store.mount, answers.FOLDER, "answers").stat().st_size == 4096
 
 
 def test_frozen_filesystem_is_told_in_time_and_holds_one_process(store):
-    answers.require(store)
+    answers.require(store, 5)
     disks.run("fsfreeze", "-f", store.mount)
     try:
         began = time.monotonic()
@@ -70,25 +71,35 @@ def test_frozen_filesystem_is_told_in_time_and_holds_one_process(store):
     finally:
         disks.run("fsfreeze", "-u", store.mount)
     eventually(lambda: " ".join(waiting(store)), timeout=5, interval=0.1)
-    answers.require(store)
+    answers.require(store, 5)
+
+
+def test_readers_wait_as_long_as_the_pillar_says(store, example):
+    """Chaos, seed 192: with deadlines.check raised, they still gave up after 3.5 seconds."""
+    spec = load(example("lab") | {"deadlines": {"check": "60s"}})
+    answers.require(store, 5)
+    disks.run("fsfreeze", "-f", store.mount)
+    with subprocess.Popen(["sh", "-c", 'sleep 5; fsfreeze -u "$0"', store.mount]):
+        reader = partial(answers.before_reading, spec, store)
+        assert at_once({"heartbeats": reader, "proofs": reader}, 60)[1] == {}
 
 
 def test_many_looks_at_once_do_not_disturb_each_other(store):
     """Also when the last one was long ago, and while light ones only take the lock."""
-    answers.require(store)
+    answers.require(store, 5)
     os.utime(answers._LOCKS / "answers-vmstore", (0, 0))
-    looks = {str(n): partial(answers.require, store, light=n % 2 == 0) for n in range(12)}
+    looks = {str(n): partial(answers.require, store, 5, light=n % 2 == 0) for n in range(12)}
     assert at_once(looks, 10)[1] == {}
 
 
 def test_filesystem_that_takes_no_write_is_told_in_its_words(store):
     disks.run("mount", "-o", "remount,ro", store.mount)
     with pytest.raises(KvmhaError, match="Read-only file system"):
-        answers.require(store)
+        answers.require(store, 5)
 
 
 def test_nothing_is_written_where_nothing_is_mounted(tmp_path):
-    answers.require(Filesystem(name="a", device="/dev/null", mount=str(tmp_path)))
+    answers.require(Filesystem(name="a", device="/dev/null", mount=str(tmp_path)), 5)
     assert list(tmp_path.iterdir()) == []
 
 

@@ -122,7 +122,8 @@ def _patch(job: Job, node: str, allowed: Allowance, command: str) -> str:
     except KvmhaError as error:
         text = f"stopped at {node}; the hosts after it were not touched:\n{error}\n"
         raise KvmhaError(f"{text}Repeat the command to continue.") from None
-    return f"packages updated: {answer.get('updated')}" + ", rebooted" * bool(answer.get("reboot"))
+    reboot = "rebooted" if answer.get("reboot") else "no reboot needed"
+    return f"packages updated: {answer.get('updated')}, {reboot}"
 
 
 def _reboot(job: Job, node: str) -> None:

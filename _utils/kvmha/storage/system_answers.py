@@ -21,10 +21,11 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import utc
 from kvmha.core.wait import pause
 from kvmha.host import system as host
+from kvmha.schema.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 
 FOLDER = ".kvmha"  # of ours, on each filesystem
-SECONDS = 3.5
+_SHARE = 0.7  # of the time for a check; the rest is for the read that follows
 _LOCKS = Path("/run/kvmha")
 _FRESH = 1.0  # seconds for which an answer serves what this process reads next
 _MOMENT = 0.5  # seconds in which whoever took the lock has set its time, or given it back
@@ -37,7 +38,12 @@ dd if="$1/answers" of=/dev/null bs=4096 count=1 iflag=direct,nofollow status=non
 """
 
 
-def require(filesystem: Filesystem, seconds: float = SECONDS, *, light: bool = False) -> None:
+def before_reading(spec: ClusterSpec, filesystem: Filesystem) -> None:
+    """Call ``require`` so that a read after it still ends within ``deadlines.check``."""
+    require(filesystem, _SHARE * spec.deadlines.check / 1000)
+
+
+def require(filesystem: Filesystem, seconds: float, *, light: bool = False) -> None:
     """Raise KvmhaError unless ``filesystem`` answers within ``seconds``, or nothing is mounted.
 
     What is mounted has to be of its type. ``light`` writes nothing: it tells where an
@@ -53,7 +59,7 @@ def require(filesystem: Filesystem, seconds: float = SECONDS, *, light: bool = F
     with files.opened(_LOCKS / f"answers-{filesystem.name}", "append") as lock:
         handle = lock.fileno()
         while not _taken(handle):
-            overdue = time.time() > os.fstat(handle).st_mtime + SECONDS
+            overdue = time.time() > os.fstat(handle).st_mtime + seconds
             if time.monotonic() > began + (_MOMENT if overdue else seconds):
                 raise _silent(handle)
             pause(0.05)

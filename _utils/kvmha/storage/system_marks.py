@@ -68,7 +68,7 @@ def _proof(spec: ClusterSpec, name: str) -> Path | None:
     filesystem = spec.filesystem_of(vm) if vm else None
     if filesystem is None or filesystem.mount not in host.mounts():
         return None
-    answers.require(filesystem)
+    answers.before_reading(spec, filesystem)
     return Path(filesystem.mount, FOLDER, f"failover-{name}.json")
 
 
@@ -77,5 +77,5 @@ def _mounted(spec: ClusterSpec) -> dict[str, str]:
     present = host.mounts()
     mounted = [fs for fs in spec.storage.filesystems if fs.mount in present]
     for filesystem in mounted:
-        answers.require(filesystem)
+        answers.before_reading(spec, filesystem)
     return {fs.name: fs.mount for fs in mounted}

@@ -61,7 +61,7 @@ def pending(
     active = {item.name for item in libvirt.domains().values() if item.active}
     for vm in (vm for vm in cluster.vms if vm.name in active):
         if filesystem := cluster.filesystem_of(vm):
-            answers.require(filesystem)
+            answers.before_reading(cluster, filesystem)
         path = domain.xml_path(cluster, vm)
         text = files.read(path)
         if text is not None:
@@ -81,7 +81,7 @@ def serial_output(cluster: ClusterSpec, vm: Vm) -> tuple[int, str]:
     """
     filesystem = cluster.filesystem_of(vm)
     if filesystem:
-        answers.require(filesystem)
+        answers.before_reading(cluster, filesystem)
     return images.tail(domain.serial_log(cluster, vm))
 
 
