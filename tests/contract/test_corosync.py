@@ -226,7 +226,7 @@ def test_another_key_under_a_running_corosync_needs_a_stop(lab, tmp_path):
 def test_without_a_key_in_pillar_the_plan_says_where_it_comes_from(lab, tmp_path):
     path = tmp_path / "authkey"
     plan = node_key.plan_authkey(AsNode(), lab, None, path)
-    assert plan.changes[0].new == "generated on the master during the first run"
+    assert plan.changes[0].new == "provided by the master during the run"
     with pytest.raises(KvmhaError, match=r"kvmha_authkey.*hint"):
         node_key.apply_authkey(AsNode(), lab, None, path=path)
     assert not path.exists()

@@ -15,7 +15,7 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync.system import AUTHKEY, is_running, sha256
 from kvmha.schema.cluster import ClusterSpec
 
-MADE_ON_MASTER = "generated on the master during the first run"
+MADE_ON_MASTER = "provided by the master during the run"
 
 
 def plan_authkey(

@@ -5,11 +5,12 @@ What that means is judged as for the status, see ``kvmha.health.problems``.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
 
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.health.problems import problems
+from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.pacemaker.retries import GIVEN_UP
@@ -32,6 +33,14 @@ class Gate:
     def problems(self, spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
         """Return what keeps the gate closed: what is wrong, where, and what to do."""
         return problems(spec, combined(spec, snapshot), self.aspects)
+
+    def problems_among(
+        self, spec: ClusterSpec, snapshot: Snapshot, names: Sequence[str]
+    ) -> list[Problem]:
+        """Return the same for the nodes ``names``; other nodes and undeployed VMs may be absent."""
+        snapshot = replace(snapshot, nodes=tuple(map(snapshot.node, names)))
+        expected = {NOT_DEPLOYED, *["NODE_AWAY"] * all(map(snapshot.is_member, names))}
+        return [item for item in self.problems(spec, snapshot) if item.code not in expected]
 
 
 # What one stage has brought, the next one needs: a gate looks at all that came before.

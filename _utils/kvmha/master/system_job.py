@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import printable
@@ -12,7 +12,6 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Allowance, AllowanceLike, Disruption, Plan
 from kvmha.core.wait import eventually
 from kvmha.health import gates
-from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
 from kvmha.master import system_lock as lock
 from kvmha.master.system_health import observe
@@ -112,10 +111,7 @@ class Job:
     def problems(self, gate: str = "vms") -> list[str]:
         """Return what keeps ``gate`` closed; what is not deployed yet is no business of a job."""
         names = self.master.in_service(self.cluster)
-        snapshot = replace(self.snapshot, nodes=tuple(map(self.snapshot.node, names)))
-        expected = {NOT_DEPLOYED, *["NODE_AWAY"] * all(map(snapshot.is_member, names))}
-        problems = gates.gate(gate).problems(self.cluster, snapshot)
-        return texts(problem for problem in problems if problem.code not in expected)
+        return texts(gates.gate(gate).problems_among(self.cluster, self.snapshot, names))
 
     def undeployed_votes(self) -> list[str]:
         """Return a reason to refuse if the pillar's nodes or quorum settings are not the cluster's.

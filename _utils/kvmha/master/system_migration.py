@@ -95,7 +95,7 @@ def _compare(
         if old != new:
             shown = (_fingerprints(old), _fingerprints(new))
             changes.append(Change.between(f"master:ssh[{node}]", *shown))
-    notes = [f"{node} has no key yet" for node in observed if node not in identities]
+    notes = [f"{node} has no migration key yet" for node in observed if node not in identities]
     return Plan(tuple(changes), text or "", tuple(notes)), identities
 
 

@@ -14,7 +14,6 @@ from kvmha.deployment import cluster_plan, cluster_wide, kept, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.health import answers, gates, system_gather
 from kvmha.health.problems import problems
-from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.master import system_authkey as authkey
@@ -75,7 +74,7 @@ def plan(
     stopped = texts(problems(cluster, status, ["held", "erased"]))
     needed = list(cluster_plan.disruptions(listed, planned))
     is_up = any(node.pacemaker for node in snapshot.nodes)
-    health = problems(cluster, status, gates.gate("validated").aspects) if is_up else ()
+    health = _health(cluster, snapshot, observed) if is_up else []
     if is_up:  # where not all can be planned, more changes are no surprise; more disruption is
         master.context[PLAN] = None if later or own.later else whole
         master.context[LIMIT] = allowance(master.pillar).limited_to(needed).to_dict()
@@ -96,8 +95,15 @@ def plan(
         pending=[vm for node in snapshot.nodes for vm in node.pending],
         running=list(_running(listed, planned, snapshot)),
         unsure=cluster_plan.unplanned_vms(listed, planned),
-        health=broken + texts(problem for problem in health if problem.code != NOT_DEPLOYED),
+        health=broken + health,
     )
+
+
+def _health(cluster: ClusterSpec, snapshot: Snapshot, observed: answers.Observations) -> list[str]:
+    """Return the cluster's problems, except those of VMs and hosts that this run would add."""
+    unused = {node for node, answer in observed.items() if answer and answer.get("in_use") == []}
+    names = [node for node in observed if node not in unused or snapshot.is_member(node)]
+    return texts(gates.gate("validated").problems_among(cluster, snapshot, names))
 
 
 def _after_cluster_wide(

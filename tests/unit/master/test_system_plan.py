@@ -25,6 +25,7 @@ class Nodes:
         self.facts, self.steps = facts, steps(spec)
         self.planned = {"corosync.plan": Plan((TOKEN,)).to_dict()}
         self.away: set[str] = set()
+        self.running: dict[str, dict] = {}
         self.asked: list[str] = []
 
     def cmd(self, minions, function, kwarg, **_options):
@@ -36,7 +37,8 @@ class Nodes:
         plans = [self.planned.get(step.function, Plan().to_dict()) for step in self.steps]
         node = to_dict(ObservedNode(name, answered=True))
         known = {"code": code.fingerprint(), "in_use": [], "plans": plans, "node": node}
-        return self.facts[name] | known | {"is_able": name == "ha-host1"}
+        known |= {"is_able": name == "ha-host1"}
+        return self.facts[name] | known | self.running.get(name, {})
 
 
 @pytest.fixture
@@ -92,6 +94,16 @@ def test_a_vm_that_cannot_be_planned_blocks_nothing_and_is_promised_no_start(pla
     data = plan()
     assert data["result"] and not data["starts"]
     assert data["health"] == ["ha-host1: web1.xml is not valid XML"]
+
+
+def test_a_host_that_is_about_to_join_is_no_problem(plan, nodes):
+    members = ("ha-host1", "ha-host2")
+    for name in members:
+        node = ObservedNode(name, True, True, members, pacemaker=True, quorate=True)
+        nodes.running[name] = {"node": to_dict(node), "in_use": ["Pacemaker has run there before"]}
+    assert not any("ha-host3" in line for line in plan()["health"])
+    nodes.running["ha-host3"] = {"in_use": ["Pacemaker has run there before"]}
+    assert "ha-host3: not a member of the cluster" in plan()["health"]
 
 
 def test_a_stop_needs_permission_for_all_and_covers_what_is_written_meanwhile(plan, nodes):
