@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 from kvmha.adoption import desired as adoption
@@ -54,6 +55,9 @@ def apply(
     if not path:
         return {"pillar": text, "next": after}
     files.write(path, text)
+    roots = [root for listed in master.opts["pillar_roots"].values() for root in listed]
+    if roots and not any(Path(path).is_relative_to(root) for root in roots):
+        after = f"Salt does not look for pillars there: move the file to {roots[0]}; {after}"
     return {"written": path, "should be better": "\n".join(advice), "next": after}
 
 
