@@ -23,7 +23,8 @@ DISK = "/dev/disk/by-id/scsi-lab-"
 LUN = "/dev/mapper/data"
 # Beside other labs, QEMU takes minutes to start. A start that times out ends in a fenced host.
 _PATIENT_VM = {"start_timeout": "10min", "monitor_timeout": "5min", "monitor_interval": "60s"}
-_DEADLINES = {"check": "30s", "membership": "10min", "resources": "15min", "heartbeat": "3min"}
+_DEADLINES = {"answer": "2min", "check": "30s", "heartbeat": "3min"}
+_DEADLINES |= {"membership": "10min", "resources": "15min"}
 # Installs version 1 of a package, and offers a version 2 with the script {script}.
 OFFER = r"""
 set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates

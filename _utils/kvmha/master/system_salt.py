@@ -132,9 +132,11 @@ class Master:
         """Call a function on minions, as ``saltutil.cmd``; take signed answers alone.
 
         After ``timeout`` seconds Salt asks who is still at work, and waits ``gather_job_timeout``
-        for that (by default the master's setting).
+        for that (by default the master's setting), but at least ``patience`` seconds.
         """
         kwargs = options.pop("kwarg", {})
+        if patience := options.pop("patience", 0):
+            options["gather_job_timeout"] = max(patience, self.opts["gather_job_timeout"])
         return signed_client.cmd(self.opts["conf_file"], minions, function, kwargs, **options)
 
     def sync(self, cluster: ClusterSpec, nodes: Collection[str]) -> None:

@@ -12,6 +12,7 @@ from kvmha.deployment.cluster_plan import ClusterPlan
 from kvmha.master.system_salt import Master
 from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import node_states
+from kvmha.salt_adapter.call_minions import patient
 
 ABLE = "kvmha_able"  # in the context: the minion that does what is done once for the cluster
 PLAN = "kvmha_plan"  # in the context: the ClusterPlan of this run, where all could be planned
@@ -38,7 +39,7 @@ def run_states(
     minions = [minion for minion in minions if cluster.name_of_minion(minion) in in_service]
     planned = {"pillar": digest, "allow": master.context.get(LIMIT)}
     kwargs = {"mods": sls, "pillar": {**(pillar or {}), PLANNED: planned}}
-    answers = master.cmd(minions, "state.sls", kwarg=kwargs, timeout=120)
+    answers = patient(master.cmd, cluster)(minions, "state.sls", kwarg=kwargs, timeout=120)
     joined = node_states.joined(minions, sls, printable.data(answers))
     notes = [
         f"the cluster changed after planning; also applied: {line}"

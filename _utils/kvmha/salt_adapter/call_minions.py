@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
+from functools import partial
 from typing import Any
 
 from kvmha.core import printable
@@ -105,11 +106,21 @@ def call_all_minions(
     ``timeout`` is ``deadlines.answer`` unless it is longer.
     """
     seconds = timeout or cluster.deadlines.answer / 1000
+    cmd = patient(cmd, cluster)
     returned = call_minions(cmd, cluster, function, kwargs, timeout=seconds, nodes=nodes)
     wrong = [*answers.silent(returned), *answers.broken(returned)]
     if wrong:
         raise KvmhaError("\n".join(texts(wrong)))
     return {node: answer for node, answer in returned.items() if answer is not None}
+
+
+def patient(cmd: Callable[..., Any], cluster: ClusterSpec) -> Callable[..., Any]:
+    """Return ``cmd`` for work that keeps a host busy, such as starting its VMs.
+
+    Salt gives up a running job as soon as one ``saltutil.find_job`` is late. With this, a minion
+    has at least ``deadlines.answer`` for that, whatever the master's ``gather_job_timeout`` is.
+    """
+    return partial(cmd, patience=cluster.deadlines.answer // 1000)
 
 
 def call_minions_fast(
