@@ -6,9 +6,14 @@ import contextlib
 import json
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 import pytest
+
+from kvmha.master.system_salt import Master
+from kvmha.pillar import load
+from kvmha.salt_adapter.call_minions import patient
 
 pytestmark = pytest.mark.slow
 SILENT = "silent=10"  # more than a node needs on a busy machine
@@ -39,6 +44,18 @@ def test_a_silent_node_is_waited_for_and_no_longer_than_was_said(salt):
     answered = [node["answered"] for node in json.loads(shown.stdout)["snapshot"]["nodes"]]
     assert answered == [True, False, False]
     assert 10 < spent < 100  # Salt itself takes most of the rest
+
+
+def test_a_job_waits_for_a_minion_that_is_late_but_within_its_deadline(salt, example):
+    """Chaos, seed 204: a find_job that was one second late ended kvmha.start half-way."""
+    conf = str(Path(salt.master.config_dir, "master"))
+    master = Master({**salt.master.config, "__role": "master", "conf_file": conf}, {})
+    cmd = patient(master.cmd, load(example("lab") | {"deadlines": {"answer": "2min"}}))
+    with ThreadPoolExecutor() as pool:
+        with salt.frozen("ha-host2"):
+            answers = pool.submit(cmd, ["ha-host2"], "test.ping", timeout=1)
+            assert wait([answers], master.opts["gather_job_timeout"] + 8).not_done
+        assert answers.result()["ha-host2"]["ret"] is True
 
 
 def test_nobody_can_explain_where_nothing_runs(salt):

@@ -106,7 +106,7 @@ def weaknesses(pillar: Mapping[str, Any]) -> Iterator[str]:
     if corosync["crypto_cipher"] == "none":
         yield "corosync does not encrypt: remove corosync.crypto_cipher and crypto_hash"
     if len(pillar["nodes"][0]["links"]) == 1:
-        yield "one network failure would split the cluster: give each node a second address in links"
+        yield "one network failure would split the cluster: give each node a second link"
     for key in sorted({"two_node", "expected_votes"} & corosync.get("quorum", {}).keys()):
         more = ", here and in corosync.conf" * (key == "expected_votes")  # else it is kept
         yield f"quorum would not adapt to more nodes: remove corosync.quorum.{key}{more}"
