@@ -95,7 +95,7 @@ class ClusterPlan:
             return Plan()
         if undeployed := [line.text() for line in others if line.change.address in own]:
             text = "\n".join(["the pillar has changes that are not deployed:", *undeployed])
-            hint = f"{DEPLOY} first, or take them out of the pillar until {node} is back"
+            hint = f"{DEPLOY} first, or undo them in the pillar until {node} is back"
             raise Refused(text, hint=hint)
         return Plan(tuple(own.values()))
 
