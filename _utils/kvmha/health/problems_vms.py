@@ -146,7 +146,9 @@ def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Pro
     for vm in spec.vms:
         last, beat = before.heartbeat(vm.name) or 0, now.heartbeat(vm.name)
         if (beat is None or beat <= last) and not now.is_stopped(f"vm-{vm.name}"):
-            told = "none" if beat is None else beat
-            yield Problem(
-                vm.name, f"the heartbeat is not advancing (last value: {told})", code="NO_HEARTBEAT"
-            )
+            value = "none" if beat is None else beat
+            text = f"the heartbeat is not advancing (last value: {value})"
+            for host in now.hosts(vm.name):
+                if reason := now.node(host).errors.get("heartbeats"):
+                    text = f"the heartbeat cannot be read on {host}: {reason}"
+            yield Problem(vm.name, text, code="NO_HEARTBEAT")

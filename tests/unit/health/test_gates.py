@@ -178,6 +178,14 @@ def test_heartbeat_must_go_on(spec, before, after, count):
     assert len(list(problems_vms.standing(spec, *looks))) == count
 
 
+def test_a_heartbeat_that_cannot_be_read_is_not_blamed_on_the_guest(spec):
+    """Chaos, seed 193: the filesystem was slow, and both guests were said to stand still."""
+    answer = {"domains": {"web1": "running"}, "errors": {"heartbeats": "no response"}}
+    look = system_gather.snapshot(spec, {"ha-host1": answer}, 0.0)
+    (problem,) = problems_vms.standing(spec, look, look)
+    assert problem.message == "the heartbeat cannot be read on ha-host1: no response"
+
+
 def test_vm_that_moves_live_does_not_run_twice(spec, healthy):
     healthy["ha-host2"]["domains"] = {"web1": "paused"}
     assert lines(spec, healthy, "vms") == []
