@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
 NEW = {"ipmi": "rotated-board", "san": "rotated-storage"}
 PORT = bmc.port("ha-host3")
 IPMITOOL = f"ipmitool -I lanplus -C 3 -H {MASTER_ADDRESS} -p {PORT} -U {bmc.USER}"
-ASK_BOARD = "stonith_admin --query fencing-board"
+BOARD_RUNS = "crm_resource --locate --resource fencing-board | grep 'running on'"
 SESSIONS = "iscsiadm --mode session"  # a new login gets a new number
 PATH = f"iscsiadm --mode node --targetname {san.TARGET} --portal {san.PORTALS[1]}"
 
@@ -37,11 +37,11 @@ def test_new_passwords_work_and_nothing_is_interrupted(story):
     with undisturbed(story, "web1", "db1"):
         first.run(f"{IPMITOOL} -P {bmc.PASSWORD} user set password 2 {NEW['ipmi']} 20")
         san.set_password(story.lab.spec, NEW["san"])
-        assert not story.succeeds(first.name, ASK_BOARD)
+        story.until(lambda: not story.succeeds(first.name, BOARD_RUNS))  # its monitor has noticed
         set_secrets(story, NEW)
         printed = run(story, "plan") + run(story, "deploy") + run(story, "status")
     assert not any(password in printed for password in NEW.values())
     assert story.everywhere(SESSIONS) == sessions
-    first.run(ASK_BOARD)
+    first.run(BOARD_RUNS)
     first.run(f"{PATH} --logout && {PATH} --login && dd if={LUN} of=/dev/null count=1 iflag=direct")
     assert "Nothing to change" in run(story, "plan")

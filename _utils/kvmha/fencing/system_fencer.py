@@ -7,6 +7,7 @@ from typing import Any
 
 from kvmha.core.runner import Result, Runner
 from kvmha.fencing import format_stonith_admin as stonith_admin
+from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.system import NOT_CONNECTED, NOT_RUNNING_HERE
 
 WATCHDOG = "watchdog"  # Pacemaker's own device: it waits until a node's watchdog has fired
@@ -38,6 +39,9 @@ def answers(runner: Runner, nodes: Sequence[str]) -> dict[str, Any]:
         devices[name] = (
             "" if asked.returncode == 0 else asked.output or "the monitor operation failed"
         )
+    # When the monitor fails, --query tries "list", which fence_ipmilan passes without a login.
+    for name in _given_up(runner) & devices.keys():
+        devices[name] = devices[name] or "its resource has failed, and runs nowhere"
     # Of Pacemaker's own device each fencer knows that of its node alone; they ask each other.
     own = [WATCHDOG] if WATCHDOG in devices else []
     able = {
@@ -47,6 +51,12 @@ def answers(runner: Runner, nodes: Sequence[str]) -> dict[str, Any]:
     problems = [f"fencing device {name}: {error}" for name, error in devices.items() if error]
     problems += [f"no device can fence {node}" for node, capable in able.items() if not capable]
     return {"ok": not problems, "devices": devices, "nodes": able, "problems": problems}
+
+
+def _given_up(runner: Runner) -> set[str]:
+    status = pacemaker.status(runner)
+    idle = {item["id"] for item in status["resources"] if not item["active"]}
+    return idle & {failure["resource"] for failure in status["failures"]}
 
 
 def _listed(done: Result) -> list[str]:
