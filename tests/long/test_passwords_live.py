@@ -38,6 +38,8 @@ def test_new_passwords_work_and_nothing_is_interrupted(story):
         first.run(f"{IPMITOOL} -P {bmc.PASSWORD} user set password 2 {NEW['ipmi']} 20")
         san.set_password(story.lab.spec, NEW["san"])
         story.until(lambda: not story.succeeds(first.name, BOARD_RUNS))  # its monitor has noticed
+        report = story.lab.master.run(f"salt -t 300 {first.name} fencing.status", check=False)
+        assert "its resource has failed" in report.stdout
         set_secrets(story, NEW)
         printed = run(story, "plan") + run(story, "deploy") + run(story, "status")
     assert not any(password in printed for password in NEW.values())
