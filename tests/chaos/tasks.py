@@ -240,16 +240,14 @@ def erased_cib(story: Story, chance: Random) -> Task:
 
 
 def drill(story: Story, chance: Random) -> Task:
-    """Take any drill that this cluster can run with fencing on."""
+    """Take any drill that this cluster can run with fencing on; a refusal is a finding."""
     listed = story.lab.master.run("salt-run --out=json kvmha.drills").stdout
-    names = sorted(json.loads(listed))
-    chance.shuffle(names)
-    preview = f"salt-run kvmha.drill {{}} {SLOW} test=True"
-    for name in names:
-        if not story.lab.master.run(preview.format(name), check=False).returncode:
-            hosts = [node.name for node in story.nodes]  # the drill judges who may be fenced
-            return Task((f"drill {name} {SLOW} {confirm(story)}",), VMS, hosts=hosts, is_drill=True)
-    raise AssertionError("every drill is refused")
+    drills = json.loads(listed).items()
+    name = chance.choice(
+        sorted(name for name, item in drills if item["fencing"] == "on" and not item["lacks"])
+    )
+    hosts = [node.name for node in story.nodes]  # the drill judges who may be fenced
+    return Task((f"drill {name} {SLOW} {confirm(story)}",), VMS, hosts=hosts, is_drill=True)
 
 
 TASKS: tuple[Prepare, ...] = (

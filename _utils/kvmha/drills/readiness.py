@@ -13,6 +13,7 @@ from typing import Any
 from kvmha.core.values import duration
 from kvmha.corosync import desired as corosync_conf
 from kvmha.drills import readiness_cib
+from kvmha.drills.quorum import rules_of
 from kvmha.fencing.desired_sbd import header
 from kvmha.schema import timeouts
 from kvmha.schema.cluster import ClusterSpec
@@ -77,7 +78,7 @@ def _votes(spec: ClusterSpec, cmap: Mapping[str, str]) -> Iterator[str]:
     """``ev_barrier`` is what votequorum expects now; ``allow_downscale`` may lower it."""
     expected = int(cmap.get("runtime.votequorum.ev_barrier", 0))
     quorum = spec.corosync.quorum
-    desired = quorum.expected_votes or _all_votes(spec)
+    desired = rules_of(spec).expected
     if expected < desired and not quorum.allow_downscale:
         yield (
             f"corosync expects {expected} votes, but the cluster has {desired}: two partitions "
@@ -89,14 +90,6 @@ def _votes(spec: ClusterSpec, cmap: Mapping[str, str]) -> Iterator[str]:
             f"corosync expects {expected} votes, but the cluster has {desired}: quorum is lost "
             "too early (hint: if a node was removed, apply corosync.managed)"
         )
-
-
-def _all_votes(spec: ClusterSpec) -> int:
-    configured = {extra.name: extra.quorum_votes for extra in spec.corosync.nodelist}
-    votes = [configured.get(node.name) for node in spec.nodes]
-    device = spec.corosync.quorum.device
-    more = (1 if device.votes is None else device.votes) if device.model else 0
-    return sum(1 if count is None else count for count in votes) + more
 
 
 # --- SBD ---------------------------------------------------------------------------------------

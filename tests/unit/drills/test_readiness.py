@@ -19,6 +19,15 @@ def test_each_planted_fault_is_told(folder, example, changed):
     assert problems == yaml.safe_load((folder / "problems.yaml").read_text())
 
 
+def test_a_qdevice_with_lms_has_the_votes_of_all_nodes_but_one(example, changed):
+    """Chaos, seed 205: corosync expected 5 votes, and every drill was refused."""
+    device = {"model": "net", "net": {"host": "192.168.56.104", "algorithm": "lms"}}
+    spec = load(changed(example("lab"), {"corosync.quorum": {"device": device}}))
+    seen = {node.name: {"cmap": {"runtime.votequorum.ev_barrier": "5"}} for node in spec.nodes}
+    cib = (CASES[0].with_name("fit") / "cib.xml").read_text()
+    assert "votes" not in " ".join(readiness.problems(spec, answers(spec, cib, seen)))
+
+
 def test_a_node_that_was_not_asked_is_told(example):
     assert readiness.problems(load(example("lab")), {})[0] == "ha-host1: does not respond"
 
