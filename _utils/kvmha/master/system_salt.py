@@ -136,7 +136,7 @@ class Master:
         """
         kwargs = options.pop("kwarg", {})
         if patience := options.pop("patience", 0):
-            options["gather_job_timeout"] = max(patience, self.opts["gather_job_timeout"])
+            options["gather_job_timeout"] = max(patience, self.opts.get("gather_job_timeout", 0))
         return signed_client.cmd(self.opts["conf_file"], minions, function, kwargs, **options)
 
     def sync(self, cluster: ClusterSpec, nodes: Collection[str]) -> None:
