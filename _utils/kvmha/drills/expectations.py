@@ -9,6 +9,7 @@ from kvmha.drills import invariants, quorum, timing
 from kvmha.drills.actions import CUTS, LOST, NOTHING, Action
 from kvmha.drills.outcome import (
     down_in,
+    is_forming,
     matching,
     mismatch,
     outcome_text,
@@ -71,7 +72,7 @@ class Expectations:
         places: dict[str, str],
     ) -> None:
         self.outcomes = outcomes
-        self.observations = self.matched = self.streak = 0
+        self.observations = self.matched = self.forming = self.streak = 0
         self.down: set[str] = set()
         self._setting, self._action, self._places = setting, action, places
         self._away: list[str] = []
@@ -92,6 +93,7 @@ class Expectations:
         down = self.down if self._action else None
         matches = matching(self.outcomes, snapshot, down)
         self.matched += bool(matches)
+        self.forming += is_forming(self.outcomes, snapshot)
         problems = [] if matches else [f"observed: {mismatch(snapshot, self.down)}"]
         problems += self._unserved(snapshot)
         self._away = [] if problems else self._not_back(snapshot)
@@ -107,14 +109,19 @@ class Expectations:
 
         Nodes that were fenced are waited for; that they stay off is no fault of the cluster's.
         A membership that is not transitive may never come to rest: then it suffices that an
-        outcome was seen, and nothing but the membership is amiss.
+        outcome was seen, or that corosync was between outcomes for most of the time, and that
+        nothing but the membership is amiss.
         """
         if not missing or self._away:
             return AS_PREDICTED, tuple(filter(None, (mismatch(snapshot, self.down), missing)))
-        restless = len(self.outcomes) > 1 and self.matched and not self._unserved(snapshot)
-        if restless and self._action and self._action.cuts:
-            message = f"the membership keeps re-forming: a predicted outcome in {self.matched} of"
-            return AS_PREDICTED, (f"{message} {self.observations} checks",)
+        is_partial_cut = len(self.outcomes) > 1 and self._action and self._action.cuts
+        is_restless = self.matched or 2 * self.forming > self.observations
+        if is_partial_cut and is_restless and not self._unserved(snapshot):
+            message = (
+                f"the membership keeps re-forming: of {self.observations} checks, {self.matched} "
+                f"showed a predicted outcome and {self.forming} a change from one to another"
+            )
+            return AS_PREDICTED, (message,)
         predicted = " or ".join(map(outcome_text, self.outcomes))
         return NOT_PREDICTED, (missing, f"predicted: {predicted}")
 

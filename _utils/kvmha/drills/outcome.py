@@ -18,15 +18,26 @@ def matching(
     answer tell it, each the same. A node that is to be fenced is not while others still call it
     unclean.
     """
-    observed = {(part.members, part.quorate) for part in snapshot.partitions}
     unclean = _unclean(snapshot)
     return [
         outcome
         for outcome in outcomes
-        if observed == _visible(outcome, snapshot)
+        if _observed(snapshot) == _visible(outcome, snapshot)
         and (down is None or set(outcome.fenced) == set(down))
         and not unclean & set(outcome.fenced)
     ]
+
+
+def is_forming(outcomes: Collection[Outcome], snapshot: Snapshot) -> bool:
+    """Tell whether corosync is between two of ``outcomes``: nodes disagree on their members.
+
+    A node reports its last membership until it has agreed on a new one. With a partial cut that
+    can take minutes, while another node already reports the next. Each report still has to be a
+    predicted partition, with the predicted quorum.
+    """
+    predicted = {part for outcome in outcomes for part in _visible(outcome, snapshot)}
+    members = [name for part in snapshot.partitions for name in part.members]
+    return len(set(members)) < len(members) and _observed(snapshot) <= predicted
 
 
 def down_in(snapshots: Sequence[Snapshot], names: Collection[str]) -> set[str]:
@@ -97,6 +108,10 @@ def mismatch(snapshot: Snapshot, down: Collection[str]) -> str:
     if unclean := _unclean(snapshot):
         text += f"; unclean: {', '.join(sorted(unclean))}"
     return text
+
+
+def _observed(snapshot: Snapshot) -> set[tuple[tuple[str, ...], bool]]:
+    return {(part.members, part.quorate) for part in snapshot.partitions}
 
 
 def _visible(outcome: Outcome, snapshot: Snapshot) -> set[tuple[tuple[str, ...], bool]]:

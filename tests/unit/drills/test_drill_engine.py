@@ -135,10 +135,44 @@ def test_membership_that_never_rests_is_judged_by_its_rules(spec):
         assert missing
     verdict, why = expected.verdict(missing, looks[-1])
     assert verdict == "as predicted"
-    assert why == ("the membership keeps re-forming: a predicted outcome in 10 of 20 checks",)
+    assert "of 20 checks, 10 showed a predicted outcome and 10 a change" in why[0]
     isolated = Expectations(setting, outcomes[:1], action, {})
     assert isolated.missing(looks, 999.0)
     assert isolated.verdict("x", looks[-1])[0] == "not predicted"
+
+
+@pytest.mark.parametrize(
+    ("looks", "verdict"),
+    [
+        # What corosync 3.1.7 reported for 30 to 110 s after a cut of 1 from 3; + is quorum.
+        (["123+ 123+ 3"] * 5, "as predicted"),
+        (["12+ 12+ 123+"] * 5, "as predicted"),
+        (["1 123+ 123+"] * 5, "as predicted"),
+        (["123+ 23+ 23+"] * 5, "as predicted"),
+        # What it must never report.
+        (["123+ 123+ 3+"] * 5, "not predicted"),
+        (["13+ 123+ 13+"] * 5, "not predicted"),
+        (["123+ 123+ 3"] + ["12 12 3"] * 4, "not predicted"),
+    ],
+)
+def test_node_may_report_its_last_membership_while_the_next_is_forming(looks, verdict, spec):
+    setting = Setting.from_drill(spec, scenarios.all_of(spec)["partition3"])
+    snapshots = [Cluster(NAMES, {"web1": None}).observe()]
+    action = actions.resolve(setting.drill.steps[1], spec, snapshots[0])
+    _, outcomes = actions.following(setting.rules, actions.Standing(), action)
+    expected = Expectations(setting, outcomes, action, {})
+    for look in looks:
+        nodes = tuple(
+            dataclasses.replace(
+                node,
+                members=tuple(f"ha-host{number}" for number in view.rstrip("+")),
+                quorate=view.endswith("+"),
+            )
+            for node, view in zip(snapshots[0].nodes, look.split(), strict=True)
+        )
+        snapshots.append(dataclasses.replace(snapshots[0], nodes=nodes))
+        missing = expected.missing(snapshots, setting.timing.settle)
+    assert expected.verdict(missing, snapshots[-1])[0] == verdict
 
 
 def test_what_cannot_be_seen_counts_as_running(spec):
