@@ -58,12 +58,9 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
     arguments |= {"disk": disk, "filesystem": filesystem, "mount": mount}
     for key, value in {"minions": minions, "links": links, "sbd": sbd}.items():
         arguments[key] = value if isinstance(value, str) else ",".join(value)
-    try:
-        answer = answer_of(
-            __opts__, system_init.create, needs_document=False, arguments=arguments, test=test
-        )
-    except (KeyboardInterrupt, SystemExit):  # Ctrl-C: Salt would print a traceback
-        answer = {"problems": ["Cancelled."]}
+    answer = answer_of(
+        __opts__, system_init.create, needs_document=False, arguments=arguments, test=test
+    )
     status = ended(__context__, "problems" not in answer)
     if "written" not in answer or not is_for_people(__opts__, "init"):
         return status | answer

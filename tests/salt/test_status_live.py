@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import json
+import signal
+import subprocess
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 import pytest
+from salt.utils.event import get_master_event
 
 from kvmha.master.system_salt import Master
 from kvmha.pillar import load
@@ -56,6 +59,21 @@ def test_a_job_waits_for_a_minion_that_is_late_but_within_its_deadline(salt, exa
             answers = pool.submit(cmd, ["ha-host2"], "test.ping", timeout=1)
             assert wait([answers], master.opts["gather_job_timeout"] + 8).not_done
         assert answers.result()["ha-host2"]["ret"] is True
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_is_a_failure_without_a_traceback(salt, number):
+    argv, opts = salt.argv("salt-run", "kvmha.status", "silent=150"), salt.master.config
+    with (
+        salt.frozen("ha-host2"),
+        get_master_event(opts, opts["sock_dir"]) as events,
+        subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as run,
+    ):
+        assert events.get_event(120, r"salt/job/\w+/new", match_type="regex")
+        run.send_signal(number)
+        shown = run.communicate(timeout=120)[0]
+    assert f"interrupted by {number.name}" in shown and "Traceback" not in shown, shown
+    assert run.returncode == 1
 
 
 def test_nobody_can_explain_where_nothing_runs(salt):

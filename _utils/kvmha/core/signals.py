@@ -38,3 +38,31 @@ def once(on_message: Callable[[str], None]) -> Iterator[None]:
     finally:
         for signum, handler in before.items():
             signal.signal(signum, handler)
+
+
+@contextmanager
+def noted() -> Iterator[list[str]]:
+    """Yield a list that receives the names of the signals that ask to end during the block.
+
+    The process's own handlers still run, and what they raise ends only the block. On its way
+    through Salt's event loop that exception can become another, so only the list is reliable.
+    """
+    received: list[str] = []
+    is_main = threading.current_thread() is threading.main_thread()
+    handlers: dict[int, Any] = {signum: signal.getsignal(signum) for signum in _ENDING if is_main}
+    before = {signum: handler for signum, handler in handlers.items() if callable(handler)}
+
+    def note(number: int, frame: FrameType | None) -> None:
+        received.append(signal.Signals(number).name)
+        before[number](number, frame)
+
+    for signum in before:
+        signal.signal(signum, note)
+    try:
+        yield received
+    except BaseException:
+        if not received:
+            raise
+    finally:
+        for signum, handler in before.items():
+            signal.signal(signum, handler)

@@ -12,6 +12,7 @@ from typing import Any, ParamSpec, TypeVar
 import lxml  # noqa: F401 - all modules import this file: without lxml none is loaded
 
 import kvmha
+from kvmha.core import signals
 from kvmha.core.cost import meter
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system
 from kvmha.core.plan import Allowance, Disruption, Plan
@@ -76,17 +77,26 @@ def _uncluttered(answer: Any) -> Any:
 def typed(function: Callable[P, R]) -> Callable[..., Any]:
     """Give a function of a runner arguments of the types that it names; answer where one cannot be.
 
-    ``salt-run`` shows an error of a runner with all lines of code that led to it.
+    Answer also when a signal ends it. ``salt-run`` would show either with all lines of code that
+    led to it.
     """
     signature = inspect.signature(function)
+
+    def failed(problem: str) -> dict[str, Any]:
+        return ended(function.__globals__["__context__"], False) | {"problems": [problem]}
 
     @functools.wraps(function)
     def call(*args: Any, **kwargs: Any) -> Any:
         try:
             given = by_name(signature, args, kwargs)
         except KvmhaError as error:
-            return ended(function.__globals__["__context__"], False) | {"problems": [str(error)]}
-        answer = function(**given)  # type: ignore[call-arg]
+            return failed(str(error))
+        answer: Any = {"retcode": 1}
+        with signals.noted() as received:
+            answer = function(**given)  # type: ignore[call-arg]
+        if received and isinstance(answer, dict) and answer.get("retcode"):
+            hint = "repeat the command to do what is left"
+            return failed(f"interrupted by {received[0]} (hint: {hint})")
         opts = function.__globals__.get("__opts__", {})
         return _uncluttered(answer) if is_for_people(opts, function.__name__) else answer
 
