@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
@@ -144,11 +144,19 @@ def _outlooks(status: Status) -> dict[str, tuple[str, str]]:
 def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Problem]:
     """Yield the guests whose heartbeat did not go on between two looks."""
     for vm in spec.vms:
-        last, beat = before.heartbeat(vm.name) or 0, now.heartbeat(vm.name)
-        if (beat is None or beat <= last) and not now.is_stopped(f"vm-{vm.name}"):
+        if now.is_stopped(f"vm-{vm.name}"):
+            continue
+        last, beat, hosts = before.heartbeat(vm.name), now.heartbeat(vm.name), now.hosts(vm.name)
+        unread = _unread(before, hosts) if last is None else ""
+        if unread or beat is None or beat <= (last or 0):
             value = "none" if beat is None else beat
             text = f"the heartbeat is not advancing (last value: {value})"
-            for host in now.hosts(vm.name):
-                if reason := now.node(host).errors.get("heartbeats"):
-                    text = f"the heartbeat cannot be read on {host}: {reason}"
-            yield Problem(vm.name, text, code="NO_HEARTBEAT")
+            yield Problem(vm.name, _unread(now, hosts) or unread or text, code="NO_HEARTBEAT")
+
+
+def _unread(snapshot: Snapshot, hosts: Iterable[str]) -> str:
+    """Return why one of ``hosts`` could not read heartbeats; nothing if all could."""
+    for node in map(snapshot.node, hosts):
+        if reason := node.errors.get("heartbeats") if node.answered else "no response":
+            return f"the heartbeat cannot be read on {node.name}: {reason}"
+    return ""

@@ -186,6 +186,14 @@ def test_a_heartbeat_that_cannot_be_read_is_not_blamed_on_the_guest(spec):
     assert problem.message == "the heartbeat cannot be read on ha-host1: no response"
 
 
+@pytest.mark.parametrize("first", [{}, {"ha-host1": {"errors": {"heartbeats": "no response"}}}])
+def test_one_value_does_not_show_that_a_heartbeat_advances(spec, first):
+    second = {"ha-host1": {"domains": {"web1": "running"}, "heartbeats": {"web1": 5}}}
+    looks = [system_gather.snapshot(spec, answers, 0.0) for answers in (first, second)]
+    (problem,) = problems_vms.standing(spec, *looks)
+    assert problem.message == "the heartbeat cannot be read on ha-host1: no response"
+
+
 def test_vm_that_moves_live_does_not_run_twice(spec, healthy):
     healthy["ha-host2"]["domains"] = {"web1": "paused"}
     assert lines(spec, healthy, "vms") == []
