@@ -154,6 +154,15 @@ def test_troubles_and_failures_are_told_by_their_resource():
     assert any("web1" in line and "does not answer" in line for line in status["failures"])
 
 
+def test_the_reason_of_a_failure_is_plain_text(tmp_path):
+    original = Path(__file__).parents[1] / "cases/explain/failed_too_often/cib.xml"
+    cib = tmp_path / "cib.xml"
+    cib.write_text(original.read_text().replace("the guest does", "'web1' &amp; co do"))
+    argv = ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"]
+    parsed = crm_mon.parse(Runner().run(argv, env={"CIB_file": str(cib)}).stdout)
+    assert "'web1' & co do not answer" in [item["exitreason"] for item in parsed["failures"]]
+
+
 def _processes_of(node: Inside, *names: str) -> list[int]:
     """Return the node's own processes by name: never those of another cluster on this machine."""
     space = Path(f"/proc/{node.pid}/ns/pid").readlink()

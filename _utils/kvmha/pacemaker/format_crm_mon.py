@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import Any
+from xml.sax.saxutils import unescape
 
 from kvmha.core import xml_text
 from kvmha.pacemaker.cib.read import number
@@ -23,6 +24,7 @@ NOT_RUNNING: dict[str, Any] = {
 
 _NODE_FLAGS = ("online", "standby", "maintenance", "unclean", "pending")
 _RESOURCE_FLAGS = ("active", "failed", "managed", "blocked", "orphaned")
+_QUOTES = {"&apos;": "'", "&quot;": '"'}
 RUNS = ("Started", "Promoted", "Unpromoted", "Master", "Slave")
 
 
@@ -81,7 +83,8 @@ def _failure(
 ) -> dict[str, Any]:
     name, node = resource_of(item.get("op_key") or ""), item.get("node")
     recovered = _runs_well(name, node, resources, is_given_up=node in given_up.get(name, ()))
-    return {**item.attrib, "resource": name, "recovered": recovered}
+    reason = unescape(item.get("exitreason", ""), _QUOTES)  # crm_mon 2.1.5 escapes it twice
+    return {**item.attrib, "exitreason": reason, "resource": name, "recovered": recovered}
 
 
 def _runs_well(
