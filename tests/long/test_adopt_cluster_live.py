@@ -92,16 +92,26 @@ def install(story: Story, tool: str, folder) -> None:
         list(pool.map(lambda node: node.run(script, text=packed, timeout=900), story.nodes))
 
 
-@pytest.fixture(params=list(BUILT))
-def story(request, tmp_path):
+@pytest.fixture(scope="module", params=list(BUILT))
+def story(request, tmp_path_factory):
     if given := os.environ.get("KVMHA_LAB"):
         yield Story(Lab(given))
         return
     with Lab("adopt").up(nodes=1 if request.param == "crmsh" else 2, salt="3008") as lab:
-        install(Story(lab), request.param, tmp_path)
+        install(Story(lab), request.param, tmp_path_factory.mktemp("packages"))
         for node, command in BUILT[request.param]:
             lab.nodes[node].run(command, timeout=600)
         yield Story(lab)
+
+
+def test_the_preview_warns_of_a_failed_resource(story):
+    node = story.nodes[0]
+    names = ",".join(node.run("crm_node --partition").stdout.split())
+    primitive = '<primitive id="broken" class="ocf" provider="heartbeat" type="IPaddr2"/>'
+    node.run(f"cibadmin --create --scope resources --xml-text '{primitive}'; crm_resource --wait")
+    shown = run(story, f"adopt {names} test=True")
+    node.run("crm_resource --delete -r broken -t primitive; crm_resource --cleanup")
+    assert "warning: resource broken has failed" in shown
 
 
 def test_its_pillar_plans_to_nothing_and_its_advice_can_be_followed(story):
@@ -112,7 +122,11 @@ def test_its_pillar_plans_to_nothing_and_its_advice_can_be_followed(story):
     has_vm = bool(story.host_of("mail"))
     assert has_vm == story.succeeds("ha-host1", "command -v pcs")
     names = story.nodes[0].run("crm_node --partition").stdout.split()
-    run(story, f"adopt {','.join(names)} confirm=old path={path}")
+    adopt = f"adopt {','.join(names)} confirm=old"
+    assert "Salt does not look for pillars" in run(
+        story, f"{adopt} path={story.lab.paths.salt}/elsewhere.sls"
+    )
+    run(story, f"{adopt} path={path}")
     assert "hunter2" not in path.read_text()
     assert "Nothing to change" in run(story, "plan")
     run(story, "status")

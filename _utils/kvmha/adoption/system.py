@@ -31,7 +31,8 @@ def read(runner: Runner, sbd_config: str) -> dict[str, Any]:
     """Return this node's ``name`` and the parts of a pillar; of its ``key`` only a fingerprint.
 
     ``names`` are the nodes' by their ids, ``addresses`` those of the links by what corosync.conf
-    calls them, ``defaults`` what corosync takes where that file is silent.
+    calls them, ``defaults`` what corosync takes where that file is silent. ``failed`` are the
+    resources that have failed and not recovered.
     """
     text = pacemaker.query(runner)
     if text is None:
@@ -40,7 +41,7 @@ def read(runner: Runner, sbd_config: str) -> dict[str, Any]:
     rings = [
         v for node in conf.get("nodelist", ()) for k, v in node.items() if k.startswith("ring")
     ]
-    has_key = corosync.AUTHKEY.exists()
+    has_key, failures = corosync.AUTHKEY.exists(), pacemaker.status(runner)["failures"]
     return {
         "name": socket.gethostname(),
         "names": {node.get("id"): node.get("uname") for node in root.iterfind("*/nodes/node")},
@@ -50,6 +51,7 @@ def read(runner: Runner, sbd_config: str) -> dict[str, Any]:
         "key": node_key.fingerprint(corosync.AUTHKEY.read_bytes()) if has_key else "",
         "sbd": _sbd(sbd_config) if sbd.runs(runner) else {},
         "cib": cib_codec.export(_lasting(root), {}),
+        "failed": sorted({item["resource"] for item in failures if not item["recovered"]}),
     }
 
 

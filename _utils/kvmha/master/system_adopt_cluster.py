@@ -32,7 +32,10 @@ def apply(
             "no minions specified", hint="salt-run kvmha.adopt ha-host1,ha-host2 test=True"
         )
     master.sync_minions(list(minions))
-    pillar = _document(_ask(master, minions, "kvmha_adopt.cluster"))
+    pillar, failed = _document(_ask(master, minions, "kvmha_adopt.cluster"))
+    for resource in failed:
+        hint = "see crm_mon --one-shot on a node; a deployment fails until this is fixed"
+        master.progress(printable.line(f"warning: resource {resource} has failed (hint: {hint})"))
     faults = list(adoption.without_faults(pillar, _problems(pillar)))
     if left := _problems(pillar):
         refuse(["fix this with the cluster's current tools first:", *map(str, left)])
@@ -69,9 +72,11 @@ def _ask(master: Master, minions: Sequence[str], function: str, **kwargs: Any) -
     return returned
 
 
-def _document(found: dict[str, Any]) -> dict[str, Any]:
+def _document(found: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
+    """Return the pillar, and the resources that have failed."""
     try:
-        return adoption.document(found)
+        failed = {str(name) for own in found.values() for name in own["failed"]}
+        return adoption.document(found), sorted(failed)
     except (AttributeError, LookupError, TypeError, ValueError) as error:
         raise KvmhaError(f"invalid response from the nodes: {error!r}") from None
 
