@@ -42,6 +42,19 @@ def test_lost_files_and_a_changed_resource_come_back(story):
     assert not story.traces_of_the_authkey()
 
 
+def test_a_restore_does_not_prune_the_backup_that_it_restores(story):
+    with edited(story) as pillar:
+        pillar["backups"] = 10
+    names = []
+    for number in range(11, 21):
+        names.append(backup(story))
+        story.nodes[0].run(f"crm_resource -r vm-db1 --meta -p migration-threshold -v {number}")
+    run(story, f"restore {names[0]} only=cib/vm-db1 {confirm(story)}")
+    assert names[0] in run(story, "backups")
+    with edited(story) as pillar:
+        del pillar["backups"]
+
+
 def test_drift_is_named_with_its_author_and_stays_until_a_deployment(story):
     assert "No drift" in run(story, "drift")
     story.nodes[1].run(

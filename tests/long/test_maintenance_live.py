@@ -18,6 +18,17 @@ def story(tmp_path_factory) -> Iterator[Story]:
         yield cluster
 
 
+def test_no_job_trusts_votes_that_are_not_deployed(story: Story) -> None:
+    story.nodes[0].run(OFFER.format(script="true"))
+    with edited(story) as document:
+        document["corosync"]["quorum"] = {"auto_tie_breaker": True}
+    for job in ("maintenance ha-host1", "patch", "stop"):
+        assert "the pillar is ahead of the cluster" in run(story, f"{job} test=True", 1)
+    with edited(story) as document:
+        del document["corosync"]["quorum"]
+    story.nodes[0].run("rm /etc/apt/sources.list.d/updates.list")
+
+
 def test_a_host_is_switched_off_and_gets_what_was_deployed_meanwhile(story: Story) -> None:
     host, other, before = story.host_of("db1"), story.host_of("web1"), starts(story, "db1")
     assert "allow='{resource_restart: [web1]}'" in run(story, f"maintenance {other} test=True", 1)
