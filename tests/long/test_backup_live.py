@@ -67,7 +67,7 @@ def test_drift_is_named_with_its_author_and_stays_until_a_deployment(story):
     text = run(story, "drift", 1)
     for expected in ("root with crm_attribute on ha-host2", "expected_votes: 5 -> 3", "12000 -> "):
         assert expected in text
-    assert "a write to /etc/hosts" in text
+    assert "someone who wrote /etc/hosts" in text
     metrics = story.lab.master.run("salt ha-host2 kvmha_metrics.show").stdout
     assert 'part="running"} 2' in metrics
     with undisturbed(story, "web1", "db1"):

@@ -32,5 +32,5 @@ def history(here: Here, addresses: Collection[str]) -> dict[str, tuple[float, st
     for address in addresses:
         for path in (path for prefix, path in paths.items() if address.startswith(prefix)):
             with suppress(OSError):
-                known[address] = (path.stat().st_ctime, f"a write to {path}")
+                known[address] = (path.stat().st_ctime, f"someone who wrote {path}")
     return known

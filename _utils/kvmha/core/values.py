@@ -143,7 +143,9 @@ def size(count: int) -> str:
 
 
 def rounded_size(count: int) -> str:
-    """Return bytes as people speak of what there is: ``15.6GiB``, ``700MiB``."""
+    """Return bytes as people speak of what there is: ``15.6GiB``, ``700MiB``, ``21KiB``."""
+    if count < MIB:
+        return f"{-(-count // 1024)}KiB"
     return f"{count / 1024**3:.1f}GiB" if count >= 1024**3 else f"{count // MIB}MiB"
 
 

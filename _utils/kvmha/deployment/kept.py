@@ -10,7 +10,8 @@ _DELETE = "add them to the pillar, or set unmanaged: remove to delete everything
 _KINDS = (
     (r"cib:primitive/vm-([^/@]+)", "VMs", "to remove one: vms: [{{name: {name}, memory: 1GiB,"
      " state: absent}}]"),
-    (r"folder:(.+)", "folders without a VM", "salt-run kvmha.delete_disks NAME test=True"),
+    (r"folder:(.+)", "folders without a VM", "a VM of the same name reuses the disks; to delete"
+     " them: salt-run kvmha.delete_disks {last} test=True"),
     (r"cib:(?:primitive|group|clone|master|bundle)/([^/@]+)", "resources", _DELETE),
     (r"cib:constraint/([^/@]+)", "constraints", _DELETE),
     (r"cib:(.+)", "Pacemaker settings", _DELETE),
@@ -37,4 +38,5 @@ def lines(addresses: Iterable[str]) -> list[str]:
 def _line(number: int, names: list[str]) -> str:
     _, kind, hint = _KINDS[number]
     more = f" and {len(names) - _MOST} more" if len(names) > _MOST else ""
-    return f"{kind}: {', '.join(names[:_MOST])}{more} (hint: {hint.format(name=names[0])})"
+    hint = hint.format(name=names[0], last=names[0].rpartition("/")[2])
+    return f"{kind}: {', '.join(names[:_MOST])}{more} (hint: {hint})"

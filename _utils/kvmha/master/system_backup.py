@@ -69,15 +69,18 @@ def _part(
 def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:
     """Take a backup; return its name as ``backup``, and as ``problems`` what it lacks.
 
-    There is none of hosts that never were a cluster. With ``prune``, the oldest make room.
+    A ``note`` says if that is an earlier one. There is none of hosts that never were a cluster.
+    With ``prune``, the oldest make room.
     """
     store = store_of(master)
     objects, gaps = collect(master, store.keys)
     if "cib" not in objects:
         return {"backup": "", "problems": gaps}
     reason += "; incomplete" * bool(gaps)
+    earlier = store.names()
     name = store.add(objects, reason, master.cluster(None)[1].backups if prune else None)
-    return {"backup": name, "problems": gaps}
+    note = "nothing has changed since this backup, so no new one was stored" * (name in earlier)
+    return {"backup": name, "note": note, "problems": gaps}
 
 
 def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
