@@ -274,8 +274,12 @@ def leave_plan(cluster: str) -> dict[str, Any]:
 
 
 @user_errors
-def leave_apply(cluster: str, expect: str | None = None) -> dict[str, Any]:
+def leave_apply(
+    cluster: str, expect: str | None = None, migration_user: str = ""
+) -> dict[str, Any]:
     """Apply ``leave_plan``. Refused while resources are active on this node.
+
+    :param str migration_user: The pillar's ``libvirt.migration.user``. Default: root.
 
     CLI Example:
 
@@ -284,7 +288,9 @@ def leave_apply(cluster: str, expect: str | None = None) -> dict[str, Any]:
         salt ha-host1 kvmha_maintenance.leave_apply alpha expect=0123456789abcdef
     """
     plan = removal.plan_leave(cluster, platform.node())
-    return plan.carry_out(expect, lambda: removal.leave(Runner(), plan.base)).to_dict()
+    return plan.carry_out(
+        expect, lambda: removal.leave(Runner(), plan.base, migration_user)
+    ).to_dict()
 
 
 @user_errors
@@ -312,7 +318,8 @@ def forget_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
     """
     cluster, runner = load_own(__pillar__, spec), Runner()
     plan = removal.plan_forget(runner, cluster)
-    return plan.carry_out(expect, lambda: removal.forget(runner, cluster)).to_dict()
+    plan.carry_out(expect, lambda: removal.forget(runner, cluster))
+    return removal.as_done(runner, plan).to_dict()
 
 
 def _name(spec: dict[str, Any] | None) -> str:

@@ -66,8 +66,11 @@ def test_pacemaker_and_sbd_forget_it_while_they_run(node, example, tmp_path):
         )
         node.run(["tee", "/etc/corosync/corosync.conf"], stdin=cluster_of_one.CONF)
         node.run(corosync.RELOAD)
+        todo = removal.plan_forget(node, spec)
         removal.forget(node, spec)
         is_kept = "ha-host4" in node.run(["crm_node", "--list"]).stdout
+        done = removal.as_done(node, todo).text()
+        assert ("SBD slot of it stays" in done, "slot[ha-host4]" in done) == (is_kept, not is_kept)
         assert not is_kept or "ha-host4" in sbd.read_header(device)[1]
         sbd.free_slot(device, "ha-host4")
         assert node.run(["sbd", "-d", device, "list"]).stdout.split() == ["1", "ha-host1", "clear"]

@@ -12,6 +12,8 @@ from kvmha.health.failover_result import FailoverResult
 from kvmha.salt_adapter.format_results import function_of, is_skipped
 
 _MOST_CHANGES = 12
+# States of nodes whose notes say what a change has cost, or has left behind.
+_NOTING = ("libvirt_disk.", "kvmha_maintenance.nodes_forgotten", "pacemaker.vm_absent")
 
 
 def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
@@ -20,7 +22,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
     Keys: ``result``, ``seconds``, ``stages`` ([{name, seconds}] in order), ``changes``
     (how many), ``changed`` ([lines], as in the plan: with old and new values and what they cost;
     what is the same on several nodes is one), ``pending`` ([VMs] that take a change when they next
-    start), ``notes`` ([lines] of the master's own states), ``kept`` ([lines] of what is not in the
+    start), ``notes`` ([lines] on pauses and leftovers), ``kept`` ([lines] of what is not in the
     pillar), ``failover`` (None, or seconds, detection, fencing, start, fenced, host), ``vms`` (a
     sentence) and ``failures`` ([lines]). Texts of nodes are ``printable``. ``results`` that are a
     list are Salt's own words for what it could not compile.
@@ -93,12 +95,12 @@ def _pending(plans: list[Plan]) -> list[str]:
 
 
 def _notes(state: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the notes of the master's states, and what nodes have measured of guests' pauses."""
+    """Yield the notes of the master's states, and those of the nodes' states in _NOTING."""
     yield from state.get("plan", {}).get("notes", ())
     changes = state.get("changes") or {}
     for results in changes["ret"].values() if changes.get("out") == "highstate" else ():
         for tag, result in results.items() if isinstance(results, Mapping) else ():
-            if tag.startswith("libvirt_disk_") and result.get("plan"):
+            if function_of(tag).startswith(_NOTING) and result.get("plan"):
                 yield from (printable.line(str(note)) for note in result["plan"]["notes"])
 
 

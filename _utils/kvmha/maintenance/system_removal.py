@@ -21,6 +21,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.address import address
 from kvmha.schema.cluster import ClusterSpec
+from kvmha.vms.libvirt import desired_migration as migration_access
+from kvmha.vms.libvirt.system_openssh import Ssh
 
 NODE = "cib:node/"
 _UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", "o2cb", METRICS)
@@ -39,14 +41,14 @@ def plan_leave(cluster: str, name: str) -> Plan:
     conf = corosync_conf.parse(files.read(corosync.CONF) or "")
     if conf.section("totem").get("cluster_name") != cluster:
         return Plan(base=name)
-    text = "disable its cluster services, delete corosync.conf, the authkey and the CIB"
+    text = "disable its cluster services, delete corosync.conf, its keys and the CIB"
     change = Change(
         Action.RUN, f"cluster:{name}.leave", None, text, Disruption.CLUSTER_STOP, (name,)
     )
     return Plan((change,), name)
 
 
-def leave(runner: Runner, name: str) -> None:
+def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     """Stop the cluster here for good. corosync.conf goes last: by it the next run continues."""
     _keep_quorum(runner, name)
     cluster_services.stop(runner, name)
@@ -54,10 +56,21 @@ def leave(runner: Runner, name: str) -> None:
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
     runner.run(["systemctl", "stop", "o2cb", METRICS], ok=None)
+    _end_trust(runner, migration_user)
     copies = [path for folder in _COPIES for path in Path(folder).glob("*") if path.is_file()]
     for path in (*copies, corosync.AUTHKEY, corosync.CONF):
         files.remove(path)
     runner.run(["sync", "--file-system", str(corosync.CONF.parent)])
+
+
+def _end_trust(runner: Runner, user: str) -> None:
+    """Delete the migration keys: with them, the nodes that stay would control this libvirt."""
+    try:
+        ssh = Ssh(runner, user)
+    except KvmhaError:  # the pillar got this user after the host's last deployment
+        ssh = Ssh(runner)
+    nobody, observed = migration_access.DesiredTrust(), ssh.observe()
+    ssh.apply(nobody, observed, migration_access.plan(nobody, observed))
 
 
 def _keep_quorum(runner: Runner, name: str) -> None:
@@ -114,6 +127,19 @@ def forget(runner: Runner, spec: ClusterSpec) -> None:
             for disk in _slots_of(spec, name):
                 sbd.free_slot(disk, name)
     eventually(lambda: plan_forget(runner, spec).text(), timeout=30)
+
+
+def as_done(runner: Runner, todo: Plan) -> Plan:
+    """Return ``todo`` as ``forget`` has carried it out: a slot that stays is a note."""
+    removed = (c.address.removeprefix(NODE) for c in todo.changes if c.address.startswith(NODE))
+    kept = [name for name in removed if _is_remembered(runner, name)]
+    slots = tuple(f":slot[{name}]" for name in kept)
+    notes = [
+        f"Pacemaker still lists {name} as lost, so any SBD slot of it stays (hint: "
+        "docs/how-to/nodes.md#limits-of-node-removal)"
+        for name in kept
+    ]
+    return Plan(tuple(c for c in todo.changes if not c.address.endswith(slots))).noted(*notes)
 
 
 def _is_remembered(runner: Runner, name: str) -> bool:

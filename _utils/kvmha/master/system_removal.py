@@ -74,7 +74,8 @@ def apply(
         if not leave:
             continue
         master.progress(f"removal: {leave.base} leaves the cluster")
-        answer = _call(job, [minion], "leave_apply", expect=leave.digest)[minion]
+        options = {"expect": leave.digest, "migration_user": cluster.libvirt.migration.user}
+        answer = _call(job, [minion], "leave_apply", **options)[minion]
         if not answer or "error" in answer:
             raise KvmhaError(f"{leave.base}: {answer['error'] if answer else 'no response'}")
 
@@ -132,10 +133,11 @@ def _plan(job: Job, removal: _Removal) -> Plan:
         for name, number in new.items()
     ]
     notes = [
-        f"{name} cannot be reached and keeps the cluster's key: disconnect it from the SAN, and "
-        "wipe it"
+        f"after the removal, revoke the access of {name} to the SAN, and delete its Salt key"
+        if name in reached
+        else f"{name} cannot be reached and keeps the cluster's key: disconnect it from the SAN, "
+        "and wipe it"
         for name in new
-        if name not in reached
     ]
     text = "leaves without being fenced: the cluster stops on this host only"
     impact = (*removal.standby.impact, *(f"{name} {text}" for name in removal.running))
