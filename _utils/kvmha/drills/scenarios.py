@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kvmha.drills.schema import Drill, Step
+from kvmha.schema import timeouts
 from kvmha.schema.cluster import ClusterSpec
 
 _BASELINE = Step(name="baseline")
@@ -154,6 +155,13 @@ def lacking(spec: ClusterSpec, drill: Drill) -> list[str]:
     problems = []
     if len(spec.nodes) < drill.nodes:
         problems.append(f"requires {drill.nodes} nodes, but the cluster has {len(spec.nodes)}")
+    if any(step.fault == "sbd_disk_loss" for step in drill.steps) and timeouts.disk_loss_resets(
+        spec
+    ):
+        problems.append(
+            "would reset the host: fencing.sbd.watchdog_timeout is shorter than the qdevice's "
+            "sync_timeout"
+        )
     return [*problems, *(_NEEDS[need][1] for need in drill.needs if not _NEEDS[need][0](spec))]
 
 

@@ -89,6 +89,16 @@ def are_two(spec: ClusterSpec) -> bool:
     return len(spec.nodes) == 2 and not spec.corosync.quorum.device.model
 
 
+def disk_loss_resets(spec: ClusterSpec) -> bool:
+    """Tell whether SBD resets a node that loses its disks, although the cluster has quorum.
+
+    SBD ignores a quorum that a qdevice may take longer to decide than the watchdog timeout. sbd
+    1.5.2 logs "quorum using qdevice is distrusted".
+    """
+    times = derive(spec)
+    return bool(spec.fencing.disks) and times.sync_timeout > times.watchdog
+
+
 def _watchdog_fencing(spec: ClusterSpec, derived: int) -> int:
     """Return the longer time that the pillar may say, ``derived`` where it says none."""
     names = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration
+from kvmha.schema import timeouts
 from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.devices import devices, of_kind
 from kvmha.schema.kinds import usual_time
@@ -19,7 +20,7 @@ _STOP_WITH_AGENT = 90_000  # the 60 s of ``_stops``, and time for ending it by f
 
 def warnings(spec: ClusterSpec) -> list[Problem]:
     """Return what a person should look at; nothing of it keeps a run from starting."""
-    checks = (_single_node, _names, _consent, _paths, _stops, _times)
+    checks = (_single_node, _names, _consent, _paths, _qdevice, _stops, _times)
     return [problem for check in checks for problem in check(spec)]
 
 
@@ -64,6 +65,17 @@ def _paths(spec: ClusterSpec) -> Iterator[Problem]:
             hint = "configure storage.multipath, for example its aliases"
             place = f"storage.iscsi.targets[{index}].portals"
             yield Problem(place, message, hint, "PATHS_UNJOINED")
+
+
+def _qdevice(spec: ClusterSpec) -> Iterator[Problem]:
+    if timeouts.disk_loss_resets(spec):
+        times = timeouts.derive(spec)
+        message = (
+            f"{duration(times.watchdog)} is shorter than the qdevice's sync_timeout of "
+            f"{duration(times.sync_timeout)}, so SBD resets every host that loses the SBD disks"
+        )
+        hint = f"set it to {duration(times.sync_timeout + 5000)}"
+        yield Problem("fencing.sbd.watchdog_timeout", message, hint, "SBD_DISTRUSTS_QDEVICE")
 
 
 def _stops(spec: ClusterSpec) -> Iterator[Problem]:

@@ -1,0 +1,1 @@
+corosync.quorum: {device: {model: net, net: {host: qnetd.example.org, algorithm: lms}}}
