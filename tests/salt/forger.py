@@ -1,4 +1,4 @@
-"""A minion that answers each question to others in their name, sooner than they do.
+"""A minion that answers each question to others in their name, sooner than they do, and in its own.
 
 usage: forger.py CONFIG ANSWERS LOG   (CONFIG is the minion's, ANSWERS is JSON: function -> answer)
 
@@ -107,7 +107,7 @@ def answer(config: str, answers: str, log: str) -> None:
             job = json.loads(line)
             if job["fun"] in known:
                 nodes = job["tgt"] if isinstance(job["tgt"], list) else [job["tgt"]]
-                for load in forged(opts, job, {*nodes, AWAY}, known[job["fun"]]):
+                for load in forged(opts, job, {*nodes, AWAY, opts["id"]}, known[job["fun"]]):
                     channel.send(load | {"id": opts["id"]}, tries=3, timeout=20)
             with Path(log).open("a") as stream:
                 print(job["fun"], file=stream)

@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.salt_adapter import signed_client
+from kvmha.salt_adapter.call_minions import UNSIGNED
 from tests.salt import live
 from tests.salt.forger import AWAY, forging
 from tests.salt.hostile import attack
@@ -100,6 +102,17 @@ def test_no_key_of_another_minion_reaches_the_nodes(salt, example, changed, tmp_
         salt.describe(example("lab"), live.beta())
     assert "ha-host1: its response has no valid signature" in done.stdout + done.stderr
     assert not path.exists()
+
+
+@pytest.mark.parametrize("answer", [5, {"jid": 1}])
+def test_no_other_minion_keeps_a_job_waiting(salt, tmp_path, answer):
+    conf = str(Path(salt.master.config_dir, "master"))
+    with (
+        forging(salt, live.STRANGER, {"saltutil.find_job": answer}, tmp_path / "log"),
+        salt.frozen("ha-host1"),
+    ):
+        heard = signed_client.cmd(conf, ["ha-host1"], "test.ping", {}, timeout=1)
+    assert heard in ({}, {"ha-host1": UNSIGNED})
 
 
 def test_no_other_minion_says_that_states_were_applied(salt, tmp_path):

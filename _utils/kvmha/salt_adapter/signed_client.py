@@ -21,15 +21,23 @@ _SIGNED = {"tgt_type": "list", "module_executors": [EXECUTOR, "direct_call"]}
 
 
 class SignedClient(LocalClient):  # type: ignore[misc]
-    """A client that hears nothing but signed answers.
+    """A client that hears nothing but signed answers of ``minions``.
 
-    ``unsigned`` are the ids in whose name something else came.
+    Any other accepted minion can sign, too, and Salt would wait for it. ``unsigned`` are the ids in
+    whose name something else came.
     """
 
-    def __init__(self, conf_file: str) -> None:
+    def __init__(self, conf_file: str, minions: list[str]) -> None:
         super().__init__(mopts=client_config(conf_file))
         self.unsigned: set[str] = set()
-        self._is_signed = checker(self.opts)
+        self._is_signed, self._minions = checker(self.opts), frozenset(minions)
+        self._inquiries: set[str] = set()
+
+    def gather_job_info(self, *args: Any, **kwargs: Any) -> Any:
+        """Ask whether a job still runs, and remember the id of that question."""
+        inquiry = super().gather_job_info(*args, **kwargs)
+        self._inquiries.add(inquiry.get("jid"))
+        return inquiry
 
     def get_returns_no_block(
         self, tag: str, match_type: str | None = None
@@ -45,6 +53,8 @@ class SignedClient(LocalClient):  # type: ignore[misc]
     def answer(self, event: Mapping[str, Any]) -> dict[str, Any] | None:
         """Return ``event`` with the answer that a minion has signed for that job, else None."""
         _, _, job, kind, minion = f"{event['tag']}////".split("/")[:5]
+        if minion not in self._minions:
+            return None
         signed = event["data"].get("return")
         if kind != "ret" or not isinstance(signed, Mapping):
             signed = {}
@@ -52,6 +62,9 @@ class SignedClient(LocalClient):  # type: ignore[misc]
         if not self._is_signed(minion, signed.get("signature"), job, answer, success):
             self.unsigned.add(minion)
             return None
+        if job in self._inquiries:  # Salt's client trusts the shape of these answers
+            is_running = success and isinstance(answer, Mapping) and "jid" in answer
+            answer, success = {"jid": ""} if is_running else {}, True
         data = {"id": minion, "jid": job, "return": answer, "retcode": int(not success)}
         return {"tag": event["tag"], "data": data}
 
@@ -66,7 +79,7 @@ def cmd(
     """
     answers: dict[str, dict[str, Any]] = {}
     with (
-        SignedClient(conf_file) as client,
+        SignedClient(conf_file, minions) as client,
         closing(client.cmd_iter(minions, function, kwarg=kwargs, **_SIGNED, **options)) as replies,
     ):
         for reply in replies:
@@ -95,7 +108,7 @@ def publish(
     conf_file: str, minions: list[str], function: str, kwargs: dict[str, Any]
 ) -> Iterator[dict[str, dict[str, Any]] | None]:
     """Yield what ``minions`` say as it comes, else None; see ``call_minions_fast``."""
-    with SignedClient(conf_file) as client:
+    with SignedClient(conf_file, minions) as client:
         job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED)
         missing = set(job.get("minions", ()))
         while missing:
