@@ -81,6 +81,13 @@ def test_the_same_is_kept_once_and_the_oldest_goes(store):
             store.find(date)
 
 
+@pytest.mark.parametrize("date", ["2999-24-12", "2999-02-30", "2999-01-01T25:00"])
+def test_an_impossible_date_selects_no_backup(store, date):
+    store.add({"cib": ""}, "first", None)
+    with pytest.raises(KvmhaError, match="is not a date"):
+        store.find(date)
+
+
 def test_a_damaged_backup_is_named_and_prevents_no_other(store):
     name = store.add({"cib": "a"}, "test", 10)
     (store.folder / f"{name}.json").write_text("{")

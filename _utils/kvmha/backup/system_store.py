@@ -9,6 +9,7 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
+from datetime import datetime
 from pathlib import Path
 
 from kvmha.backup.objects import Objects
@@ -44,7 +45,7 @@ class Store:
     def find(self, date: str) -> str:
         """Return the last backup up to ``date``: a day, a minute or a second."""
         date = date.replace(" ", "T")
-        if not _DATE.fullmatch(date):
+        if not _is_date(date):
             raise KvmhaError(
                 f"{date!r} is not a date such as 2026-12-24 or 2026-12-24T22:00", hint=_LIST
             )
@@ -94,3 +95,10 @@ def _time_of(name: str) -> int:
         return calendar.timegm(time.strptime(name, _NAME))
     except ValueError:
         return 0
+
+
+def _is_date(text: str) -> bool:
+    try:
+        return bool(_DATE.fullmatch(text) and datetime.fromisoformat(text.removesuffix("Z")))
+    except ValueError:
+        return False
