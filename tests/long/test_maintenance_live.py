@@ -92,6 +92,25 @@ def test_the_cluster_stops_and_starts_and_nobody_is_fenced(story: Story) -> None
     assert (starts(story, "db1") - 1, boots(story)) == (before, booted)
 
 
+def test_no_host_starts_with_a_key_that_the_others_do_not_use(story: Story) -> None:
+    host = story.host_of("db1")
+    node, command = (
+        story.lab.node(host),
+        f"maintenance {host} confirm={host} allow=resource_restart",
+    )
+    key = node.run("sha256sum /etc/corosync/authkey").stdout
+    run(story, "rotate_key confirm=alpha")
+    run(story, command)
+    node.run("sed -i s/^SBD_DELAY_START=.*/SBD_DELAY_START=1/ /etc/default/sbd")
+    assert "SBD_DELAY_START" in run(story, f"{command} end=True")
+    node.run("sha256sum --check", text=key)
+    story.lab.master.run("salt 'ha-host[12]' kvmha_cluster_wide.key write confirm=alpha")
+    for refused in ("status", command):
+        assert "the key rotation is unfinished" in run(story, refused, 1)
+    run(story, "rotate_key live=True confirm=alpha")
+    run(story, "status")
+
+
 def test_a_host_comes_back_when_another_has_died_and_quorum_is_lost(story: Story) -> None:
     run(story, "maintenance ha-host1 confirm=ha-host1 allow=resource_restart")
     story.lab.off("ha-host2")

@@ -13,6 +13,7 @@ from kvmha.pacemaker import desired as pacemaker
 from kvmha.salt_adapter.steps import DOMAIN, PACEMAKER, RESTART, Step
 from kvmha.schema.cluster import ClusterSpec
 
+KEY = "corosync:authkey"
 CLUSTER = "cluster"  # who has what is done once
 REFUSED, LATER, VM_BROKEN = "REFUSED", "LATER", "VM_BROKEN"  # see ``unplanned``
 
@@ -87,12 +88,20 @@ class ClusterPlan:
 
         That is nothing if the others lack all the same changes, which cost less on a stopped node.
         Raises Refused if catching up would also give ``node`` values that the others do not have.
+        A pending key is left out: it cannot be undone in the pillar, but the node can keep its own.
         """
         own = {line.change.address: line.change for line in self.lines if node in line.who}
         others = [line for line in self.lines if set(line.who) - {node, *away}]
         shared = [(line.change.address, line.change.old, line.change.new) for line in others]
-        if all((change.address, change.old, change.new) in shared for change in own.values()):
+        pending = {
+            address
+            for address, change in own.items()
+            if (address, change.old, change.new) in shared
+        }
+        if pending == own.keys():
             return Plan()
+        if KEY in pending:
+            del own[KEY]
         if undeployed := [line.text() for line in others if line.change.address in own]:
             text = "\n".join(["the pillar has changes that are not deployed:", *undeployed])
             hint = f"{DEPLOY} first, or undo them in the pillar until {node} is back"

@@ -35,6 +35,7 @@ ASPECTS = {
     "twice": Aspect((vms.twice,)),
     "answers": Aspect((cluster.silent,), (EVERYTHING, "pillar")),
     "held": Aspect((cluster.held,)),
+    "key": Aspect((cluster.switching,), ("key",)),
     "erased": Aspect((cluster.erased,)),
     "membership": Aspect((cluster.membership, cluster.pacemaker), ("corosync", "pacemaker")),
     "nodelist": Aspect((cluster.unlisted,)),

@@ -63,6 +63,14 @@ def held(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         yield Problem(", ".join(names), "the cluster services are masked", hint, "CLUSTER_STOPPED")
 
 
+def switching(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the nodes whose corosync would start with another key than the one in use."""
+    if names := [node.name for node in status.snapshot.nodes if node.switching]:
+        text = "the key rotation is unfinished: a node that restarts now cannot rejoin"
+        hint = f"salt-run kvmha.rotate_key live=True confirm={spec.cluster.name}"
+        yield Problem(", ".join(names), text, hint, "KEY_ROTATION_UNFINISHED")
+
+
 def erased(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield that Pacemaker has nothing but orphans: new fencing devices would reset their hosts."""
     for node in status.snapshot.trusted:

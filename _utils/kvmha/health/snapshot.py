@@ -49,7 +49,8 @@ class ObservedNode:
     it speaks (``locks_over``: tcp, sctp), ``disks`` ({path: Disk}), the iSCSI ``initiator``,
     whether ``sbd`` runs, and ``heartbeats`` ({VM: count}) are facts of this host alone. ``slots``
     are the SBD slots ({disk: {node: message}}). ``errors`` ({what: why}) is what could not be seen;
-    ``uptime`` is in seconds. A node is ``held`` while its cluster services are masked.
+    ``uptime`` is in seconds. A node is ``held`` while its cluster services are masked, and
+    ``switching`` while corosync has not read the new key on its disk.
 
     ``needed`` are the votes that make quorum, ``quorum_flags`` votequorum's words (2Node, Qdevice,
     WaitForAll). ``troubles`` ({resource: (failed, blocked, unmanaged, orphaned)}), ``failures`` (a
@@ -103,6 +104,7 @@ class ObservedNode:
     moving: tuple[str, ...] = ()
     sbd: bool | None = None
     held: bool = False
+    switching: bool = False
     disks: Mapping[str, Disk] = field(default_factory=dict)
     initiator: str = ""
     files: Mapping[str, str] = field(default_factory=dict)

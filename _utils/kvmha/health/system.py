@@ -91,6 +91,7 @@ def observe(
         readers |= {slots_of(disk): partial(sbd.read_disk, disk) for disk in spec.fencing.disks}
         readers["heartbeats"] = lambda: _serial(spec)
         readers["log"] = fenced
+        readers["key"] = lambda: corosync.is_switching(runner)
         readers["proofs"] = lambda: marks.read_proofs(spec)
         readers["restarts"] = lambda: vm_files.pending(runner, spec, planned=planned)
         readers["moves"] = lambda: tuple(vm.name for vm in spec.vms if moves.begun(spec, vm))
@@ -119,6 +120,7 @@ def observe(
         moving=results.get("moves", ()),
         sbd=results.get("sbd"),
         held=services.is_masked("pacemaker"),
+        switching=results.get("key", False),
         errors=errors,
         uptime=results.get("uptime", 0.0),
         **results.get("corosync", {}),

@@ -13,6 +13,8 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Allowance, AllowanceLike, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
 from kvmha.health import answers
+from kvmha.health.problems import problems as problems_of
+from kvmha.health.status import combined
 from kvmha.master import system_backup as backups
 from kvmha.master import system_migration as migration
 from kvmha.master import system_preflight as preflight
@@ -80,6 +82,7 @@ def plan_leave(job: Job, node: str, reason: str) -> Plan:
         if not restarts.keeps_quorum(job.cluster, node, *away):
             reasons.append(f"the other nodes would lose quorum without {', '.join([node, *away])}")
         reasons += [*job.undeployed_votes(), *obstacles(job, node)]
+        reasons += texts(problems_of(job.cluster, combined(job.cluster, job.snapshot), ("key",)))
     try:
         todo = job.plan(job.able(without=[node]), "standby", hosts=[node], reason=reason)
     except KvmhaError as error:
@@ -145,11 +148,13 @@ def _away(job: Job) -> list[str]:
 
 def bring_back(job: Job, node: str, allowed: Allowance, command: str) -> None:
     """Do what ``plan_return`` says; wait until the whole cluster is well."""
-    if _missed(job, node):
+    if missed := _missed(job, node):
         job.master.progress(f"{node}: bringing its settings up to date")
         minions = [other.minion_id for other in job.cluster.nodes if other.name == node]
+        needs_key = any(change.address.startswith(cluster_plan.KEY) for change in missed.changes)
+        pillar = {} if needs_key else {"kvmha_authkey": ""}  # the master's may not be in use yet
         for sls in ("kvmha.node.packages", "kvmha.node.configured"):
-            require_states(job.master, minions, sls)
+            require_states(job.master, minions, sls, pillar)
     job.master.progress(f"{node}: starting the cluster services, after any SBD start delay")
     job.call([node], "start", confirm=job.cluster.cluster.name)
     job.wait("fencing" if set(_away(job)) - {node} else "quorate")  # a dead host is fenced first

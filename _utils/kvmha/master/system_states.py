@@ -51,9 +51,11 @@ def run_states(
     return joined | {"plan": Plan(notes=tuple(notes)).to_dict()}
 
 
-def require_states(master: Master, minions: list[str] | None, sls: str) -> tuple[Change, ...]:
+def require_states(
+    master: Master, minions: list[str] | None, sls: str, pillar: dict[str, Any] | None = None
+) -> tuple[Change, ...]:
     """Do the same within a job; return the changes, or raise KvmhaError with the failures."""
-    result = run_states(master, minions, sls)
+    result = run_states(master, minions, sls, pillar)
     if not result["result"]:
         raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))
     return Plan.joined(node_states.plans(result).values()).changes

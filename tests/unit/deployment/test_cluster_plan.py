@@ -170,5 +170,8 @@ def test_a_host_comes_back_with_the_old_key_while_a_new_one_waits_for_a_stop():
 
     assert not catch_up(pending)
     assert catch_up(missed).changes == (TOKEN,)
-    with pytest.raises(Refused, match=r"not deployed:\n.*authkey"):
-        catch_up(pending, missed)
+    assert catch_up(pending, missed).changes == (TOKEN,)
+    undeployed = Part(dict.fromkeys(("ha-host1", "ha-host3"), Plan((TOKEN,))))
+    mode = Part({"ha-host3": Plan((Change(Action.UPDATE, "file:mode", "0644", "0400"),))})
+    with pytest.raises(Refused, match=r"not deployed:\n.*token"):
+        catch_up(undeployed, mode)
