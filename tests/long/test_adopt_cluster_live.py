@@ -129,7 +129,7 @@ def test_its_pillar_plans_to_nothing_and_its_advice_can_be_followed(story):
     run(story, f"{adopt} path={path}")
     assert "hunter2" not in path.read_text()
     assert "Nothing to change" in run(story, "plan")
-    run(story, "status")
+    run(story, "status silent=20")
     assert (story.fingerprint(), story.everywhere(DAEMONS)) == before
     with edited(story) as pillar:
         del pillar["as_found"]
