@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import replace
 
 import pytest
@@ -10,7 +11,6 @@ import yaml
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.core.wait import eventually
 from kvmha.corosync import desired as corosync_conf
 from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import system as corosync
@@ -59,15 +59,15 @@ def test_pacemaker_and_sbd_forget_it_while_they_run(node, example, tmp_path):
         for name in ("ha-host4", "ha-host1"):
             node.run(["sbd", "-d", device, "allocate", name])
         with pytest.raises(Refused, match="ha-host4 is not known to be down"):
-            removal.forget(node, spec)
-        node.run(["stonith_admin", "--confirm=ha-host4"])
-        eventually(
-            lambda: "unclean" * pacemaker.status(node)["nodes"]["ha-host4"]["unclean"], timeout=60
-        )
+            removal.forget(node, replace(spec, deadlines=replace(spec.deadlines, membership=1000)))
         node.run(["tee", "/etc/corosync/corosync.conf"], stdin=cluster_of_one.CONF)
         node.run(corosync.RELOAD)
         todo = removal.plan_forget(node, spec)
-        removal.forget(node, spec)
+        with ThreadPoolExecutor() as pool:
+            forgetting = pool.submit(removal.forget, node, spec)
+            assert wait([forgetting], 5).not_done, "it waits for the fencing"
+            node.run(["stonith_admin", "--confirm=ha-host4"])
+            forgetting.result()
         is_kept = "ha-host4" in node.run(["crm_node", "--list"]).stdout
         done = removal.as_done(node, todo).text()
         assert ("SBD slot of it stays" in done, "slot[ha-host4]" in done) == (is_kept, not is_kept)

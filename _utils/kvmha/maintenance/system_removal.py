@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, xml_text
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -111,9 +111,19 @@ def plan_forget(runner: Runner, spec: ClusterSpec) -> Plan:
 def forget(runner: Runner, spec: ClusterSpec) -> None:
     """Do what ``plan_forget`` says.
 
-    Raises Refused unless the cluster has quorum and knows that these nodes are down.
+    Raises Refused unless the cluster has quorum and knows that these nodes are down. A cluster that
+    has just started fences them first: that is waited for, up to ``deadlines.membership``.
     """
-    former, status = _former(runner, spec), pacemaker.status(runner)
+    former = _former(runner, spec)
+
+    def unfenced() -> str:
+        now = pacemaker.status(runner)
+        states = (now["nodes"].get(node.get("uname"), {}) for node in former)
+        return "unclean" if now["quorate"] and any(state.get("unclean") for state in states) else ""
+
+    with suppress(TimedOut):  # refused below
+        eventually(unfenced, timeout=spec.deadlines.membership / 1000, interval=3)
+    status = pacemaker.status(runner)
     for name in (node.get("uname") for node in former):
         state = status["nodes"].get(name, {})
         if not status["quorate"] or any(map(state.get, ("online", "unclean", "pending"))):
