@@ -159,10 +159,3 @@ def test_a_folder_that_cannot_be_made_is_said(runner, tmp_path):
     result = runner("schema", path=str(tmp_path / "file" / "schema.json"))
     assert result["retcode"] == 1
     assert "Not a directory" in result["problems"][0]
-
-
-def test_an_internal_error_is_a_failure(runner, monkeypatch):
-    """salt-run prints an exception and exits with 0; a TypeError even as wrong arguments."""
-    monkeypatch.setattr("kvmha.master.system_salt_run.master_of", None)
-    result = runner("backup")
-    assert result["retcode"] == 1 and "TypeError" in result["problems"][0]

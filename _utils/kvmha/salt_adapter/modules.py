@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import inspect
 import logging
-import traceback
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict
 from typing import Any, ParamSpec, TypeVar
@@ -93,11 +92,8 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
         except KvmhaError as error:
             return failed(str(error))
         answer: Any = {"retcode": 1}
-        try:
-            with signals.noted() as received:
-                answer = function(**given)  # type: ignore[call-arg]
-        except Exception:  # salt-run would print it, and exit with 0
-            return failed(f"internal error; please report it:\n{traceback.format_exc()}")
+        with signals.noted() as received:
+            answer = function(**given)  # type: ignore[call-arg]
         if received and isinstance(answer, dict) and answer.get("retcode"):
             hint = "repeat the command to do what is left"
             return failed(f"interrupted by {received[0]} (hint: {hint})")
