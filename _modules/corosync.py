@@ -16,8 +16,8 @@ from kvmha.corosync import system_running as running
 from kvmha.pillar import load_own, load_part
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import loadable, own_path, user_errors
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.part import ClusterPart, is_part
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import ClusterPart, is_part
 
 __version__ = "0.1.0"
 __virtualname__ = "corosync"

@@ -9,7 +9,7 @@ from kvmha.core.runner import Runner
 from kvmha.fencing import system as fencing
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import is_test, loadable, refuse_unconfirmed, user_errors
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 __version__ = "0.1.0"
 __virtualname__ = "fencing"

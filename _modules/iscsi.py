@@ -14,7 +14,7 @@ from kvmha.host.system_services import Unit
 from kvmha.pillar import load_own
 from kvmha.pillar.document import secrets_of
 from kvmha.salt_adapter.modules import loadable, user_errors
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import system as tool
 
 __version__ = "0.1.0"

@@ -28,7 +28,7 @@ from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED, refuse_other_forms
 from kvmha.salt_adapter.modules import loadable, unless_as_found, user_errors
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_dlm as dlm
 from kvmha.storage.system_platform import tolerated
 from kvmha.vms.firmware import desired as firmware

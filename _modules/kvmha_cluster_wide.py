@@ -13,7 +13,7 @@ from kvmha.corosync import system_running as running
 from kvmha.operations.cluster_wide import system_node as cluster_wide
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_cluster_wide"

@@ -30,7 +30,7 @@ from kvmha.pillar import load_own
 from kvmha.pillar.document import DIFFERS, PillarDiffers, own_document, with_locking
 from kvmha.pillar.system_salt import is_outdated
 from kvmha.salt_adapter.modules import at_work, loadable, user_errors
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_platform
 
 __version__ = "0.1.0"

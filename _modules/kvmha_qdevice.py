@@ -8,7 +8,7 @@ from kvmha.corosync import system_qdevice as qdevice
 from kvmha.host import system_packages as packages
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
-from kvmha.schema.cluster import Deadlines
+from kvmha.spec.cluster import Deadlines
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_qdevice"

@@ -21,7 +21,7 @@ from kvmha.pillar.document import own_document, secret_of, with_passwords
 from kvmha.salt_adapter import progress_events as salt_news
 from kvmha.salt_adapter.modules import loadable, own_path, unless_as_found, user_errors
 from kvmha.salt_adapter.system_salt_images import Downloads, not_found
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import desired_xml as domain_codec
 from kvmha.vms.domain import format as documents

@@ -12,7 +12,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_migration as migration_access
 from kvmha.vms.libvirt import system_migration as migration
 from kvmha.vms.libvirt import system_migration_source as source

@@ -30,9 +30,9 @@ from kvmha.pillar import load, load_own, load_part
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
 from kvmha.salt_adapter import progress_events as salt_news
 from kvmha.salt_adapter.modules import allowance, disruptive, loadable, own_path, user_errors
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.part import is_part
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import is_part
 
 __version__ = "0.1.0"
 __virtualname__ = "pacemaker"

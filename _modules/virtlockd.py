@@ -10,7 +10,7 @@ from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired as libvirt_host
 from kvmha.vms.libvirt import system_selinux as selinux
 

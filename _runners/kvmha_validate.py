@@ -12,7 +12,7 @@ from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.log import keep_quiet
 from kvmha.salt_adapter.modules import ended, is_for_people, loadable, own_path, typed
 from kvmha.salt_adapter.screen import for_people
-from kvmha.schema.json_schema import json_schema, schema_text
+from kvmha.spec.json_schema import json_schema, schema_text
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"

@@ -17,7 +17,7 @@ from benchmarks.figures import Target, ratio, table
 from kvmha.core import files
 from kvmha.core.wait import eventually
 from kvmha.pillar import load
-from kvmha.schema import timeouts
+from kvmha.spec import timeouts
 from lab import bmc
 from lab.api import Lab, Node
 from lab.model import CHECKOUT

@@ -11,7 +11,7 @@ from typing import NamedTuple
 import yaml
 
 from kvmha.pillar import validate  # noqa: F401 - registers the rules
-from kvmha.schema.rules import RULES
+from kvmha.spec.rules import RULES
 
 ROOT = Path(__file__).resolve().parent.parent
 MOST_EXAMPLES = 3

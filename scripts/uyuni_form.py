@@ -9,9 +9,9 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.schema import form_yaml
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import Meta, class_of, default_of, fields_of
 from kvmha.schema.written import limits, summary, written, yaml_line
+from kvmha.spec.cluster import ClusterSpec
 
 Element = dict[str, Any]
 

@@ -12,8 +12,8 @@ import yaml
 from hypothesis import assume
 from hypothesis import strategies as st
 
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.reader import read_part
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.reader import read_part
 from kvmha.vms.schema import Vm
 
 CASES = Path(__file__).parent / "cases" / "domain_export"

@@ -17,8 +17,8 @@ from kvmha.fencing import desired_sbd as sbd
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 CASES = sorted((Path(__file__).parent / "cases" / "readiness").iterdir())
 

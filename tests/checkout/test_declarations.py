@@ -6,9 +6,9 @@ import yaml
 
 from kvmha.pillar import load
 from kvmha.schema import kinds
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import class_of, default_of, fields_of
-from kvmha.schema.rules import RULES
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rules import RULES
 from scripts.pillar_page import example_line
 from tests.check_all import check_all
 from tests.conftest import ROOT
@@ -85,7 +85,7 @@ def read(meta):
 @check_all("path", VALUES)
 def test_every_example_loads_and_is_kept(path, example, monkeypatch):
     """Rules look at the whole document, an example is about one key: they are left out."""
-    monkeypatch.setattr("kvmha.schema.rules.RULES", {})
+    monkeypatch.setattr("kvmha.spec.rules.RULES", {})
     *above, (cls, name, meta) = path
     data = example("minimal") | {"vms": example("three_node")["vms"]}
     inner = data

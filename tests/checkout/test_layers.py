@@ -78,15 +78,15 @@ def short(path: Path) -> str:
 def role(path: Path) -> str:
     """Return what the name of a library's file says of it; ``logic`` where it says nothing.
 
-    ``schema``: keys of the pillar; ``validate``, ``desired``, ``format``: see the ADR; ``system``:
-    runs programs, opens files.
+    ``reading``: how any key is read; ``schema``: a subject's keys; ``spec``: the whole document;
+    ``validate``, ``desired``, ``format``: see the ADR; ``system``: runs programs, opens files.
     """
     subject = path.relative_to(LIBRARY).parts[0]
     first = path.stem.partition("_")[0]
     if subject == "core":
         return "system" if path.stem in CORE_SYSTEM else "core"
-    if subject == "schema":
-        return "schema"
+    if subject in {"schema", "spec"}:
+        return {"schema": "reading", "spec": "spec"}[subject]
     return first if first in {"schema", "validate", "desired", "format", "system"} else "logic"
 
 
@@ -140,7 +140,9 @@ def test_roles_import_downward():
     """Keys of the pillar need only core and each other; formats of tools nothing of the pillar."""
     allowed = {
         "core": {"core"},
-        "schema": {"core", "schema"},
+        "reading": {"core", "reading"},
+        "schema": {"core", "reading", "schema"},
+        "spec": {"core", "reading", "schema", "spec"},
         "format": {"core", "format", "logic"},
     }
     problems = [
@@ -154,12 +156,14 @@ def test_roles_import_downward():
 
 
 def test_no_circle_between_folders():
-    """Keys of the pillar are a storey of their own, and so is what reaches outside."""
+    """A subject has three storeys: its keys, its logic, and what reaches outside."""
 
     def storey(path: Path) -> str:
         subject = path.relative_to(LIBRARY).parts[0]
-        if role(path) in {"core", "schema"}:
-            return role(path)
+        if subject == "core":
+            return subject
+        if role(path) == "schema":
+            return f"{subject}/schema*"
         acts = role(path) == "system" or subject == "salt_adapter"
         return f"{subject}/system*" if acts else subject
 

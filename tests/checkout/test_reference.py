@@ -10,10 +10,10 @@ import sys
 import yaml
 
 from kvmha.pillar import validate
-from kvmha.schema import json_schema as schema
 from kvmha.schema import written
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import classes_of, fields_of
+from kvmha.spec import json_schema as schema
+from kvmha.spec.cluster import ClusterSpec
 from scripts import codes_page
 from scripts import pillar_page as reference
 from tests.check_all import check_all

@@ -10,10 +10,10 @@ import yaml
 
 from kvmha.corosync import export as corosync_export
 from kvmha.corosync import format_conf as corosync_conf
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import class_of, fields_of
-from kvmha.schema.part import ClusterPart
 from kvmha.schema.xml_fields import kind_key
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import ClusterPart
 from tests.conftest import ROOT
 
 FILES = sorted(

@@ -23,7 +23,7 @@ from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.patch import system_master as patch
 from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.system_domains import adopted
 from kvmha.pillar import load
 from tests import round_trip

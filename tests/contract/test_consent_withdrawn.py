@@ -10,7 +10,7 @@ import pytest
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_stack as stack
 from kvmha.disks.system_identity import number

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from kvmha.disks import format_layout as disk_layout
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from tests.contract import disks
 

@@ -11,7 +11,7 @@ import pytest
 from kvmha.core.consent import Note
 from kvmha.core.errors import Refused, texts
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_owners as disk_owners
 from kvmha.fencing import system_sbd as sbd
 from kvmha.health import system_host as host_facts

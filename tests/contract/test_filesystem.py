@@ -8,7 +8,7 @@ from kvmha.core import consent
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.pillar import load
 from kvmha.storage.local import desired as build
 from kvmha.storage.local import system as filesystem

@@ -15,7 +15,7 @@ from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
 from kvmha.drills.faults.system_fault import Here
 from kvmha.host import system_firewall as firewalld
 from kvmha.pillar import load
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from tests.contract import firewall, hosts
 from tests.contract.disks import needs, run
 

@@ -9,7 +9,7 @@ import pytest
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.host import system as host
 from kvmha.host.desired_packages import unavailable
 from kvmha.host.platforms import SLES_15_SP6, SLES_15_SP7

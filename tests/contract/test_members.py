@@ -11,7 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.corosync import system_authkey as authkey
 from kvmha.pillar import load
 from kvmha.salt_adapter import system_members as members
-from kvmha.schema.cluster import Cluster
+from kvmha.spec.cluster import Cluster
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]
 

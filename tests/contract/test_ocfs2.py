@@ -11,7 +11,7 @@ from kvmha.core.consent import Note
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.pillar import load
 from kvmha.storage.ocfs2 import desired as build
 from kvmha.storage.ocfs2 import system as ocfs2

@@ -12,7 +12,7 @@ from kvmha.core import consent
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks.format_sbd import MESSAGES
 from kvmha.fencing import system_sbd as sbd
 from kvmha.pillar import load

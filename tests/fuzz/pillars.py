@@ -18,7 +18,7 @@ from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load, load_part
-from kvmha.schema.part import is_part
+from kvmha.spec.part import is_part
 from kvmha.vms.domain import desired as domain
 
 ROOT = Path(__file__).parents[2]

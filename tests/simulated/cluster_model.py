@@ -11,9 +11,10 @@ from lxml.builder import E
 from kvmha.core import xml_text
 from kvmha.corosync import format_conf
 from kvmha.pacemaker import desired as pacemaker_desired
-from kvmha.pacemaker import format_crm_mon, format_crm_simulate, system_simulate
+from kvmha.pacemaker import format_crm_mon, format_crm_simulate
+from kvmha.pacemaker import system_simulation as system_simulate
 from kvmha.pacemaker.cib import document, merge
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from tests.simulated import cib_tools
 from tests.simulated.corosync_settings import Settings, conf_of
 

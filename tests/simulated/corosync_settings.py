@@ -11,7 +11,7 @@ from kvmha.corosync import desired as corosync_desired
 from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import format_conf
 from kvmha.deployment import cluster_wide, restarts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _RING = ("totem.cluster_name", "totem.transport", "totem.crypto_cipher", "totem.crypto_hash")
 _CONFS: dict[int, tuple[ClusterSpec, str]] = {}

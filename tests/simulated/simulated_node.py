@@ -34,7 +34,7 @@ from kvmha.pacemaker import system_archive
 from kvmha.pacemaker.cib import document
 from kvmha.pillar import load_own
 from kvmha.pillar.document import DIFFERS
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
 from tests.simulated.corosync_settings import (

@@ -12,8 +12,8 @@ import yaml
 from kvmha.core.errors import InvalidInput
 from kvmha.pillar import load
 from kvmha.schema import kinds
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import class_of, fields_of
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema_disks import Seed
 from scripts import uyuni_form
 from scripts.uyuni_language import form_problems

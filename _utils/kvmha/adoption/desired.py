@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 from kvmha.core.errors import Problem, Refused
-from kvmha.schema.cluster import AS_FOUND
+from kvmha.spec.cluster import AS_FOUND
 
 Found = Mapping[str, Any]
 _SAME = {"corosync": "corosync.conf", "sbd": "SBD settings", "key": "authkey"}

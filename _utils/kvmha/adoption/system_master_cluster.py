@@ -12,14 +12,14 @@ from kvmha.core import files, printable
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey
 from kvmha.health import answers
+from kvmha.health.pillar_warnings import warnings
 from kvmha.jobs.system_job import refuse
 from kvmha.pillar import load
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.modules import own_path, refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import AS_FOUND, ClusterSpec
-from kvmha.schema.warnings import warnings
+from kvmha.spec.cluster import AS_FOUND, ClusterSpec
 
 
 def apply(

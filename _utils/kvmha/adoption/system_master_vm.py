@@ -15,7 +15,7 @@ from kvmha.jobs import system_lock as lock
 from kvmha.pillar import load
 from kvmha.salt_adapter.call_minions import call_all_minions
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain

@@ -17,7 +17,7 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system as host
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.ocfs2 import desired_o2cb
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.desired_disks import RECORD

@@ -15,7 +15,7 @@ from kvmha.core.plan import Plan
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.modules import own_path
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import Node
+from kvmha.spec.cluster import Node
 
 
 def store_of(master: Master) -> Store:

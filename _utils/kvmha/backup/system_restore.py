@@ -29,14 +29,14 @@ from kvmha.fencing import desired_sbd
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
 from kvmha.pacemaker.resources import owners
 from kvmha.pacemaker.resources.vms import on_filesystem
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_disks import FILLED, STARTED

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.deployment import node_steps
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.storage.lvm import schema as lvm
+from kvmha.spec import volumes as lvm
+from kvmha.spec.cluster import ClusterSpec
 
 
 def of_node(spec: ClusterSpec | None) -> dict[str, Any]:

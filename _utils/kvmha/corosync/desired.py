@@ -13,9 +13,9 @@ from kvmha.corosync.format_conf import Entry, Section
 from kvmha.corosync.keys import Option, lists, options, scalar, written
 from kvmha.corosync.schema import Corosync
 from kvmha.corosync.schema_totem import LinkInterface, RingNode
-from kvmha.schema.cluster import ClusterSpec, Node
-from kvmha.schema.part import ClusterPart
-from kvmha.schema.timeouts import SYNC_TIMEOUT
+from kvmha.spec.cluster import ClusterSpec, Node
+from kvmha.spec.part import ClusterPart
+from kvmha.spec.timeouts import SYNC_TIMEOUT
 
 # What the corosync.conf of a distribution's package sets. Nobody chose it, so it is not reported.
 _PACKAGED = {

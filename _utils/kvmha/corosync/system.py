@@ -27,8 +27,8 @@ from kvmha.corosync import system_qdevice as qdevice
 from kvmha.corosync import system_started_with as started_with
 from kvmha.corosync import validate_version as corosync_version
 from kvmha.host import platforms
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.part import ClusterPart
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import ClusterPart
 
 CONF = Path("/etc/corosync/corosync.conf")
 AUTHKEY = Path("/etc/corosync/authkey")

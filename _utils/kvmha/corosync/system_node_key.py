@@ -13,7 +13,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync.system import AUTHKEY, is_running, sha256
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 MADE_ON_MASTER = "provided by the master during the run"
 

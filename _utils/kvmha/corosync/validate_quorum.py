@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.corosync.keys import repeats, unwritable
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import repeated
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import repeated
+from kvmha.spec.rules import rule
 
 _QUORUM = "corosync.quorum"
 _DEVICE = "corosync.quorum.device"

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.corosync.validate import links_suit_transport
 from kvmha.corosync.validate_quorum import words_suit_the_transport
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _PLACE = "corosync.transport"
 

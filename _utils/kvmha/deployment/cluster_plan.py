@@ -15,7 +15,7 @@ from kvmha.deployment.stages import RESTART
 from kvmha.deployment.steps import Step
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pacemaker import desired as pacemaker
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 KEY = "corosync:authkey"
 CLUSTER = "cluster"  # who has what is done once

@@ -11,7 +11,7 @@ from kvmha.deployment.stages import stages
 from kvmha.deployment.steps import MasterStep, NodeSls, Stage, Step
 from kvmha.health import gates
 from kvmha.health.snapshot import Snapshot
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 @dataclass(frozen=True)

@@ -11,8 +11,8 @@ from kvmha.core.typed_values import duration_of
 from kvmha.core.values import whole_seconds
 from kvmha.fencing.schema import SBD, FencingDevice
 from kvmha.pacemaker.resources.fencing import delays_of
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3000, 4000

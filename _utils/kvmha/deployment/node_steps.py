@@ -7,9 +7,9 @@ from dataclasses import replace
 from functools import partial
 
 from kvmha.deployment.steps import Step
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.storage.lvm import schema as lvm
-from kvmha.vms.libvirt.schema_pools import pool_volumes
+from kvmha.spec import volumes as lvm
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import pool_volumes
 
 # Functions that plan.
 DOMAIN = "libvirt_domain.plan"

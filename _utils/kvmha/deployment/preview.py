@@ -13,7 +13,7 @@ from kvmha.core.plan import at_next_start, change_to_dict
 from kvmha.deployment import failover_time, outline
 from kvmha.deployment.cluster_plan import CLUSTER, ClusterPlan
 from kvmha.deployment.failover_time import FailoverTime
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _PROVEN = re.compile(r"\S+: proven: ")  # a note that is the same in every run
 

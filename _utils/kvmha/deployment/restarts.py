@@ -18,7 +18,7 @@ from kvmha.corosync.format_conf import FILE, Section
 from kvmha.drills import quorum
 from kvmha.fencing import desired_sbd as sbd
 from kvmha.pacemaker.cib import watchdog_wait
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 STOP = Disruption.CLUSTER_STOP
 COMMAND = "salt-run kvmha.deploy allow=cluster_stop"

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from kvmha.deployment import node_steps
 from kvmha.deployment.node_steps import IMPACT, VMS_RUN
 from kvmha.deployment.steps import MasterStep, NodeSls, Stage, Step
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 RESTART = "kvmha.restart_plan"
 VALIDATED = "The cluster is validated"

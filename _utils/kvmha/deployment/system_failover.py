@@ -18,7 +18,7 @@ from kvmha.jobs.system_preflight import IN_USE
 from kvmha.salt_adapter.call_minions import call_all_minions
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def plan(

@@ -14,7 +14,7 @@ from kvmha.health.leader import leader
 from kvmha.host import system_services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar.document import PLANNED
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def node_layout(

@@ -23,7 +23,7 @@ from kvmha.host.platforms import Platform
 from kvmha.host.system import unwritable
 from kvmha.host.system_kernel import dlm_tcp_takes_links
 from kvmha.salt_adapter.modules import is_refusal
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.multipath import system_paths
 from kvmha.storage.system_platform import tolerated
 from kvmha.vms import system_leftovers

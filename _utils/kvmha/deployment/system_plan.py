@@ -37,7 +37,7 @@ from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.states import IDLE
 from kvmha.salt_adapter.system_salt_master import OUT, Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _MASTER = "master"  # who has what is done on the master
 

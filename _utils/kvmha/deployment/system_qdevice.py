@@ -9,7 +9,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.salt_adapter.call_minions import call_all_minions, call_by_ids, call_minions
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, Any]:

@@ -11,7 +11,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import DesiredCib, parse
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 
 

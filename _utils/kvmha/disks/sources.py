@@ -15,11 +15,11 @@ from dataclasses import dataclass
 from typing import Any
 from xml.etree import ElementTree
 
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import fields_of
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import pool_volumes
 from kvmha.vms.domain.schema import Domain
 from kvmha.vms.domain.schema_disks import DiskSource, DomainDisk
-from kvmha.vms.libvirt.schema_pools import pool_volumes
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 

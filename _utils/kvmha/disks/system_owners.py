@@ -16,13 +16,13 @@ from typing import NamedTuple
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.memo import once_per_look
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_openers as openers
 from kvmha.disks.sources import Source, sources
 from kvmha.disks.validate_owners import SHARE, claimed
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.storage.schema_alone import HasStorage
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.storage_part import HasStorage
 from kvmha.vms.schema import Vm
 
 _SYSFS = Path("/sys/dev/block")

@@ -11,7 +11,7 @@ from kvmha.core.runner import Runner
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
 from kvmha.disks.sources import device_sizes
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def plan(spec: ClusterSpec) -> Plan:

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.disks.sources import Source, key, sources
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import filesystem_devices, sbd_devices, volume_group_devices
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import filesystem_devices, sbd_devices, volume_group_devices
+from kvmha.spec.rules import rule
 
 SHARE = "to share a disk between VMs, set shareable: true or readonly: true for it in"
 _HINT = f"{SHARE} domain.devices.disks of each VM"

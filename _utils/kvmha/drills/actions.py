@@ -12,7 +12,7 @@ from kvmha.drills.quorum import Before, Graph, Rules
 from kvmha.drills.record import Cut, Outcome
 from kvmha.drills.schema import ARRAY_HANG, Step, selector
 from kvmha.health.snapshot import Snapshot
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 CUTS, LOST, MAYBE, NOTHING = "cuts", "lost", "maybe lost", "nothing"
 

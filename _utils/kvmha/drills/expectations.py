@@ -23,7 +23,7 @@ from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED, Outcome
 from kvmha.drills.schema import ARRAY_HANG, Drill, Step
 from kvmha.health.snapshot import EVERYTHING, Snapshot
 from kvmha.health.timeline import BOTH
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 Verdict = tuple[str, tuple[str, ...]]
 

@@ -17,8 +17,8 @@ from kvmha.drills.quorum import Rules, rules_of
 from kvmha.drills.record import Breach
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.pacemaker.resources import migration_time
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 NAMES = (

@@ -12,7 +12,7 @@ from itertools import combinations, product
 
 from kvmha.drills.record import Cut, Outcome
 from kvmha.health.snapshot import Partition
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 Members = frozenset[str]
 

@@ -15,8 +15,8 @@ from kvmha.corosync import desired as corosync_conf
 from kvmha.drills import readiness_cib
 from kvmha.drills.quorum import rules_of
 from kvmha.fencing.desired_sbd import header
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 Answers = Mapping[str, "Mapping[str, Any] | None"]
 _WATCHDOG_LEAST = 5  # seconds; sbd(8): below, slow storage fences healthy nodes

@@ -12,8 +12,8 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.overlay import merge
 from kvmha.pacemaker.resources import shorthand
 from kvmha.pacemaker.schema import Constraint
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 _HOLDERS = ("group", "clone", "master", "bundle")
 _MEND = "pacemaker.configured"

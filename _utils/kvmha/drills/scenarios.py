@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kvmha.drills.schema import ARRAY_HANG, Drill, Step
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 _BASELINE = Step(name="baseline")
 _HEAL = Step(name="heal", heal=True)

@@ -27,8 +27,8 @@ from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import validate
 from kvmha.salt_adapter.call_minions import Answers, call_minions, call_minions_fast
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.status.system_master import observe
 
 

@@ -18,7 +18,7 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _CMAP = ("totem.token", "totem.consensus", "quorum.", "runtime.votequorum.")
 

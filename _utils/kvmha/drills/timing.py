@@ -10,8 +10,8 @@ from kvmha.drills.record import Absence
 from kvmha.drills.schema import ARRAY_HANG, Drill, Step
 from kvmha.health import timeline
 from kvmha.health.timeline import Sample
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 _BUSY = 30  # seconds that a host which has much to do may need beside all timeouts

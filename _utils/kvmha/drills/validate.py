@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.drills.schema import ARRAY_HANG, NEEDED, Step, selector
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known, repeated_in
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known, repeated_in
+from kvmha.spec.rules import rule
 
 
 @rule()

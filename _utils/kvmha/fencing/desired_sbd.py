@@ -16,8 +16,8 @@ from kvmha.disks.format_sbd import Timeouts as OnDisk
 from kvmha.fencing import desired_watchdog as watchdog
 from kvmha.fencing.schema import DEGRADED
 from kvmha.host import format_sysconfig as sysconfig
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 DROPIN = "/etc/systemd/system/sbd.service.d/kvmha.conf"
 MODULES_FILE = "/etc/modules-load.d/kvmha-watchdog.conf"

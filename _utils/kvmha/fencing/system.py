@@ -17,8 +17,8 @@ from kvmha.fencing.schema import LOST, SBD
 from kvmha.pacemaker import consequences
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulate as simulation
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.pacemaker import system_simulation as simulation
+from kvmha.spec.cluster import ClusterSpec
 
 
 def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import format_sbd as sbd_header
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_openers as openers
 from kvmha.disks import system_owners as disk_owners
@@ -26,8 +26,8 @@ from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 _ROOT = Path("/")
 

@@ -15,7 +15,7 @@ from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.system_sbd import up
 from kvmha.host import system as host
 from kvmha.host import system_services as services
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_processes as vm_processes
 
 _SERVICES = ("corosync", "pacemaker", "sbd")

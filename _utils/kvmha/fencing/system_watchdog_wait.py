@@ -11,8 +11,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.watchdog_wait import NAME, seconds
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 # What Pacemaker starts with. cibadmin writes it with its checksum, and as Pacemaker's own user.
 STOPPED = "var/lib/pacemaker/cib/cib.xml"

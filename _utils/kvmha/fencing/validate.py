@@ -9,10 +9,10 @@ from kvmha.core.typed_values import duration_of
 from kvmha.core.values import boolean, duration, whole_seconds
 from kvmha.pacemaker.objects import Objects, value_of
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import repeated, sbd_devices
-from kvmha.schema.rules import objects_rule, rule
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import repeated, sbd_devices
+from kvmha.spec.rules import objects_rule, rule
 from kvmha.storage.schema import SHARED
 
 _WATCHDOG_LEAST = 5_000
@@ -168,7 +168,7 @@ def fencing_is_enabled(objects: Objects) -> Iterator[Problem]:
 def fencing_has_time(spec: ClusterSpec) -> Iterator[Problem]:
     """Require a ``stonith-timeout`` at least as long as fencing takes.
 
-    Source: ``kvmha.schema.timeouts``, which follows `crm cluster health sbd`.
+    Source: ``kvmha.spec.timeouts``, which follows `crm cluster health sbd`.
     """
     derived = timeouts.derive(spec)
     least = duration(derived.stonith_timeout)

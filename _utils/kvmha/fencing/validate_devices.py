@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.fencing.schema import SBD
 from kvmha.pacemaker.overlay import flatten
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import repeated, repeated_in
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import repeated, repeated_in
+from kvmha.spec.rules import rule
 
 _DEVICES = "fencing.devices"
 # What keys of ours say; and what would make a device fence whom it likes.

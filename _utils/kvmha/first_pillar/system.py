@@ -11,7 +11,7 @@ from pathlib import Path
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_openers as openers
 from kvmha.disks import system_stack as stack

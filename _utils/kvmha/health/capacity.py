@@ -2,7 +2,7 @@
 
 This is reckoned before there is a cluster, from what the pillar says of a host (``capacity``), or
 else from all the memory it has. Once the cluster stands its own scheduler answers, which heeds
-everything else too: ``kvmha.pacemaker.system_simulate``, ``pacemaker.capacity``.
+everything else too: ``kvmha.pacemaker.system_simulation``, ``pacemaker.capacity``.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import rounded_size, size
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 

@@ -9,8 +9,8 @@ from kvmha.core.errors import Problem
 from kvmha.disks.sources import device_sizes
 from kvmha.disks.validate_owners import claimed
 from kvmha.fencing.schema import LOST
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.devices import paths
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.devices import paths
 
 Facts = Mapping[str, Any]
 

@@ -12,8 +12,8 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.errors import Problem
 from kvmha.core.secrets import without_secrets
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 
 @dataclass(frozen=True)

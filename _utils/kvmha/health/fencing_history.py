@@ -20,7 +20,7 @@ from typing import Any
 from kvmha.core.values import timestamp
 from kvmha.fencing.schema import SBD
 from kvmha.health.snapshot import Snapshot
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 WATCHDOG = "watchdog"
 # Whom the fencer names where somebody said that a node is off, with stonith_admin --confirm

@@ -14,7 +14,7 @@ from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.pacemaker.retries import GIVEN_UP
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 
 

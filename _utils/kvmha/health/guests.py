@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from kvmha.core.errors import Problem
 from kvmha.core.values import utc
 from kvmha.health.snapshot import Snapshot
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 ANSWERS, UNCHECKED = "guest answers", "guest not checked"
 

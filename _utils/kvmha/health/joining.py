@@ -16,7 +16,7 @@ from kvmha.health.answers import Observations
 from kvmha.health.arrival import Facts, View
 from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.objects import Objects
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.needs import Needs
 from kvmha.vms.libvirt.schema_networks import DIRECT, OWN_BRIDGE
 

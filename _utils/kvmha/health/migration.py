@@ -15,7 +15,7 @@ from kvmha.health.answers import Observations
 from kvmha.health.arrival import Facts, View
 from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.objects import Objects
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.firmware.desired import HOW_TO
 from kvmha.vms.schema import Vm
 

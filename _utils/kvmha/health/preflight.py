@@ -12,9 +12,9 @@ from kvmha.core.values import duration
 from kvmha.corosync import validate_version as corosync_version
 from kvmha.health import answers, capacity
 from kvmha.health.disks import check_disks, check_initiators, missing, spared
+from kvmha.health.pillar_warnings import warnings
 from kvmha.pacemaker.desired import initial
-from kvmha.schema.cluster import ClusterSpec, Node
-from kvmha.schema.warnings import warnings
+from kvmha.spec.cluster import ClusterSpec, Node
 from kvmha.storage.dlm_links import check_tcp
 
 Facts = Mapping[str, Any]

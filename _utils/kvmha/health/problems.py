@@ -17,7 +17,7 @@ from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
 from kvmha.health import problems_vms as vms
 from kvmha.health.snapshot import ADOPTED, EVERYTHING, SCHEDULED, slots_of, storage_at
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 if TYPE_CHECKING:
     from kvmha.health.status import Status

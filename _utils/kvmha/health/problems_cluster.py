@@ -10,7 +10,7 @@ from kvmha.core.errors import Problem
 from kvmha.fencing.schema import LOST
 from kvmha.health.snapshot import ObservedNode, Partition, slots_of
 from kvmha.pacemaker.cib.marks import REASONS
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 if TYPE_CHECKING:
     from kvmha.health.status import Status

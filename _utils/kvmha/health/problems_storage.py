@@ -13,9 +13,9 @@ from kvmha.core.values import age
 from kvmha.health.disks import check_disks, check_initiators
 from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.resources.lvm import base
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.devices import paths
-from kvmha.storage.lvm.schema import used_by_a_vm, volumes
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.devices import paths
+from kvmha.spec.volumes import used_by_a_vm, volumes
 
 if TYPE_CHECKING:
     from kvmha.health.status import Status

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from kvmha.core.errors import Problem
 from kvmha.core.plan import restart_command
 from kvmha.pacemaker.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 if TYPE_CHECKING:
     from kvmha.health.status import Place, Status

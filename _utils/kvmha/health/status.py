@@ -13,7 +13,7 @@ from kvmha.health.problems_vms import unlisted
 from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
 from kvmha.pacemaker.domains import AGENTS
 from kvmha.pacemaker.overlay import flatten
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm.schema import CLVMD, LVMLOCKD, SHARED
 from kvmha.vms.schema import Vm
 

@@ -36,8 +36,8 @@ from kvmha.pacemaker import retries, transitions
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import vm_monitor
 from kvmha.pacemaker.system_domains import adopted
-from kvmha.schema import devices
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import devices
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as storage
 from kvmha.storage import system_drbd as drbd
 from kvmha.storage import system_health as storage_health

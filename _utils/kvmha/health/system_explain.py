@@ -9,7 +9,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.health.explain import Explanation, explain
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 
 

@@ -8,7 +8,7 @@ from typing import Any
 from kvmha.core import printable, serialize
 from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
 from kvmha.salt_adapter.call_minions import call_minions_fast
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 Publish = Callable[..., Iterable[Mapping[str, dict[str, Any]] | None]]
 SILENT = 5.0

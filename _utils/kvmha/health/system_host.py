@@ -11,8 +11,8 @@ from kvmha.disks import system_identity as identity
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
-from kvmha.schema import devices
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import devices
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import system as iscsi
 from kvmha.storage.multipath.system_paths import single_paths
 from kvmha.storage.system_lockspaces import locks_over

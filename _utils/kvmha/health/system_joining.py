@@ -14,7 +14,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.health.joining import OF_BARE_HOST, asked_of_host
 from kvmha.host import system as this_host
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as storage
 from kvmha.vms.adopt.desired import may_be_at
 from kvmha.vms.domain import desired as domain

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.transitions import Transition, of_simulation
 
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.host.platforms import Platform
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import SHARED, Filesystem
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Seed

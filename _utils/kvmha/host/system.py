@@ -14,7 +14,7 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Change, Plan
 from kvmha.host import format_fstab as fstab
 from kvmha.host import format_hosts as hosts_file
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 HOSTS = "/etc/hosts"
 _CIB = "/var/lib/pacemaker/cib/cib.xml"

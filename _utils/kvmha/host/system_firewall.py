@@ -9,7 +9,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.host import desired_firewall as build
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 PROGRAM = Path("/usr/bin/firewall-cmd")
 # firewall-cmd(1), EXIT CODES. Without a system bus there is no firewalld either.

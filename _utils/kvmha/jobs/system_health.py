@@ -10,7 +10,7 @@ from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _LATEST = "kvmha_snapshot"  # in the context: what the nodes saw last
 _EARLIER = "kvmha_earlier"  # in the context: the look before that one

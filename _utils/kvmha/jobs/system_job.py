@@ -19,8 +19,8 @@ from kvmha.jobs.system_health import forget_power_cuts, observe
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import OUT, Master
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known
 
 _VOTES = re.compile(r"corosync\.conf:(nodelist\.node\[[^]]+\](\.quorum_votes)?|quorum\..+)")
 

@@ -15,7 +15,7 @@ from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.values import utc
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 # Closing any descriptor of a file ends the process's lock on it, so each is opened only once.
 _held: dict[Path, BinaryIO] = {}

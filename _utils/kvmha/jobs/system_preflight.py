@@ -19,7 +19,7 @@ from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import Answers, call_minions, doubtful
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_world import Replies
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 IN_USE = "kvmha_in_use"  # in the context: why hosts are taken for used ones
 IS_NEW = "kvmha_new"  # in the context: Pacemaker has never run on any of the hosts

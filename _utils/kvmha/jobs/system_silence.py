@@ -10,7 +10,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.salt_commands import salt_call
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _COMPARE = "compare salt-key -f {0} with {1} --local key.finger there, then"
 # By the folder in which salt-key(1) keeps the key.

@@ -20,7 +20,7 @@ from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_states import TARGETS
 from kvmha.salt_adapter.call_minions import Answers, call_minions, patient
 from kvmha.salt_adapter.system_salt_master import OUT, Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.needs import Needs
 from kvmha.vms.libvirt import desired_migration as migration_access
 from kvmha.vms.libvirt import format_openssh as openssh

@@ -12,7 +12,7 @@ from kvmha.core.secrets import fingerprint
 from kvmha.core.serialize import from_json
 from kvmha.core.values import duration
 from kvmha.host.platforms import Platform
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 CONFIG = "/etc/kvmha/monitoring.json"
 SERVICE = "/etc/systemd/system/kvmha-metrics.service"

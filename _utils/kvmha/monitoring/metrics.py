@@ -12,7 +12,7 @@ from typing import Any
 from kvmha.core.values import timestamp
 from kvmha.health import failover_result
 from kvmha.monitoring.format_prometheus import Metric, Sample
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.format_health import Paths, Unreachable
 
 _PHASES = ("seconds", "detection", "fencing", "start")

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rules import rule
 
 _DATA = ("/var/lib/", "/srv/", "/run/")
 

@@ -30,7 +30,7 @@ from kvmha.pacemaker.resources import (
     vms,
 )
 from kvmha.pacemaker.schema import Cib
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def build(

@@ -19,8 +19,8 @@ from kvmha.pacemaker.resources import lvm, shorthand, tiers
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import class_of, fields_of
+from kvmha.spec.cluster import ClusterSpec
 
 
 @dataclass(frozen=True)

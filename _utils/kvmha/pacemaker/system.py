@@ -21,7 +21,7 @@ from kvmha.pacemaker import desired_xml as cib_codec
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system_archive as cib_archive
-from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import about as cib_about
 from kvmha.pacemaker.cib import document as cib

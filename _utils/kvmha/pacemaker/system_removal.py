@@ -26,8 +26,8 @@ from kvmha.pacemaker.agents import switch, system_switch
 from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.pacemaker.desired import without
 from kvmha.pacemaker.resources import of_vm
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known
 from kvmha.vms.schema import Vm
 
 OnProgress = Callable[[str], None]

@@ -15,7 +15,7 @@ from kvmha.core.graph import components
 from kvmha.core.typed_values import INFINITY
 from kvmha.pacemaker.objects import Objects, is_always, is_on, score, value_of
 from kvmha.pacemaker.schema import Constraint
-from kvmha.schema.rules import objects_rule
+from kvmha.spec.rules import objects_rule
 
 _KEYS = ("kind", "rsc", "with_rsc", "score", "rsc_role", "with_rsc_role", "node_attribute")
 _NEEDS = (

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.pacemaker.objects import Objects
 from kvmha.pacemaker.schema import Acl, CibNode
-from kvmha.schema.rules import objects_rule
+from kvmha.spec.rules import objects_rule
 
 # Ids that are derived where none is said, beside those that begin with an owner's id.
 _DERIVED = ("cib-bootstrap-options", "rsc-options", "op-options", "fl-")

@@ -10,7 +10,7 @@ from kvmha.core.graph import components, shortest_circle
 from kvmha.pacemaker.objects import Objects, is_on, value_of
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import ResourceSet
-from kvmha.schema.rules import objects_rule
+from kvmha.spec.rules import objects_rule
 
 _SHOWN = 8
 # A resource, an action, and which end of it: a group begins before its members, and ends after.

@@ -8,9 +8,9 @@ from itertools import combinations
 from kvmha.core.errors import Problem
 from kvmha.core.values import size
 from kvmha.pacemaker.schema_placement import Company
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known
+from kvmha.spec.rules import rule
 
 _LISTS = ("placement.together[].vms[]", "placement.apart[].vms[]")
 

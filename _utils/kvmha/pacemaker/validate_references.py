@@ -10,7 +10,7 @@ from kvmha.pacemaker.objects import Objects
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.pacemaker.validate_ids import stands
-from kvmha.schema.rules import objects_rule
+from kvmha.spec.rules import objects_rule
 
 _RESOURCES = (
     *("cib.resources[].id", "cib.resources[].members", "cib.tags[].id"),

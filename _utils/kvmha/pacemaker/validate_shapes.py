@@ -8,7 +8,7 @@ from kvmha.core.errors import Problem
 from kvmha.pacemaker.objects import Objects, Placed
 from kvmha.pacemaker.schema import Constraint, FencingLevel
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.rules import objects_rule
+from kvmha.spec.rules import objects_rule
 
 _HELD = {
     "group": ("primitive",),

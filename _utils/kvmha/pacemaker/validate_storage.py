@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.pacemaker.objects import Objects, Placed
-from kvmha.schema.rules import objects_rule
+from kvmha.spec.rules import objects_rule
 from kvmha.storage.schema import SHARED
 
 _KINDS = ("/dev/", "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=", "-U", "-L")

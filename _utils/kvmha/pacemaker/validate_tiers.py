@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.pacemaker.schema_tiers import Tier, Vip, circle
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known, repeated, repeated_in
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known, repeated, repeated_in
+from kvmha.spec.rules import rule
 
 _INTERFACE_NAME = 15
 

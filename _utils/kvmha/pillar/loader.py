@@ -12,11 +12,11 @@ from kvmha.corosync.keys import unwritable
 from kvmha.pillar import validate
 from kvmha.pillar.document import LOCKING, own_document, with_locking
 from kvmha.schema import kinds
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.form_yaml import merge
-from kvmha.schema.part import ClusterPart
-from kvmha.schema.reader import Reader, masked_problem, read_cluster, without_former
-from kvmha.storage.schema_alone import HasStorage, StoragePart, is_storage_part
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import ClusterPart
+from kvmha.spec.reader import Reader, masked_problem, read_cluster, without_former
+from kvmha.spec.storage_part import HasStorage, StoragePart, is_storage_part
 from kvmha.storage.validate_alone import check_storage
 
 # What was read last, since each state of a run asks three times for the same document. It is told

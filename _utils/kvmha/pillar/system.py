@@ -11,14 +11,14 @@ from typing import Any
 import yaml
 
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
+from kvmha.health.pillar_warnings import warnings
 from kvmha.host import desired_packages, platforms
 from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar import inline_secrets, left_empty, load, load_part
 from kvmha.pillar.format_file import Finding
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import fields_of
-from kvmha.schema.part import ClusterPart, is_part
-from kvmha.schema.warnings import warnings
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import ClusterPart, is_part
 
 # What Salt says of a file that it cannot read. The rest would quote it, or sends to the log.
 _UNREAD = re.compile(r"Rendering SLS '([^']+)' failed.*", re.DOTALL)

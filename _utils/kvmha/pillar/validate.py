@@ -34,8 +34,8 @@ import kvmha.vms.validate_disks
 import kvmha.vms.validate_monitor
 from kvmha.core.errors import Problem
 from kvmha.pacemaker.objects import Objects
-from kvmha.schema import rules
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import rules
+from kvmha.spec.cluster import ClusterSpec
 
 # Resources within resources: places are told as those of the outermost.
 _NESTED = re.compile(r"(\[\]\.members)+\[\]")

@@ -13,8 +13,8 @@ from kvmha.pacemaker.overlay import level_target
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.schema.fields import class_of, default_of, fields_of
-from kvmha.schema.rules import objects_rule
 from kvmha.schema.written import written
+from kvmha.spec.rules import objects_rule
 
 # Parts of the pillar whose words are about all objects; the rest are those of one object.
 _COMMON = ("fencing", "libvirt.migration", "placement")

@@ -13,8 +13,8 @@ from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar import left_empty, load
 from kvmha.pillar.document import DIFFERS, digest, own_document
 from kvmha.salt_adapter import former_names
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import fields_of
+from kvmha.spec.cluster import ClusterSpec
 
 Answers = dict[str, dict[str, Any] | None]
 _Call = Callable[[list[str], str, dict[str, Any]], Mapping[str, Any]]

@@ -16,7 +16,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.corosync import system_authkey as authkey
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _FILE = "members.json"
 _LOCKING = "locking"  # exists if the cluster was built with disk leases

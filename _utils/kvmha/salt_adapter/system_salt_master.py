@@ -23,7 +23,7 @@ from kvmha.salt_adapter.call_minions import own_pillar
 from kvmha.salt_adapter.modules import guard
 from kvmha.salt_adapter.system_salt_pillar import DOCUMENT, compiled, document_of_node
 from kvmha.salt_adapter.system_salt_world import SaltWorld, World
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 R = TypeVar("R")
 _BEGAN = "kvmha_began"

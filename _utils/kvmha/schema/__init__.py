@@ -1,1 +1,1 @@
-"""How any key of the pillar is read, and the document that holds them all (``cluster``)."""
+"""How a key of the pillar is declared and read. Knows no subject."""

@@ -9,7 +9,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_json
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def deleted_vms(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> dict[str, str]:

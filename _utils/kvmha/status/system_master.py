@@ -14,7 +14,7 @@ from kvmha.health.status import status as status_of
 from kvmha.jobs import system_silence as silence
 from kvmha.salt_adapter.call_minions import call_minions_fast, doubtful
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.status.system_deleted import deleted_vms
 
 

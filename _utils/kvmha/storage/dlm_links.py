@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def check_tcp(spec: ClusterSpec, facts: Mapping[str, Mapping[str, Any]]) -> list[Problem]:

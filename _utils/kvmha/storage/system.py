@@ -9,13 +9,13 @@ from typing import Any, TypeVar
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_owners as disk_owners
 from kvmha.host import system as host
+from kvmha.spec.storage_part import HasStorage
 from kvmha.storage import desired as build
 from kvmha.storage.schema import Filesystem
-from kvmha.storage.schema_alone import HasStorage
 
 Volume = TypeVar("Volume")
 

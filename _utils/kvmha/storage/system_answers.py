@@ -21,7 +21,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import utc
 from kvmha.core.wait import pause
 from kvmha.host import system as host
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 
 FOLDER = ".kvmha"  # of ours, on each filesystem

@@ -11,7 +11,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_json
 from kvmha.host import system as host
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.system_answers import FOLDER
 

@@ -8,13 +8,14 @@ from pathlib import Path
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.storage_part import HasStorage
+from kvmha.spec.volumes import lookup
 from kvmha.storage import desired as build
 from kvmha.storage import system as formatting
 from kvmha.storage.lvm import system as lvm
-from kvmha.storage.lvm.schema import LogicalVolume, lookup
+from kvmha.storage.lvm.schema import LogicalVolume
 from kvmha.storage.schema import Filesystem
-from kvmha.storage.schema_alone import HasStorage
 
 Maker = Callable[[Runner, HasStorage, str], Plan]
 

@@ -8,7 +8,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.host import system as host
 from kvmha.host.platforms import Platform
 from kvmha.pacemaker.cib import document as cib
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.gfs2 import desired as gfs2_desired
 from kvmha.storage.gfs2 import system as gfs2
 from kvmha.storage.schema import Filesystem

@@ -9,11 +9,10 @@ from ipaddress import ip_address
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration
 from kvmha.disks.sources import key, sources
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import is_unstable, repeated, repeated_in, sbd_devices, stored_on
-from kvmha.schema.rules import rule
-from kvmha.storage.lvm.schema import path, volumes
-from kvmha.vms.libvirt.schema_pools import pool_volumes
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import is_unstable, repeated, repeated_in, sbd_devices, stored_on
+from kvmha.spec.rules import rule
+from kvmha.spec.volumes import path, pool_volumes, volumes
 
 # The longest label: ocfs2_fs.h, mkfs.gfs2(8) -t, mkfs.xfs(8) -L, mke2fs(8) -L.
 _LABEL = {"ocfs2": 63, "gfs2": 30, "xfs": 12, "ext4": 16}

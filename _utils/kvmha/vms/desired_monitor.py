@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from kvmha.core.plan import Change
 from kvmha.core.values import duration, whole_seconds
 from kvmha.pacemaker.resources.vm_monitor import path
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_monitor import Monitor, place_of
 

@@ -23,12 +23,12 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.disks import sources as disk_sources
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_owners as disk_owners
 from kvmha.disks.samples import PAGE
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.schema import Vm

@@ -14,8 +14,8 @@ from kvmha.disks.sources import sources
 from kvmha.host import system as host
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as documents
 from kvmha.vms.libvirt.system_client import Libvirt

@@ -26,7 +26,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.desired import of_words
 from kvmha.pacemaker.resources.vms import on_filesystem
 from kvmha.pacemaker.schema import Cib
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as documents
 from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd

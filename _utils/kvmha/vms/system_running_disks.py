@@ -11,8 +11,8 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_io as disk_io
 from kvmha.disks.sources import path_of
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.storage.lvm.schema import volumes
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import volumes
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_move as moves

@@ -13,7 +13,7 @@ from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import build, xml_path

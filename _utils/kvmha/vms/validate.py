@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known, repeated, repeated_in
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known, repeated, repeated_in
+from kvmha.spec.rules import rule
 from kvmha.vms.libvirt.schema_networks import BRIDGE
 
 _MAC = re.compile(r"[0-9a-f]{2}(:[0-9a-f]{2}){5}\Z", re.IGNORECASE)

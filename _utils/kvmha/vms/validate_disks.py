@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.disks.sources import Source, sources, target_names
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known
+from kvmha.spec.rules import rule
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rules import rule
 from kvmha.vms.schema_monitor import Monitor, place_of
 
 

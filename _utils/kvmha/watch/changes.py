@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from kvmha.health import guests
 from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
 from kvmha.health.timeline import BOTH, Event, Sample, events
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def addresses(spec: ClusterSpec) -> dict[str, str]:

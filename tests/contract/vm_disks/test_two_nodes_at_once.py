@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.vms import system_disks as vm_disks
 from tests.conftest import ROOT
 from tests.contract import disks

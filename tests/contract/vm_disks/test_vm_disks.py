@@ -14,7 +14,7 @@ import pytest
 
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_identity as identity
 from kvmha.pillar import load
 from kvmha.vms import system_disks as vm_disks

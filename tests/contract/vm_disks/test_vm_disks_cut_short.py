@@ -13,7 +13,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
 from tests.conftest import ROOT

@@ -24,8 +24,8 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge
 from kvmha.pillar import inline_secrets, load
 from kvmha.pillar.document import secrets_of, with_passwords
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import Meta, class_of, fields_of
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import desired as iscsi
 from kvmha.vms.domain import format as domain
 from tests.check_all import check_all

@@ -15,7 +15,7 @@ from kvmha.corosync.export import export
 from kvmha.corosync.keys import lists, options
 from kvmha.corosync.schema import CorosyncPart
 from kvmha.pillar import load_part
-from kvmha.schema.part import is_part
+from kvmha.spec.part import is_part
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/corosync_export").iterdir())

@@ -17,9 +17,9 @@ from kvmha.corosync.export import export
 from kvmha.corosync.keys import options
 from kvmha.corosync.schema import Corosync, CorosyncPart
 from kvmha.pillar import load, load_part
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import class_of, fields_of
-from kvmha.schema.part import is_part
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import is_part
 from tests.check_all import check_all
 from tests.conftest import ROOT
 

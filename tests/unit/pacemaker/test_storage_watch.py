@@ -9,7 +9,7 @@ from kvmha.pacemaker.cib import document, merge
 from kvmha.pacemaker.desired import build
 from kvmha.pacemaker.resources.storage_watch import Watched, needed_by, watched
 from kvmha.pillar import load
-from kvmha.schema import timeouts
+from kvmha.spec import timeouts
 from tests.conftest import ROOT
 from tests.long.storage_site import DISK, pillar
 

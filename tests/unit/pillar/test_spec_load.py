@@ -14,7 +14,7 @@ from salt.loader.context import LoaderContext
 
 from kvmha.core.errors import InvalidInput
 from kvmha.pillar import load
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from tests.check_all import check_all
 from tests.junk import spoil
 

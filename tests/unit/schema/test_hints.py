@@ -12,8 +12,8 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.pillar import left_empty, load
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.places import places
+from kvmha.spec.cluster import ClusterSpec
 from tests.check_all import check_all
 from tests.unit.pillar.test_spec_load import SHAPES
 

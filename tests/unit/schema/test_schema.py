@@ -16,9 +16,9 @@ from hypothesis import strategies as st
 from kvmha.core.errors import InvalidInput
 from kvmha.pillar import load
 from kvmha.schema import fields, kinds, written
-from kvmha.schema import json_schema as schema
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import field
+from kvmha.spec import json_schema as schema
+from kvmha.spec.cluster import ClusterSpec
 from tests.check_all import check_all
 from tests.junk import spoil
 from tests.unit.pillar.test_spec_load import SHAPES
@@ -77,7 +77,7 @@ def test_spellings_that_load_validate(place, value, example, changed):
     data = changed(example("minimal"), {place: ""}) if value is None else example("minimal")
     data = data | {place: None} if value is None else changed(data, {place: value})
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("kvmha.schema.rules.RULES", {})
+        patch.setattr("kvmha.spec.rules.RULES", {})
         load(data)
     assert mistakes(data) == []
 
@@ -130,9 +130,9 @@ def test_what_loads_validates(draw, example):
     if blank or isinstance(junk, list) or (isinstance(junk, str) and junk != junk.strip()):
         return  # blanks in and around: the schema says that it is stricter there
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("kvmha.schema.rules.RULES", {})
+        patch.setattr("kvmha.spec.rules.RULES", {})
         # ... and where a form leaves blank objects in a list.
-        patch.setattr(importlib.import_module("kvmha.schema.reader"), "_is_blank", lambda *_: False)
+        patch.setattr(importlib.import_module("kvmha.spec.reader"), "_is_blank", lambda *_: False)
         try:
             load(data)
         except InvalidInput:

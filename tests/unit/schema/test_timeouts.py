@@ -12,8 +12,8 @@ from kvmha.corosync.schema_totem import Totem
 from kvmha.fencing.schema import Fencing, FencingDevice, Sbd
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.schema.cluster import Cluster, ClusterSpec, Corosync, Node
-from kvmha.schema.timeouts import cluster_notes, derive, node_notes
+from kvmha.spec.cluster import Cluster, ClusterSpec, Corosync, Node
+from kvmha.spec.timeouts import cluster_notes, derive, node_notes
 from tests.check_all import check_all
 
 

@@ -9,9 +9,9 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.pillar import load
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import classes_of, fields_of
 from kvmha.schema.kinds import UNQUOTED, Unreadable, read, usual_time
+from kvmha.spec.cluster import ClusterSpec
 from tests.check_all import check_all
 
 TEXTS = ("text", "name", "word", "path", "device", "address")

@@ -17,9 +17,9 @@ from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pacemaker.resources.lvm import resources
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pillar import load
+from kvmha.spec.volumes import volumes
 from kvmha.storage.lvm import desired as clvm
 from kvmha.storage.lvm.format_report import Group, Volume
-from kvmha.storage.lvm.schema import volumes
 
 MIB = 1024 * 1024
 ONE, TWO = (

@@ -14,11 +14,11 @@ import yaml
 
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.health import disks, preflight
+from kvmha.health.pillar_warnings import warnings
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
 from kvmha.pillar import load
-from kvmha.schema.devices import devices
-from kvmha.schema.warnings import warnings
+from kvmha.spec.devices import devices
 from kvmha.storage.iscsi import desired as iscsi
 from kvmha.storage.iscsi import format as iscsi_record
 from kvmha.storage.multipath import format as multipath_conf

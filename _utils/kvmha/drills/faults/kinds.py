@@ -13,8 +13,8 @@ from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.values import milliseconds, nearest, size_bytes
-from kvmha.schema import devices
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import devices
+from kvmha.spec.cluster import ClusterSpec
 
 # Daemon (the name of its program) -> units that may run it, and can be started. dlm_controld is
 # Pacemaker's, too; sbd.service starts with corosync alone (RefuseManualStart).

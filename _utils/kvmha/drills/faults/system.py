@@ -17,7 +17,7 @@ from kvmha.drills.faults import system_processes as processes
 from kvmha.drills.faults.healing import FOLDER
 from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
 from kvmha.drills.faults.system_fault import Here, Kind
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _CUT = Kind(cuts.prepare, cuts.put, cuts.in_force)
 KINDS: Mapping[str, Kind] = {

@@ -19,7 +19,7 @@ from kvmha.core import files, serialize
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
-from kvmha.disks.system import lock
+from kvmha.disks.system_blockdev import lock
 from kvmha.drills.faults import healing
 from kvmha.drills.faults.healing import FOLDER, UNIT, Piece
 from kvmha.host import system as host

@@ -9,7 +9,7 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.drills.faults.healing import FOLDER, Piece
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 Facts = Mapping[str, Any]
 

@@ -11,7 +11,7 @@ from kvmha.jobs.system_preflight import IN_USE
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, Any]:

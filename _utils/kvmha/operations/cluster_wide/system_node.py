@@ -20,7 +20,7 @@ from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.cluster_wide import JOURNALS, PROTOCOL, SWITCH
 from kvmha.deployment.restarts import STOP
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.fencing import desired_sbd
 from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system as host
@@ -28,7 +28,7 @@ from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_lockspaces as dlm
 from kvmha.storage.gfs2 import desired as gfs2_desired
 from kvmha.storage.gfs2 import system as gfs2

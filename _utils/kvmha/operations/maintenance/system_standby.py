@@ -15,7 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.pacemaker import consequences, services
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.marks import REASONS
 

@@ -25,7 +25,7 @@ from kvmha.operations.node_removal.system_node import NODE
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 _RETIRED = "retired_ids.json"
 _SILENT = "kvmha_silent"  # in the context: former minions that this run has waited for in vain

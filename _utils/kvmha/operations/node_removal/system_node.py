@@ -20,7 +20,7 @@ from kvmha.operations.maintenance import system_services as cluster_services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.address import address
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_migration as migration_access
 from kvmha.vms.libvirt.system_openssh import Ssh
 

@@ -19,7 +19,7 @@ from kvmha.migration.system_master import check_moves
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import OUT, Master
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:

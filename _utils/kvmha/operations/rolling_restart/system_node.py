@@ -18,7 +18,7 @@ from kvmha.deployment import restarts
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.desired_sbd import WATCHDOG
 from kvmha.pacemaker import system as pacemaker
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 from kvmha.vms.libvirt.system_client import Libvirt
 

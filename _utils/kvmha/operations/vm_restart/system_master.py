@@ -11,7 +11,7 @@ from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.vm_restart.system_node import longest
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.rule_helpers import known
+from kvmha.spec.rule_helpers import known
 
 
 def apply(

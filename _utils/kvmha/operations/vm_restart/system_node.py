@@ -21,10 +21,10 @@ from kvmha.core.values import utc
 from kvmha.pacemaker import consequences, retries, services, transitions
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulate as simulation
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.consequences import Consequence
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 
 

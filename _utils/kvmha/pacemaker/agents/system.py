@@ -11,7 +11,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents import storage_watch, switch, virtual_domain
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.resources.storage_watch import watched
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 FOLDER = Path("/usr/lib/ocf/resource.d/kvmha")
 _SCRIPTS = {"VirtualDomain": virtual_domain.SCRIPT, "StorageWatch": storage_watch.SCRIPT}

@@ -14,8 +14,8 @@ from kvmha.pacemaker.resources import fencing, lvm, placement, storage, storage_
 from kvmha.pacemaker.resources.parts import clone, values
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.storage.lvm.schema import volumes
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import volumes
 from kvmha.vms.schema import Vm
 
 PARTS = ("fencing", "locking", "filesystems", "vms")

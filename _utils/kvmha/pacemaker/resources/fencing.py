@@ -10,8 +10,8 @@ from kvmha.pacemaker.resources.parts import op, values
 from kvmha.pacemaker.schema import FencingLevel
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 
 # What keeps two nodes from fencing each other at once; taken out again at three nodes
 # (SUSE's `crm cluster health sbd` enforces the first three).

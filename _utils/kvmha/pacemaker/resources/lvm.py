@@ -15,17 +15,9 @@ from collections.abc import Iterator
 from kvmha.pacemaker.resources.parts import after, clone, op, values
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.storage.lvm.schema import (
-    CLVMD,
-    EXCLUSIVE,
-    SHARED,
-    LogicalVolume,
-    VolumeGroup,
-    lookup,
-    used_by_a_vm,
-    volumes,
-)
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import lookup, used_by_a_vm, volumes
+from kvmha.storage.lvm.schema import CLVMD, EXCLUSIVE, SHARED, LogicalVolume, VolumeGroup
 
 # What stands on an exclusive volume pulls it along; on its own it has no reason to stay.
 _FOLLOWS = {"resource-stickiness": "0"}

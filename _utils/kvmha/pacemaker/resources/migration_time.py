@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 _GIGABIT = 100  # MiB per second

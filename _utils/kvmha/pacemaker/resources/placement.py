@@ -8,7 +8,7 @@ from itertools import combinations
 from kvmha.pacemaker.resources.parts import values
 from kvmha.pacemaker.schema import CibNode, Constraint
 from kvmha.pacemaker.schema_placement import Company
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 # Above resource-stickiness and every preference, so that a wish is fulfilled as soon as the hosts

@@ -6,7 +6,7 @@ from kvmha.pacemaker.resources import lvm
 from kvmha.pacemaker.resources.parts import after, clone, op, values
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 
 # ``-s 0`` is the agent's default. Over TCP, DLM speaks on the first link alone; it takes SCTP by

@@ -12,9 +12,10 @@ from kvmha.pacemaker.resources.parts import clone, op, values
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.storage.lvm import schema as lvm
+from kvmha.spec import timeouts
+from kvmha.spec import volumes as lvm
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.lvm.schema import EXCLUSIVE, VolumeGroup
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.schema import Vm
 
@@ -100,11 +101,11 @@ def _filesystem(spec: ClusterSpec, filesystem: Filesystem) -> Watched:
     return Watched(f"fs-{filesystem.name}", disks, () if is_read_only else (filesystem.mount,))
 
 
-def _group(group: lvm.VolumeGroup) -> Watched:
+def _group(group: VolumeGroup) -> Watched:
     exclusive = (
         lvm.path(f"{group.name}/{volume.name}")
         for volume in group.volumes
-        if volume.present and group.access_of(volume) == lvm.EXCLUSIVE
+        if volume.present and group.access_of(volume) == EXCLUSIVE
     )
     return Watched(f"vg-{group.name}", group.devices, tuple(exclusive))
 

@@ -16,7 +16,7 @@ from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Op, ResourceSet, Rule
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.pacemaker.schema_tiers import Tier, Vip, circle
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 FAMILIES = ("colocation-tier-", "order-tier-")

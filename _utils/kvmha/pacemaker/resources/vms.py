@@ -10,7 +10,7 @@ from kvmha.pacemaker.resources import lvm, migration_time, placement, storage_wa
 from kvmha.pacemaker.resources.parts import after, op, values
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.schema import Vm
 

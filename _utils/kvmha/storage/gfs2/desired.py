@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import MIB
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import desired as formatting
 from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
 from kvmha.storage.gfs2.format import Volume

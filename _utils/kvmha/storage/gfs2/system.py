@@ -8,10 +8,10 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system as host
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system as formatting
 from kvmha.storage.gfs2 import desired as build
 from kvmha.storage.gfs2 import format as gfs2_volume

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import HIDDEN, fingerprint
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import format as iscsi_record
 from kvmha.storage.iscsi.schema import IscsiTarget, portal
 

@@ -17,9 +17,9 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_openers as openers
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import desired as iscsi
 from kvmha.storage.iscsi.desired import Observed, Path
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvmha.core import consent
 from kvmha.core.plan import Plan
 from kvmha.core.values import MIB
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import desired as formatting
 from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
 from kvmha.storage.schema import Filesystem

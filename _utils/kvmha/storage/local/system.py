@@ -6,11 +6,11 @@ from dataclasses import replace
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.disks.samples import PAGE
 from kvmha.host import system as host
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import desired as rules
 from kvmha.storage import system as formatting
 from kvmha.storage.local import desired as build

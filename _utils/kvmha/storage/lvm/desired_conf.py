@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan, differences
 from kvmha.core.secrets import fingerprint
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import volume_group_devices
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import volume_group_devices
 from kvmha.storage.lvm import format_conf as lvm_conf
 from kvmha.storage.lvm import format_filter as lvm_filter
 from kvmha.storage.lvm.schema import CLVMD, LVMLOCKD

@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import Removable, field, state
-
-if TYPE_CHECKING:  # the model is made of this
-    from kvmha.schema.cluster import ClusterSpec
 
 SHARED = "shared"
 EXCLUSIVE = "exclusive"
@@ -112,29 +107,3 @@ class LogicalVolume:
     def present(self) -> bool:
         """Whether the pillar wants it."""
         return self.volume.present
-
-
-def volumes(spec: ClusterSpec) -> Iterator[LogicalVolume]:
-    """Yield every logical volume that ``spec`` names, those that are to go too."""
-    for group in spec.storage.volume_groups:
-        for volume in group.volumes:
-            yield LogicalVolume(group, volume)
-
-
-def lookup(spec: ClusterSpec, name: str) -> LogicalVolume | None:
-    """Return the logical volume ``vg/lv`` that ``spec`` wants, None when there is none.
-
-    One with ``state: absent`` is none.
-    """
-    return next((lv for lv in volumes(spec) if lv.name == name and lv.present), None)
-
-
-def path(name: str) -> str:
-    """Return the device of ``vg/lv``: ``/dev/vg/lv``, there while it is active on the node."""
-    return f"/dev/{name}"
-
-
-def used_by_a_vm(spec: ClusterSpec, name: str) -> bool:
-    """Tell whether a VM has a disk on ``vg/lv``."""
-    disks = (disk for vm in spec.vms for disk in vm.disks)
-    return any(disk.volume == name for disk in disks)

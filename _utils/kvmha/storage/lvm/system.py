@@ -13,18 +13,19 @@ from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Result, Runner
 from kvmha.core.values import MIB
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_owners as disk_owners
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.desired import without
 from kvmha.pacemaker.resources.lvm import identity, resources
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import path, volumes
 from kvmha.storage.lvm import desired as build
 from kvmha.storage.lvm import format_report as lvm_report
 from kvmha.storage.lvm.format_report import Report
-from kvmha.storage.lvm.schema import LVMLOCKD, LogicalVolume, VolumeGroup, path, volumes
+from kvmha.storage.lvm.schema import LVMLOCKD, LogicalVolume, VolumeGroup
 
 UNREAD = Report()
 _STOP = 180.0  # seconds: until a resource that was taken out has stopped everywhere

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.plan import Plan
-from kvmha.schema import devices
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import devices
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import desired_conf
 from kvmha.storage.lvm import format_conf as lvm_conf
 from kvmha.storage.lvm.desired_conf import CONFIG, FILTER, LOCAL_CONFIG, ObservedHost

@@ -7,10 +7,11 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import nearest
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import repeated, repeated_in
-from kvmha.schema.rules import rule
-from kvmha.storage.lvm.schema import CLVMD, EXCLUSIVE, LogicalVolume, lookup, path, volumes
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import repeated, repeated_in
+from kvmha.spec.rules import rule
+from kvmha.spec.volumes import lookup, path, volumes
+from kvmha.storage.lvm.schema import CLVMD, EXCLUSIVE, LogicalVolume
 
 _RESERVED = re.compile(
     r"(snapshot|pvmove)|.*_(cdata|cmeta|corig|cpool|cvol|wcorig|mimage|mlog|rimage|rmeta|imeta|"

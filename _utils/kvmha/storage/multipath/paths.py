@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from kvmha.core.values import whole_seconds
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.multipath.desired import desired_conf
-from kvmha.storage.multipath.schema_warnings import (
+from kvmha.storage.multipath.warnings import (
     POLLING,
     RETRY,
     aliased_sbd_disks,

@@ -13,7 +13,7 @@ from kvmha.core.secrets import fingerprint
 from kvmha.disks import system_identity as identity
 from kvmha.host import system_services as services
 from kvmha.host.system_services import Unit
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.multipath import format as multipath_conf
 from kvmha.storage.multipath.blacklist import DiskPath
 from kvmha.storage.multipath.desired import FILE, desired_conf, unhidden

@@ -9,11 +9,11 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.disks import system_identity as identity
-from kvmha.schema import devices
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec import devices
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.multipath.format import Conf
 from kvmha.storage.multipath.paths import SbdMap, SinglePath, sbd_notes
-from kvmha.storage.multipath.schema_warnings import aliased_sbd_disks
+from kvmha.storage.multipath.warnings import aliased_sbd_disks
 
 _ROOT = Path("/")
 _BLOCK = "sys/dev/block"

@@ -11,11 +11,11 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import MIB
 from kvmha.host import format_sysconfig as sysconfig
+from kvmha.spec.storage_part import HasStorage
 from kvmha.storage import desired as formatting
 from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
 from kvmha.storage.ocfs2.format import Volume
 from kvmha.storage.schema import Filesystem
-from kvmha.storage.schema_alone import HasStorage
 
 PCMK = "pcmk"
 MODULES = ("ocfs2_stack_user", "ocfs2")

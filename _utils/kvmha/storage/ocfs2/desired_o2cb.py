@@ -9,8 +9,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.host import format_sysconfig as sysconfig
+from kvmha.spec.storage_part import HasStorage, StoragePart
 from kvmha.storage.ocfs2 import format_o2cb as o2cb_conf
-from kvmha.storage.schema_alone import HasStorage, StoragePart
 
 STACK = "o2cb"
 SERVICE = "o2cb"

@@ -11,15 +11,15 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system_kernel as kernel
+from kvmha.spec.storage_part import HasStorage
 from kvmha.storage import system as formatting
 from kvmha.storage.ocfs2 import desired as build
 from kvmha.storage.ocfs2 import format as ocfs2_volume
 from kvmha.storage.ocfs2.format import Volume
 from kvmha.storage.schema import Filesystem
-from kvmha.storage.schema_alone import HasStorage
 
 _ROOT = Path("/")
 

@@ -8,9 +8,9 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import format_fstab as fstab
 from kvmha.host import system as host
+from kvmha.spec.storage_part import HasStorage, StoragePart
 from kvmha.storage import system as formatting
 from kvmha.storage.schema import Filesystem
-from kvmha.storage.schema_alone import HasStorage, StoragePart
 
 FSTAB = "/etc/fstab"
 _HINT = "check that the cluster is online (o2cb.online) and the disk is formatted; see dmesg"

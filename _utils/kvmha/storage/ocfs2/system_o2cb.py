@@ -13,9 +13,9 @@ from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
+from kvmha.spec.storage_part import HasStorage
 from kvmha.storage.ocfs2 import desired_o2cb as build
 from kvmha.storage.ocfs2 import format_o2cb as o2cb_conf
-from kvmha.storage.schema_alone import HasStorage
 
 _ROOT = Path("/")
 _CLUSTERS = "sys/kernel/config/cluster"

@@ -15,7 +15,7 @@ from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.adopt import desired_firmware as adopt_firmware
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain

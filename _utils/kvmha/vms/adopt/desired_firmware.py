@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core import values
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.format import Element
 from kvmha.vms.firmware import desired_xml as firmware
 from kvmha.vms.firmware.desired import HOW_TO

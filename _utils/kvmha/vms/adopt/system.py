@@ -12,7 +12,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms import system_images as images
 from kvmha.vms.adopt import desired as adopt

@@ -15,7 +15,7 @@ from kvmha.core.memo import derived
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.disks import sources as disk_sources
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import desired_disks as domain_disks

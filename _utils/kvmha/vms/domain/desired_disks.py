@@ -18,7 +18,7 @@ from kvmha.core.consent import Objection, Signature, Stamp
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change
 from kvmha.disks import sources as disk_sources
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk

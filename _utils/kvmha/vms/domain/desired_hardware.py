@@ -6,7 +6,7 @@ Sources: https://libvirt.org/formatdomain.html, https://libvirt.org/kbase/secure
 from __future__ import annotations
 
 from kvmha.core.errors import Refused
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import hardware as choice
 from kvmha.vms.domain.desired_devices import AGENT

@@ -6,9 +6,9 @@ from typing import Any
 
 from kvmha.core import values
 from kvmha.core.errors import InvalidInput, Problem
-from kvmha.schema.reader import read_part
 from kvmha.schema.xml_codec import Encoder, Reader, as_text, elements
 from kvmha.schema.xml_fields import Field, fields_of
+from kvmha.spec.reader import read_part
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.schema import Domain

@@ -14,7 +14,7 @@ from dataclasses import replace
 from kvmha.core.errors import Refused
 from kvmha.core.memo import derived
 from kvmha.disks import sources as disk_sources
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.merge import owned
 from kvmha.vms.domain.schema_devices import Devices

@@ -13,7 +13,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.disks import sources as disk_sources
 from kvmha.host import system as host
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem

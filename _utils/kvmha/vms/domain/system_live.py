@@ -13,7 +13,7 @@ from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_move as moves

@@ -13,7 +13,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.schema_networks import BRIDGE
 from kvmha.vms.schema import Vm
 

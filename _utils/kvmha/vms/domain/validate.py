@@ -8,10 +8,10 @@ from xml.etree import ElementTree
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import fields_of
-from kvmha.schema.rule_helpers import repeated
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import repeated
+from kvmha.spec.rules import rule
 from kvmha.vms.domain.schema import Domain
 from kvmha.vms.schema import Vm
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from kvmha.core import values
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.desired_hardware import WINDOWS
 from kvmha.vms.domain.format import Element

@@ -7,7 +7,7 @@ import uuid
 
 from lxml import etree
 
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.format import Element, add
 from kvmha.vms.schema import Vm
 

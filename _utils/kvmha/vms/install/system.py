@@ -19,7 +19,7 @@ from kvmha.core.wait import eventually
 from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system as host
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import desired_disks as domain_disks

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
 from kvmha.vms.libvirt import format_conf as qemu_conf
 

@@ -13,7 +13,7 @@ from kvmha.core import marked_block
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import format_openssh as openssh
 
 KEY = "kvmha_migration"  # below ~/.ssh of root

@@ -11,7 +11,7 @@ from kvmha.core import consent, values
 from kvmha.core.errors import InvalidInput, Problem, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan, differences
 from kvmha.core.secrets import fingerprint
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi.schema import portal
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.libvirt import format_objects as libvirt_xml

@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.libvirt.desired import lockspace
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from kvmha.core.plan import Action, Change, Disruption
-from kvmha.schema.cluster import ClusterSpec, Node
+from kvmha.spec.cluster import ClusterSpec, Node
 from kvmha.vms.libvirt import format_conf as qemu_conf
 
 PORT = 16509

@@ -2,14 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import TYPE_CHECKING
-
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import Removable, field, state
-
-if TYPE_CHECKING:  # the model is made of this
-    from kvmha.schema.cluster import ClusterSpec
 
 DIR, LOGICAL, ISCSI = "dir", "logical", "iscsi"
 
@@ -78,11 +72,3 @@ class Pool(Removable):
     def path_of(self, volume: PoolVolume) -> str:
         """Return the path of ``volume``, by which consent names it."""
         return f"{self.target}/{volume.name}"
-
-
-def pool_volumes(spec: ClusterSpec) -> Iterator[tuple[Pool, PoolVolume]]:
-    """Yield every volume of a pool that is to exist, beside its pool."""
-    for pool in spec.libvirt.pools:
-        if pool.present:
-            for volume in pool.volumes:
-                yield pool, volume

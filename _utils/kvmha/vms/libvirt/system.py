@@ -14,7 +14,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired as libvirt_host
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
 from kvmha.vms.libvirt import format_conf as qemu_conf

@@ -13,7 +13,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.host import platforms
 from kvmha.host import system_services as services
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 UNITS = (Path("/usr/lib/systemd/system"), Path("/lib/systemd/system"))
 _OTHER = {"libvirtd": "virtqemud", "virtqemud": "libvirtd"}

@@ -15,7 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.serialize import from_dict
 from kvmha.host.system import memory
-from kvmha.schema.cluster import ClusterSpec, Node
+from kvmha.spec.cluster import ClusterSpec, Node
 from kvmha.vms.adopt.desired import may_be_at
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain

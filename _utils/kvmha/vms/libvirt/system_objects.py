@@ -11,10 +11,10 @@ from typing import Any
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system as blockdev
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_openers as openers
 from kvmha.host import system_services as services
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt import desired_objects as build
 from kvmha.vms.libvirt import format_objects as libvirt_xml

@@ -7,9 +7,9 @@ from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rule_helpers import known, repeated, repeated_in
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known, repeated, repeated_in
+from kvmha.spec.rules import rule
 from kvmha.storage.iscsi.schema import portal
 from kvmha.vms.libvirt.schema_networks import BRIDGE, DIRECT, ISOLATED, NAT, ROUTE, Network
 from kvmha.vms.libvirt.schema_pools import DIR, ISCSI, LOGICAL, Pool

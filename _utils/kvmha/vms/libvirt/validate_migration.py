@@ -8,8 +8,8 @@ from lxml import etree
 
 from kvmha.core import values
 from kvmha.core.errors import KvmhaError, Problem
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.rules import rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rules import rule
 from kvmha.vms.domain.desired_xml import encode
 from kvmha.vms.libvirt import migration_blockers
 

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from kvmha.core.memo import derived
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import Meta, fields_of
-from kvmha.storage.lvm import schema as lvm
+from kvmha.spec import volumes as lvm
+from kvmha.spec.cluster import ClusterSpec
 
 # What stands there names disks that stand elsewhere too.
 _NOT_OURS = ("consent",)

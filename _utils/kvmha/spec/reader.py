@@ -10,9 +10,9 @@ from typing import Any
 
 from kvmha.core.errors import Problem
 from kvmha.schema import kinds, places
-from kvmha.schema.cluster import ClusterSpec
 from kvmha.schema.fields import Meta, class_of, default_of, fields_of
 from kvmha.schema.form_yaml import KEY
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm, VmDefaults
 
 _UNSET = ("", None)

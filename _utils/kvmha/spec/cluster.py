@@ -18,7 +18,7 @@ from kvmha.pacemaker.schema_placement import Capacity, Placement
 from kvmha.pacemaker.schema_tiers import Tier
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import field, permission
-from kvmha.schema.part import agents, unmanaged
+from kvmha.spec.part import agents, unmanaged
 from kvmha.storage.schema import Filesystem, Storage
 from kvmha.vms.schema import Libvirt, Vm, VmDefaults
 

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration
-from kvmha.corosync.schema_warnings import fencing_loop
-from kvmha.schema import timeouts
-from kvmha.schema.cluster import ClusterSpec
-from kvmha.schema.devices import devices, of_kind
+from kvmha.corosync.warnings import fencing_loop
 from kvmha.schema.kinds import usual_time
-from kvmha.schema.rule_helpers import is_unstable
-from kvmha.storage.multipath.schema_warnings import path_warnings
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.devices import devices, of_kind
+from kvmha.spec.rule_helpers import is_unstable
+from kvmha.storage.multipath.warnings import path_warnings
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _LONG, _SHORT = 60, 1000  # by these factors a time differs whose unit was min for s, or ms for s

@@ -7,8 +7,8 @@ from dataclasses import fields
 from typing import Any
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.cluster import Cluster, ClusterSpec, Consent, Node
 from kvmha.schema.fields import field
+from kvmha.spec.cluster import Cluster, ClusterSpec, Consent, Node
 from kvmha.storage.schema import Storage
 
 

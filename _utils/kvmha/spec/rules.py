@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.schema.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec
 
 Check = Callable[[ClusterSpec], Iterable[Problem]]
 ObjectsCheck = Callable[[Any], Iterable[Problem]]  # takes kvmha.pacemaker.objects.Objects
