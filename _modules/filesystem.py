@@ -11,7 +11,7 @@ from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.storage import system_marks as marks
 from kvmha.storage import system_on_volume as on_volume
-from kvmha.storage.local import system as tool
+from kvmha.storage.local import system as local
 
 __version__ = "0.1.0"
 
@@ -38,7 +38,7 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 filesystem.plan data
     """
-    return on_volume.plan(Runner(), load_own(__pillar__, spec), filesystem, tool.plan).to_dict()
+    return on_volume.plan(Runner(), load_own(__pillar__, spec), filesystem, local.plan).to_dict()
 
 
 @user_errors
@@ -62,7 +62,7 @@ def apply(
         salt ha-host1 filesystem.apply data
     """
     return on_volume.apply(
-        Runner(), load_own(__pillar__, spec), filesystem, partial(tool.apply, expect=expect)
+        Runner(), load_own(__pillar__, spec), filesystem, partial(local.apply, expect=expect)
     ).to_dict()
 
 

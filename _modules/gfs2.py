@@ -7,7 +7,7 @@ from kvmha.core.runner import Runner
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.storage import system_on_volume as on_volume
-from kvmha.storage.gfs2 import system as tool
+from kvmha.storage.gfs2 import system as gfs2
 
 __version__ = "0.1.0"
 
@@ -34,7 +34,7 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 gfs2.plan data
     """
-    return on_volume.plan(Runner(), load_own(__pillar__, spec), filesystem, tool.plan).to_dict()
+    return on_volume.plan(Runner(), load_own(__pillar__, spec), filesystem, gfs2.plan).to_dict()
 
 
 @user_errors
@@ -58,7 +58,7 @@ def apply(
         salt ha-host1 gfs2.apply data
     """
     return on_volume.apply(
-        Runner(), load_own(__pillar__, spec), filesystem, partial(tool.apply, expect=expect)
+        Runner(), load_own(__pillar__, spec), filesystem, partial(gfs2.apply, expect=expect)
     ).to_dict()
 
 
@@ -74,4 +74,4 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' gfs2.status
     """
-    return tool.status(load_own(__pillar__, spec))
+    return gfs2.status(load_own(__pillar__, spec))

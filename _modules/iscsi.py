@@ -15,7 +15,7 @@ from kvmha.pillar import load_own
 from kvmha.pillar.document import secrets_of
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi import system as tool
+from kvmha.storage.iscsi import system as iscsi
 
 __version__ = "0.1.0"
 
@@ -66,7 +66,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
     plan.refuse_stale(expect)
     if plan:
         services.apply(runner, plan)
-        tool.apply(
+        iscsi.apply(
             runner, cluster, cluster.name_of_minion(__opts__["id"]), secrets_of(__pillar__), plan
         )
     return plan.to_dict()
@@ -88,7 +88,7 @@ def logout_plan(target: str, portals: list[str] | None = None) -> dict[str, Any]
 
         salt ha-host1 iscsi.logout_plan iqn.2026-11.com.example:old
     """
-    return tool.plan_out(target, portals or []).to_dict()
+    return iscsi.plan_out(target, portals or []).to_dict()
 
 
 @user_errors
@@ -111,8 +111,8 @@ def logout_apply(
 
         salt ha-host1 iscsi.logout_apply iqn.2026-11.com.example:old
     """
-    plan = tool.plan_out(target, portals or [])
-    return plan.carry_out(expect, lambda: tool.apply_out(Runner(), plan)).to_dict()
+    plan = iscsi.plan_out(target, portals or [])
+    return plan.carry_out(expect, lambda: iscsi.apply_out(Runner(), plan)).to_dict()
 
 
 @user_errors
@@ -128,9 +128,9 @@ def status() -> dict[str, Any]:
         salt '*' iscsi.status
     """
     sessions: dict[str, dict[str, list[str]]] = {}
-    for path, disks in tool.sessions().items():
+    for path, disks in iscsi.sessions().items():
         sessions.setdefault(path.iqn, {})[path.where] = disks
-    return {"initiator": tool.initiator_name(), "sessions": sessions}
+    return {"initiator": iscsi.initiator_name(), "sessions": sessions}
 
 
 def _plan(runner: Runner, cluster: ClusterSpec) -> Plan:
@@ -140,5 +140,5 @@ def _plan(runner: Runner, cluster: ClusterSpec) -> Plan:
     # The second logs in at boot; now the records decide.
     units = services.plan(runner, [Unit("iscsid", running=True), Unit(login)])
     return Plan.joined(
-        [units, tool.plan(cluster, cluster.name_of_minion(__opts__["id"]), secrets_of(__pillar__))]
+        [units, iscsi.plan(cluster, cluster.name_of_minion(__opts__["id"]), secrets_of(__pillar__))]
     )

@@ -13,13 +13,11 @@ from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
 from kvmha.deployment.system_layout import node_layout
 from kvmha.fencing.system_start_delay import start_delay
-from kvmha.health import gates
-from kvmha.health import system as look_tool
-from kvmha.health import system_host as host_facts
+from kvmha.health import gates, system_host
+from kvmha.health import system as health
 from kvmha.health.snapshot import Snapshot
-from kvmha.host import platforms
+from kvmha.host import platforms, system_firewall
 from kvmha.host import system as host
-from kvmha.host import system_firewall as firewalld
 from kvmha.host import system_installation as installation
 from kvmha.host import system_services as services
 from kvmha.host.desired_packages import modules, packages_for, refuse_unavailable
@@ -91,7 +89,7 @@ def disks_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
         salt '*' kvmha.disks_missing
     """
-    return host_facts.disks_missing(load_own(__pillar__, spec))
+    return system_host.disks_missing(load_own(__pillar__, spec))
 
 
 @user_errors
@@ -108,7 +106,7 @@ def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
     """
     cluster = load_own(__pillar__, spec)
     name = cluster.name_of_minion(__opts__["id"])
-    observed = look_tool.observe(Runner(), cluster, name, light=True)
+    observed = health.observe(Runner(), cluster, name, light=True)
     if observed.resources:
         return []
     return texts(gates.gate("quorate").problems(cluster, Snapshot(time.time(), (observed,))))
@@ -226,7 +224,7 @@ def firewall_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha.firewall_plan
     """
-    return firewalld.plan(Runner(), _fitted(spec)).to_dict()
+    return system_firewall.plan(Runner(), _fitted(spec)).to_dict()
 
 
 @user_errors
@@ -243,8 +241,8 @@ def firewall_apply(spec: dict[str, Any] | None = None, expect: str | None = None
         salt '*' kvmha.firewall_apply
     """
     cluster, runner = _fitted(spec), Runner()
-    plan = firewalld.plan(runner, cluster)
-    return plan.carry_out(expect, lambda: firewalld.apply(runner, cluster)).to_dict()
+    plan = system_firewall.plan(runner, cluster)
+    return plan.carry_out(expect, lambda: system_firewall.apply(runner, cluster)).to_dict()
 
 
 @user_errors

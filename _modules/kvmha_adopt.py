@@ -7,7 +7,7 @@ from typing import Any
 
 from salt.exceptions import CommandExecutionError
 
-from kvmha.adoption import system as existing
+from kvmha.adoption import system as adoption
 from kvmha.core import files, secrets
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
@@ -22,8 +22,8 @@ from kvmha.pillar.document import files_beside, own_document, with_passwords
 from kvmha.salt_adapter import former_names
 from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
 from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt import system as adoption
-from kvmha.vms.domain import desired as build
+from kvmha.vms.adopt import system as adopt_system
+from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.firmware import system as firmware
 
@@ -61,7 +61,7 @@ def cluster() -> dict[str, Any]:
 
         salt ha-host1 kvmha_adopt.cluster
     """
-    return existing.read(Runner(), platforms.for_grains(__grains__).sbd_config)
+    return adoption.read(Runner(), platforms.for_grains(__grains__).sbd_config)
 
 
 @user_errors
@@ -106,7 +106,7 @@ def observe(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
         raise KvmhaError(f"{vm} is not a valid VM name", hint="see: virsh list --all")
     for other in (key for key, name in adopted(host.cib()).items() if name == vm):
         raise KvmhaError(f"{vm} is already in the cluster as {other}", hint=f"see {PAGE}")
-    observed = adoption.observe(Runner(), vm)
+    observed = adopt_system.observe(Runner(), vm)
     status = __salt__["pacemaker.status"]()
     for resource in status.get("resources", ()):
         if resource["id"] == f"vm-{vm}":
@@ -139,7 +139,7 @@ def list_reachable(paths: list[str], bridges: list[str], networks: list[str]) ->
 
         salt '*' kvmha_adopt.list_reachable '[/srv/vmstore/web9/disk.raw]' '[br0]' '[]'
     """
-    reached = adoption.reach(Runner(), load_own(__pillar__), paths, bridges, networks)
+    reached = adopt_system.reach(Runner(), load_own(__pillar__), paths, bridges, networks)
     packages = platforms.for_grains(__grains__).optional
     return reached | {"lacks": {name: [*packages[name]] for name in firmware.missing_features()}}
 
@@ -212,9 +212,9 @@ def write_xml(vm: str, item: dict[str, Any], spec: dict[str, Any] | None = None)
     """
     document = _with_item(own_document(__pillar__, spec), item)
     cluster = load(with_passwords(document, __pillar__))
-    vm_spec = build.find(cluster, vm)
-    path = build.xml_path(cluster, vm_spec)
-    text = adoption.xml(Runner(), vm, inactive=True, secrets=True)
+    vm_spec = domain_desired.find(cluster, vm)
+    path = domain_desired.xml_path(cluster, vm_spec)
+    text = adopt_system.xml(Runner(), vm, inactive=True, secrets=True)
     xml_root = adopt.adopted_xml(cluster, vm_spec, domain.parse(text))
     files.write(path, domain.render(xml_root), mode=0o600)
     return {"written": path}
@@ -237,7 +237,9 @@ def shut_down(vm: str, timeout: float) -> dict[str, Any]:
 
         salt ha-host1 kvmha_adopt.shut_down web9 180 confirm=web9
     """
-    adoption.shut_down(Runner(), vm, timeout=timeout, on_progress=lambda line: log.info("%s", line))
+    adopt_system.shut_down(
+        Runner(), vm, timeout=timeout, on_progress=lambda line: log.info("%s", line)
+    )
     return {"off": vm}
 
 
@@ -259,7 +261,7 @@ def undefine(vm: str) -> dict[str, Any]:
 
         salt ha-host1 kvmha_adopt.undefine web9 confirm=web9
     """
-    adoption.release(Runner(), load_own(__pillar__), vm)
+    adopt_system.release(Runner(), load_own(__pillar__), vm)
     return {"released": vm}
 
 
@@ -279,7 +281,7 @@ def manage_resource(vm: str) -> dict[str, Any]:
 
         salt ha-host1 kvmha_adopt.manage_resource web9 confirm=web9
     """
-    adoption.manage(Runner(), f"vm-{vm}")
+    adopt_system.manage(Runner(), f"vm-{vm}")
     return {"managed": vm}
 
 

@@ -17,7 +17,7 @@ from kvmha.host import system_packages as packages
 from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.node_removal import system_node as removal
-from kvmha.operations.patch import system_node as updates
+from kvmha.operations.patch import system_node as patch_node
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.operations.vm_restart import system_node as vm_restart
 from kvmha.pacemaker.resources import migration_time
@@ -210,7 +210,7 @@ def updates_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """
     limit = load_own(__pillar__, spec).deadlines.packages
     offered = packages.in_time(limit, lambda: __salt__["pkg.list_upgrades"](refresh=True))
-    return updates.plan(__salt__["pkg.list_pkgs"](), offered).to_dict()
+    return patch_node.plan(__salt__["pkg.list_pkgs"](), offered).to_dict()
 
 
 @user_errors
@@ -224,14 +224,14 @@ def update(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 kvmha_maintenance.update confirm=alpha
     """
-    updates.refuse_in_service(Runner(), _name(spec))
+    patch_node.refuse_in_service(Runner(), _name(spec))
     options = {}
     if __grains__["os_family"] == "Debian":
         packages.mend_dpkg(Runner())
         options["dist_upgrade"] = True  # a new kernel is a new package there
     limit = load_own(__pillar__, spec).deadlines.packages
     changed = packages.in_time(limit, lambda: __salt__["pkg.upgrade"](refresh=False, **options))
-    return {"updated": len(changed), "reboot": bool(updates.plan({}, {}))}
+    return {"updated": len(changed), "reboot": bool(patch_node.plan({}, {}))}
 
 
 @user_errors
@@ -245,9 +245,9 @@ def reboot(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 kvmha_maintenance.reboot confirm=alpha
     """
-    updates.refuse_in_service(Runner(), _name(spec))
-    updates.reboot(Runner())
-    return {"boot": updates.boot_id()}
+    patch_node.refuse_in_service(Runner(), _name(spec))
+    patch_node.reboot(Runner())
+    return {"boot": patch_node.boot_id()}
 
 
 @user_errors
@@ -262,7 +262,7 @@ def activity() -> dict[str, Any]:
 
         salt ha-host1 kvmha_maintenance.activity
     """
-    return {"boot": updates.boot_id(), "busy": at_work(__salt__)}
+    return {"boot": patch_node.boot_id(), "busy": at_work(__salt__)}
 
 
 @user_errors

@@ -12,7 +12,7 @@ from kvmha.health import system_gather
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.status import system_master as cluster_view
+from kvmha.status import system_master as status
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_master"
@@ -66,4 +66,4 @@ def observe(
 
         salt-run salt.cmd kvmha_master.observe with_pillar=True light=True
     """
-    return cluster_view.observe(Master(__opts__, __pillar__), spec, silent, light, drift)
+    return status.observe(Master(__opts__, __pillar__), spec, silent, light, drift)

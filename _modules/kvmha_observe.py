@@ -6,7 +6,7 @@
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from kvmha.core import fingerprint as code
+from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import one_look
 from kvmha.core.plan import Plan
@@ -19,10 +19,10 @@ from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.deployment.system_layout import highstate_leader
 from kvmha.deployment.system_node_plan import StepPlanner, host_facts, missing_disks, on_storage
-from kvmha.drills import system_readiness as fitness
+from kvmha.drills import system_readiness
 from kvmha.first_pillar import system as first_pillar
-from kvmha.health import system as look_tool
-from kvmha.health import system_explain as explain_tool
+from kvmha.health import system as health
+from kvmha.health import system_explain
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
 from kvmha.host import platforms
@@ -78,7 +78,7 @@ def _plan(document: Mapping[str, Any]) -> dict[str, Any]:
     name = cluster.name_of_minion(__opts__["id"])
     facts = host_facts(Runner(), cluster, _platform(), __opts__["id"])
     busy = at_work(__salt__)
-    observed = look_tool.observe(Runner(), cluster, name, planned=True)
+    observed = health.observe(Runner(), cluster, name, planned=True)
     is_able = seen_by(cluster, observed) == name
     gone, frozen = missing_disks(cluster, facts), cluster_plan.frozen(cluster, observed)
     together = _catch_error(lambda: __salt__["kvmha_cluster_wide.plan"](document))
@@ -101,7 +101,7 @@ def _plan(document: Mapping[str, Any]) -> dict[str, Any]:
         notes += [f"{name}: {note}" for note in plans[0]["notes"]]
     return facts | {
         "version": __version__,
-        "code": code.fingerprint(),
+        "code": fingerprint.fingerprint(),
         "busy": busy,
         "cluster_wide": together,
         "kept": [*_kept(document, cluster), *folders] if is_able else [],
@@ -240,9 +240,9 @@ def _node(
         document, differs = own_document(__pillar__), str(error)
     cluster = load_own(__pillar__, document)
     name = cluster.name_of_minion(__opts__["id"])
-    node = look_tool.observe(Runner(), cluster, name, light=light, seconds=seconds)
+    node = health.observe(Runner(), cluster, name, light=light, seconds=seconds)
     if thorough:
-        node = look_tool.examine(Runner(), cluster, node, _platform().shared_files)
+        node = health.examine(Runner(), cluster, node, _platform().shared_files)
     observed = to_dict(node) if light else _with_marks(node, document)
     if differs:
         observed["errors"]["pillar"] = differs
@@ -270,7 +270,7 @@ def explain(
 
         salt ha-host1 kvmha_observe.explain vm=web1 always=True
     """
-    return explain_tool.explained(
+    return system_explain.explained(
         Runner(), vm, "" if always else load_own(__pillar__, spec).name_of_minion(__opts__["id"])
     )
 
@@ -306,7 +306,7 @@ def readiness(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     cluster = load_own(__pillar__, spec)
     first = cluster.nodes[0].name == cluster.name_of_minion(__opts__["id"])
     config = _platform().sbd_config
-    return fitness.observe(Runner(), cluster, first=first, sbd_config=config)
+    return system_readiness.observe(Runner(), cluster, first=first, sbd_config=config)
 
 
 def _catch_error(call: Callable[[], Any]) -> Any:

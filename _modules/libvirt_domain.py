@@ -18,16 +18,15 @@ from kvmha.core.runner import Runner
 from kvmha.core.secrets import REFERENCE
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document, secret_of, with_passwords
-from kvmha.salt_adapter import progress_events as salt_news
+from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.modules import loadable, own_path, unless_as_found, user_errors
 from kvmha.salt_adapter.system_salt_images import Downloads, not_found
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import desired_xml as domain_codec
-from kvmha.vms.domain import format as documents
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.domain import system_live, system_offers
-from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.vms.domain import desired_xml, system_live, system_offers
+from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain import system as domain_system
+from kvmha.vms.libvirt import desired as libvirt_desired
 from kvmha.vms.libvirt import system_daemons as daemons
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.system import Host, apply_host, observe_host
@@ -64,7 +63,7 @@ def plan(spec: dict[str, Any] | None = None, vm: str = "", live: bool = False) -
     """
     cluster = _load(spec)
     vm_spec = domain.find(cluster, vm)
-    return vm_files.plan(Runner(), _minion(), cluster, vm_spec, live=live).to_dict()
+    return domain_system.plan(Runner(), _minion(), cluster, vm_spec, live=live).to_dict()
 
 
 @user_errors
@@ -103,7 +102,7 @@ def apply(
     vm_spec = domain.find(cluster, vm)
     with closing(Downloads(__salt__, __opts__, vm_spec.name)) as downloads:
         minion = _minion(downloads.fetch)
-        done = vm_files.apply(Runner(), minion, cluster, vm_spec, expect, live=live)
+        done = domain_system.apply(Runner(), minion, cluster, vm_spec, expect, live=live)
     _log_changes(done)
     return done.to_dict()
 
@@ -177,7 +176,7 @@ def export(xml: str = "", vm: str = "", text: str = "") -> dict[str, Any]:
     domain_xml = text or (Libvirt(Runner()).xml(vm) if vm else files.read(own_path(__opts__, xml)))
     if domain_xml is None:
         raise KvmhaError(f"{xml} does not exist", hint="virsh dumpxml NAME --inactive > FILE")
-    return {"vms": [domain_codec.export(documents.parse(domain_xml, where=xml or vm or "text"))]}
+    return {"vms": [desired_xml.export(domain_format.parse(domain_xml, where=xml or vm or "text"))]}
 
 
 @user_errors
@@ -195,7 +194,7 @@ def host_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
         salt '*' libvirt_domain.host_plan
     """
     cluster, runner, service = _load(spec), Runner(), _service()
-    own = libvirt_host.plan(cluster, service, observe_host(runner, service), __opts__["id"])
+    own = libvirt_desired.plan(cluster, service, observe_host(runner, service), __opts__["id"])
     return _after(selinux.plan_policy(runner, cluster), own).to_dict()
 
 
@@ -217,7 +216,7 @@ def host_apply(spec: dict[str, Any] | None = None, expect: str | None = None) ->
     """
     cluster, runner, service = _load(spec), Runner(), _service()
     observed = observe_host(runner, service)
-    own = libvirt_host.plan(cluster, service, observed, __opts__["id"])
+    own = libvirt_desired.plan(cluster, service, observed, __opts__["id"])
     policy = selinux.plan_policy(runner, cluster)
     plan = _after(policy, own)
     plan.refuse_stale(expect)
@@ -310,15 +309,15 @@ def heartbeat(spec: dict[str, Any] | None = None, vm: str = "") -> dict[str, Any
     cluster = _load(spec)
     vm_spec = domain.find(cluster, vm)
     if vm_spec.heartbeat == "serial":
-        size, last_line = vm_files.serial_output(cluster, vm_spec)
+        size, last_line = domain_system.serial_output(cluster, vm_spec)
         return {"kind": "serial", "value": size, "said": last_line}
     state = Libvirt(Runner()).domains().get(vm_spec.name)
     return {"kind": "cpu", "value": state.cpu_time if state else 0}
 
 
-def _minion(fetch: Callable[[str], str] = str) -> vm_files.Minion:
-    percents = partial(salt_news.percents, _progress)
-    return vm_files.Minion(__opts__["id"], fetch, _read_text, _progress, percents)
+def _minion(fetch: Callable[[str], str] = str) -> domain_system.Minion:
+    percents = partial(progress_events.percents, _progress)
+    return domain_system.Minion(__opts__["id"], fetch, _read_text, _progress, percents)
 
 
 def _read_text(source: str) -> str:
@@ -337,7 +336,7 @@ def _read_text(source: str) -> str:
 
 
 def _progress(line: str) -> None:
-    salt_news.tell(__salt__, __opts__, line)
+    progress_events.tell(__salt__, __opts__, line)
 
 
 def _log_changes(plan: Plan) -> None:

@@ -13,7 +13,7 @@ from kvmha.core.wait import eventually
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import desired_migration as migration_access
+from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt import system_migration as migration
 from kvmha.vms.libvirt import system_migration_source as source
 from kvmha.vms.libvirt.system_migration_host import Host
@@ -75,7 +75,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
             _send(cluster)
         for change in plan.changes:
             log.info("done: %s", change.text())
-    left = migration_access.plan(desired, _ssh(cluster).observe())
+    left = desired_migration.plan(desired, _ssh(cluster).observe())
     return {**plan.to_dict(), "left": left.to_dict()}
 
 
@@ -142,16 +142,16 @@ def facts(
 
 def _plan(
     cluster: ClusterSpec,
-) -> tuple[migration_access.DesiredTrust, migration_access.Observed, Plan]:
+) -> tuple[desired_migration.DesiredTrust, desired_migration.Observed, Plan]:
     name, known = cluster.name_of_minion(__opts__["id"]), __pillar__.get("kvmha_ssh") or {}
     has_master = __opts__["file_client"] != "local"
-    uses_mine = not known and migration_access.is_needed(cluster) and has_master
-    keys = migration_access.identities(_read_mine(cluster) if uses_mine else known)
-    desired = migration_access.desired_trust(cluster, name, keys)
+    uses_mine = not known and desired_migration.is_needed(cluster) and has_master
+    keys = desired_migration.identities(_read_mine(cluster) if uses_mine else known)
+    desired = desired_migration.desired_trust(cluster, name, keys)
     observed = _ssh(cluster).observe()
-    plan = migration_access.plan(desired, observed)
+    plan = desired_migration.plan(desired, observed)
     if uses_mine:
-        missing = migration_access.sent(f"mine:{_MINE}", keys.get(name), _ssh(cluster).identity())
+        missing = desired_migration.sent(f"mine:{_MINE}", keys.get(name), _ssh(cluster).identity())
         plan = Plan((*plan.changes, *missing), plan.base, plan.notes)
     return desired, observed, plan
 

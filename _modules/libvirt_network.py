@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
-from kvmha.vms.libvirt import desired_objects as build
+from kvmha.vms.libvirt import desired_objects
 from kvmha.vms.libvirt import system_objects as libvirt_objects
 from kvmha.vms.libvirt.system_client import Libvirt
 
@@ -37,7 +37,7 @@ def plan(network: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_network.plan lan
     """
-    desired = build.network(load_own(__pillar__, spec), network)
+    desired = desired_objects.network(load_own(__pillar__, spec), network)
     return libvirt_objects.plan(Libvirt(Runner()), desired).to_dict()
 
 
@@ -60,7 +60,9 @@ def apply(
     """
     cluster = load_own(__pillar__, spec)
     libvirt, wake = libvirt_objects.connect(cluster, __grains__)
-    return libvirt_objects.apply(libvirt, build.network(cluster, network), expect, wake).to_dict()
+    return libvirt_objects.apply(
+        libvirt, desired_objects.network(cluster, network), expect, wake
+    ).to_dict()
 
 
 @user_errors

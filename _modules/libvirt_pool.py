@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
-from kvmha.vms.libvirt import desired_objects as build
+from kvmha.vms.libvirt import desired_objects
 from kvmha.vms.libvirt import system_objects as libvirt_objects
 from kvmha.vms.libvirt.system_client import Libvirt
 
@@ -34,7 +34,7 @@ def plan(pool: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_pool.plan images
     """
-    desired = build.pool(load_own(__pillar__, spec), pool)
+    desired = desired_objects.pool(load_own(__pillar__, spec), pool)
     return libvirt_objects.plan(Libvirt(Runner()), desired).to_dict()
 
 
@@ -59,7 +59,9 @@ def apply(
     """
     cluster = load_own(__pillar__, spec)
     libvirt, wake = libvirt_objects.connect(cluster, __grains__)
-    return libvirt_objects.apply(libvirt, build.pool(cluster, pool), expect, wake).to_dict()
+    return libvirt_objects.apply(
+        libvirt, desired_objects.pool(cluster, pool), expect, wake
+    ).to_dict()
 
 
 @user_errors
@@ -117,7 +119,7 @@ def volume_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[str, An
 
         salt '*' libvirt_pool.volume_plan images/seed.qcow2
     """
-    desired = build.volume(load_own(__pillar__, spec), volume)
+    desired = desired_objects.volume(load_own(__pillar__, spec), volume)
     return libvirt_objects.plan_volume(Libvirt(Runner()), *desired).to_dict()
 
 
@@ -138,7 +140,7 @@ def volume_apply(
 
         salt '*' libvirt_pool.volume_apply images/seed.qcow2
     """
-    desired = build.volume(load_own(__pillar__, spec), volume)
+    desired = desired_objects.volume(load_own(__pillar__, spec), volume)
     return libvirt_objects.apply_volume(Libvirt(Runner()), *desired, expect).to_dict()
 
 
@@ -160,7 +162,7 @@ def volume_absent_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[
         salt '*' libvirt_pool.volume_absent_plan images/old.raw
     """
     cluster = load_own(__pillar__, spec)
-    desired = build.volume(cluster, volume)
+    desired = desired_objects.volume(cluster, volume)
     return libvirt_objects.plan_volume_absent(Libvirt(Runner()), cluster, *desired).to_dict()
 
 
@@ -182,6 +184,6 @@ def volume_absent_apply(
         salt '*' libvirt_pool.volume_absent_apply images/old.raw
     """
     cluster = load_own(__pillar__, spec)
-    desired = build.volume(cluster, volume)
+    desired = desired_objects.volume(cluster, volume)
     libvirt = Libvirt(Runner())
     return libvirt_objects.apply_volume_absent(libvirt, cluster, *desired, expect).to_dict()

@@ -5,7 +5,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
-from kvmha.storage.multipath import system as tool
+from kvmha.storage.multipath import system as multipath
 
 __version__ = "0.1.0"
 
@@ -29,7 +29,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' multipath.plan
     """
-    return tool.plan(Runner(), load_own(__pillar__, spec)).to_dict()
+    return multipath.plan(Runner(), load_own(__pillar__, spec)).to_dict()
 
 
 @user_errors
@@ -49,8 +49,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
         salt ha-host1 multipath.apply
     """
     cluster, runner = load_own(__pillar__, spec), Runner()
-    plan = tool.plan(runner, cluster)
-    return plan.carry_out(expect, lambda: tool.apply(runner, cluster, plan)).to_dict()
+    plan = multipath.plan(runner, cluster)
+    return plan.carry_out(expect, lambda: multipath.apply(runner, cluster, plan)).to_dict()
 
 
 @user_errors
@@ -66,7 +66,7 @@ def alias_absent_plan(alias: str) -> dict[str, Any]:
 
         salt '*' multipath.alias_absent_plan oldstore
     """
-    return tool.plan_absent(alias).to_dict()
+    return multipath.plan_absent(alias).to_dict()
 
 
 @user_errors
@@ -83,8 +83,8 @@ def alias_absent_apply(alias: str, expect: str | None = None) -> dict[str, Any]:
 
         salt '*' multipath.alias_absent_apply oldstore
     """
-    plan = tool.plan_absent(alias)
-    return plan.carry_out(expect, lambda: tool.apply_absent(Runner(), alias)).to_dict()
+    plan = multipath.plan_absent(alias)
+    return plan.carry_out(expect, lambda: multipath.apply_absent(Runner(), alias)).to_dict()
 
 
 @user_errors
@@ -99,4 +99,4 @@ def status() -> dict[str, Any]:
 
         salt '*' multipath.status
     """
-    return {"maps": tool.maps(Runner())}
+    return {"maps": multipath.maps(Runner())}

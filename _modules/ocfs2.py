@@ -13,7 +13,7 @@ from kvmha.pillar import load_storage
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.storage import system_on_volume as on_volume
-from kvmha.storage.ocfs2 import system as tool
+from kvmha.storage.ocfs2 import system as ocfs2
 from kvmha.storage.ocfs2 import system_mounts as mounts
 
 __version__ = "0.1.0"
@@ -41,7 +41,7 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 ocfs2.plan vmstore
     """
-    return on_volume.plan(Runner(), _load(spec), filesystem, tool.plan_format).to_dict()
+    return on_volume.plan(Runner(), _load(spec), filesystem, ocfs2.plan_format).to_dict()
 
 
 @user_errors
@@ -65,7 +65,7 @@ def apply(
         salt ha-host1 ocfs2.apply vmstore
     """
     return on_volume.apply(
-        Runner(), _load(spec), filesystem, partial(tool.apply_format, expect=expect)
+        Runner(), _load(spec), filesystem, partial(ocfs2.apply_format, expect=expect)
     ).to_dict()
 
 
@@ -104,7 +104,7 @@ def stack_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -
     """
     if _load(spec).storage.ocfs2_stack != "pcmk":
         return _stack_plan(spec).to_dict()
-    return tool.apply_stack(Runner(), _config(), expect).to_dict()
+    return ocfs2.apply_stack(Runner(), _config(), expect).to_dict()
 
 
 @user_errors
@@ -165,11 +165,11 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' ocfs2.status
     """
-    return tool.status(Runner(), _load(spec))
+    return ocfs2.status(Runner(), _load(spec))
 
 
 def _stack_plan(spec):
-    return tool.plan_stack(_config()) if _load(spec).storage.ocfs2_stack == "pcmk" else Plan()
+    return ocfs2.plan_stack(_config()) if _load(spec).storage.ocfs2_stack == "pcmk" else Plan()
 
 
 def _config() -> str:

@@ -18,7 +18,7 @@ from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
 from kvmha.host import platforms
 from kvmha.host import system_kernel as kernel
-from kvmha.pacemaker import desired as cib
+from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.agents import system_switch
@@ -28,7 +28,7 @@ from kvmha.pacemaker.system_agent_types import Typed
 from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load, load_own, load_part
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
-from kvmha.salt_adapter import progress_events as salt_news
+from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.modules import allowance, disruptive, loadable, own_path, user_errors
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
@@ -335,7 +335,7 @@ def fencing_answers(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 
 def _progress(line: str) -> None:
-    salt_news.tell(__salt__, __opts__, line)
+    progress_events.tell(__salt__, __opts__, line)
 
 
 def _desired_cib(spec: dict[str, Any] | None, part: str) -> DesiredCib:
@@ -344,7 +344,9 @@ def _desired_cib(spec: dict[str, Any] | None, part: str) -> DesiredCib:
     if is_part(document):
         export = load_part(document)
         types = _types(export.agents)
-        return cib.of_words(export.cib, unmanaged=export.unmanaged, secrets=_secrets(), types=types)
+        return pacemaker_desired.of_words(
+            export.cib, unmanaged=export.unmanaged, secrets=_secrets(), types=types
+        )
     return _build_cib(load_own(__pillar__, document), part)
 
 
@@ -354,7 +356,7 @@ def _build_cib(cluster: ClusterSpec, part: str) -> DesiredCib:
     types = _types(cluster.agents)
     several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
     sctp = several and kernel.speaks_sctp()
-    return cib.build(cluster, agent, part, _secrets(), types, sctp=sctp)
+    return pacemaker_desired.build(cluster, agent, part, _secrets(), types, sctp=sctp)
 
 
 def _secrets() -> dict[str, str]:

@@ -3,7 +3,7 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.fencing import system_sbd as tool
+from kvmha.fencing import system_sbd
 from kvmha.fencing import system_watchdog_reset as watchdog_reset
 from kvmha.host import platforms
 from kvmha.host import system as host
@@ -38,7 +38,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' sbd.plan
     """
-    return tool.plan_node(Runner(), load_own(__pillar__, spec), _config()).to_dict()
+    return system_sbd.plan_node(Runner(), load_own(__pillar__, spec), _config()).to_dict()
 
 
 @user_errors
@@ -55,7 +55,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt ha-host1 sbd.apply
     """
-    return tool.apply_node(Runner(), load_own(__pillar__, spec), _config(), expect).to_dict()
+    return system_sbd.apply_node(Runner(), load_own(__pillar__, spec), _config(), expect).to_dict()
 
 
 @user_errors
@@ -76,7 +76,7 @@ def device_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 sbd.device_plan
     """
-    return tool.plan_devices(Runner(), load_own(__pillar__, spec)).to_dict()
+    return system_sbd.plan_devices(Runner(), load_own(__pillar__, spec)).to_dict()
 
 
 @user_errors
@@ -95,7 +95,7 @@ def device_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt ha-host1 sbd.device_apply
     """
-    return tool.apply_devices(Runner(), load_own(__pillar__, spec), expect).to_dict()
+    return system_sbd.apply_devices(Runner(), load_own(__pillar__, spec), expect).to_dict()
 
 
 @user_errors
@@ -112,7 +112,7 @@ def header_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
         salt ha-host2 sbd.header_missing
     """
-    return [] if host.was_node() else tool.unprepared(load_own(__pillar__, spec))
+    return [] if host.was_node() else system_sbd.unprepared(load_own(__pillar__, spec))
 
 
 @user_errors
@@ -131,7 +131,7 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 sbd.status
     """
-    return tool.status(Runner(), load_own(__pillar__, spec))
+    return system_sbd.status(Runner(), load_own(__pillar__, spec))
 
 
 @user_errors
@@ -155,7 +155,7 @@ def test(node: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
 
         salt ha-host1 sbd.test ha-host2 confirm=ha-host2
     """
-    return tool.test(Runner(), load_own(__pillar__, spec), node)
+    return system_sbd.test(Runner(), load_own(__pillar__, spec), node)
 
 
 @user_errors

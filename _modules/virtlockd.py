@@ -11,7 +11,7 @@ from kvmha.host import system as host
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.vms.libvirt import desired as libvirt_desired
 from kvmha.vms.libvirt import system_selinux as selinux
 
 __version__ = "0.1.0"
@@ -66,7 +66,7 @@ def lockspace_apply(
                 f"cannot create the lockspace: {filesystem.mount} is not mounted here",
                 hint=f"check that resource fs-{filesystem.name} is started: crm_mon -1r",
             )
-        files.make_folder(libvirt_host.lockspace(filesystem.mount), mode=0o700)
+        files.make_folder(libvirt_desired.lockspace(filesystem.mount), mode=0o700)
         selinux.apply_labels(Runner(), cluster)
     return plan.to_dict()
 
@@ -75,7 +75,7 @@ def _plan(cluster: ClusterSpec) -> Plan:
     filesystem = cluster.lockspace
     if filesystem is None:
         return Plan()
-    folder = libvirt_host.lockspace(filesystem.mount)
+    folder = libvirt_desired.lockspace(filesystem.mount)
     if _is_mounted(filesystem) and Path(folder).is_dir():
         return Plan()
     return Plan((Change(Action.CREATE, f"folder:{folder}", None, "for virtlockd's leases"),))

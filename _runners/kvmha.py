@@ -14,14 +14,14 @@ from typing import Any
 from salt.version import __version__ as salt_version
 
 import kvmha
-from kvmha.adoption import system_master_cluster as adopt_cluster
+from kvmha.adoption import system_master_cluster
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import preview, system_plan
-from kvmha.deployment import report as run_report
-from kvmha.health import support as support_report
+from kvmha.deployment import report as deployment_report
+from kvmha.health import support as health_support
 from kvmha.health import system_gather
-from kvmha.health import text as status_text
+from kvmha.health import text as health_text
 from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, with_file
@@ -29,7 +29,7 @@ from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.format_results import function_of
 from kvmha.salt_adapter.modules import ended, is_for_people, loadable, only, own_path, typed
 from kvmha.salt_adapter.progress_events import heard
-from kvmha.status import system_master as cluster_view
+from kvmha.status import system_master as status_master
 from kvmha.watch.system_master import follow
 
 __version__ = "0.1.0"
@@ -70,10 +70,10 @@ def deploy(
         return _plan("deploy", pillar, minion, allow, details)
     began = time.monotonic()
     results = _orchestrate("kvmha", (pillar or {}) | {"kvmha_allow": allow}, minion)
-    report = run_report.of_run(results, seconds=time.monotonic() - began)
+    report = deployment_report.of_run(results, seconds=time.monotonic() - began)
     report |= {"failures": [with_file(__opts__, line) for line in report["failures"]]}
     report["outline"]["refusal"] = with_file(__opts__, report["outline"]["refusal"])
-    _print(run_report.text(report, details=details))
+    _print(deployment_report.text(report, details=details))
     status = ended(__context__, report["result"])
     if _is_printed("deploy"):
         return status
@@ -150,7 +150,7 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
         salt-run kvmha.migration_matrix
     """
     results = _orchestrate("kvmha.orch.migration", pillar or {}, minion)
-    report = run_report.of_run(results, seconds=0.0)
+    report = deployment_report.of_run(results, seconds=0.0)
     lines = report["failures"] or [
         state["comment"]
         for tag, state in results.items()
@@ -180,7 +180,7 @@ def adopt(
     """
     names = minions.replace(",", " ").split() if isinstance(minions, str) else minions
     options = {"minions": names, "path": path, "confirm": confirm, "test": test}
-    answer = answer_of(__opts__, adopt_cluster.apply, needs_document=False, **options)
+    answer = answer_of(__opts__, system_master_cluster.apply, needs_document=False, **options)
     return ended(__context__, "problems" not in answer) | answer
 
 
@@ -246,9 +246,9 @@ def status(
         salt-run kvmha.status
         salt-run kvmha.status drift=False --out=json
     """
-    answer = answer_of(__opts__, cluster_view.status, pillar, minion, silent=silent, drift=drift)
+    answer = answer_of(__opts__, status_master.status, pillar, minion, silent=silent, drift=drift)
     if "snapshot" in answer and is_for_people(__opts__, "status"):
-        return ended(__context__, not answer["problems"]) | {"status": status_text.of_data(answer)}
+        return ended(__context__, not answer["problems"]) | {"status": health_text.of_data(answer)}
     return ended(__context__, not answer["problems"]) | answer
 
 
@@ -280,7 +280,7 @@ def support(
     """
     try:
         target = own_path(__opts__, str(path))
-        facts = answer_of(__opts__, cluster_view.support, pillar, minion, silent=silent)
+        facts = answer_of(__opts__, status_master.support, pillar, minion, silent=silent)
         if "nodes" in facts:
             plan_ = answer_of(__opts__, system_plan.plan, pillar, minion)
             facts["plan"] = (
@@ -289,14 +289,14 @@ def support(
                 else "\n".join(plan_["problems"])
             )
             status = answer_of(
-                __opts__, cluster_view.status, pillar, minion, silent=silent, drift="all"
+                __opts__, status_master.status, pillar, minion, silent=silent, drift="all"
             )
             is_complete = "snapshot" in status
             facts["status"] = (
-                status_text.of_data(status) if is_complete else "\n".join(status["problems"])
+                health_text.of_data(status) if is_complete else "\n".join(status["problems"])
             )
         versions = {"kvmha": kvmha.__version__, "Salt": salt_version, "Python": python_version()}
-        text = support_report.text(time.time(), versions, facts, anonymous=bool(anonymous))
+        text = health_support.text(time.time(), versions, facts, anonymous=bool(anonymous))
         if target:
             files.write(target, text)
     except (KvmhaError, OSError) as error:
@@ -326,7 +326,7 @@ def explain(
 
         salt-run kvmha.explain web1
     """
-    answer = answer_of(__opts__, cluster_view.explain, pillar, minion, vm=vm, silent=silent)
+    answer = answer_of(__opts__, status_master.explain, pillar, minion, vm=vm, silent=silent)
     if "text" in answer and is_for_people(__opts__, "explain"):
         return ended(__context__, True) | {"explanation": answer["text"]}
     return ended(__context__, "problems" not in answer) | answer

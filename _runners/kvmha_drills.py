@@ -6,7 +6,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.deployment import system_failover as failover
-from kvmha.drills import system_master as drill_runs
+from kvmha.drills import system_master as drills_master
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.report import system_master as reports
 from kvmha.health import system_gather
@@ -88,7 +88,7 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
     """
     options = {"confirm": str(confirm), "fencing": fencing, "test": bool(test)}
     options["silent"] = max(float(silent), system_gather.SILENT)
-    answer = answer_of(__opts__, drill_runs.run, pillar, minion, name=name, **options)
+    answer = answer_of(__opts__, drills_master.run, pillar, minion, name=name, **options)
     record = answer.get("record")
     if record is None:
         return ended(__context__, not answer["problems"]) | answer
@@ -111,10 +111,10 @@ def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, 
 
         salt-run kvmha.drills
     """
-    answer = answer_of(__opts__, drill_runs.scenarios_of, pillar, minion)
+    answer = answer_of(__opts__, drills_master.scenarios_of, pillar, minion)
     if isinstance(answer.get("problems"), list):
         return ended(__context__, False) | answer
-    return drill_runs.table(answer) if is_for_people(__opts__, "drills") else answer
+    return drills_master.table(answer) if is_for_people(__opts__, "drills") else answer
 
 
 @typed

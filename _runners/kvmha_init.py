@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from kvmha.first_pillar import system_master as system_init
+from kvmha.first_pillar import system_master as first_pillar
 from kvmha.jobs.system_salt_run import answer_of
 from kvmha.salt_adapter.modules import ended, is_for_people, loadable, typed
 
@@ -59,12 +59,12 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
     for key, value in {"minions": minions, "links": links, "sbd": sbd}.items():
         arguments[key] = value if isinstance(value, str) else ",".join(value)
     answer = answer_of(
-        __opts__, system_init.create, needs_document=False, arguments=arguments, test=test
+        __opts__, first_pillar.create, needs_document=False, arguments=arguments, test=test
     )
     status = ended(__context__, "problems" not in answer)
     if "written" not in answer or not is_for_people(__opts__, "init"):
         return status | answer
     # Salt would indent the steps, which could then not be pasted.
     notes = "".join(f"Note: {note}\n" for note in answer["notes"])
-    system_init.show(f"\nWrote {answer['written']}.\n{notes}\n{answer['next']}")
+    first_pillar.show(f"\nWrote {answer['written']}.\n{notes}\n{answer['next']}")
     return status

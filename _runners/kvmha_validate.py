@@ -7,7 +7,7 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.pillar import system as pillar_files
+from kvmha.pillar import system as pillar
 from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.log import keep_quiet
 from kvmha.salt_adapter.modules import ended, is_for_people, loadable, own_path, typed
@@ -46,7 +46,7 @@ def validate_pillar(*paths: str) -> dict[str, Any] | str:
         names = [own_path(__opts__, str(path)) for path in paths]
     except KvmhaError as error:
         return ended(__context__, False) | {"valid": False, "problems": [str(error)]}
-    findings = pillar_files.findings(names, SaltYamlSafeLoader, _grains)
+    findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
     if not paths:
         findings["problems"] = ["no file specified (hint: salt-run kvmha.validate_pillar FILE...)"]
     valid = not findings["problems"]

@@ -15,7 +15,7 @@ from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_salt_gates import wait_for_gate
 from kvmha.jobs.system_states import run_states
 from kvmha.migration import system_master as migration
-from kvmha.operations.cluster_key import system_master as authkey
+from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged, user_errors, when_due
@@ -213,7 +213,7 @@ def authkey_made(
         corosync has a key:
           kvmha.authkey_made: []
     """
-    return _master().converged(name, authkey.plan, authkey.apply, spec=spec, allow=allow)
+    return _master().converged(name, cluster_key.plan, cluster_key.apply, spec=spec, allow=allow)
 
 
 @when_due

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from kvmha.adoption import system_master_vm as adopt
+from kvmha.adoption import system_master_vm
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
@@ -47,4 +47,6 @@ def adopted(
     master = Master(__opts__, __pillar__, __context__)
     asked = {"spec": spec, "vm": vm or name, "node": node, "live": live}
     consent = {"confirm": confirm}
-    return master.converged(name, adopt.plan, adopt.apply, allow=allow, consent=consent, **asked)
+    return master.converged(
+        name, system_master_vm.plan, system_master_vm.apply, allow=allow, consent=consent, **asked
+    )

@@ -19,8 +19,8 @@ started = time.monotonic()
 
 from kvmha.core import files  # noqa: E402
 from kvmha.core.runner import Result, Runner  # noqa: E402
-from kvmha.pacemaker import desired as build  # noqa: E402 - the seconds of importing are measured
-from kvmha.pacemaker import desired_xml as cib_codec  # noqa: E402
+from kvmha.pacemaker import desired as pacemaker_desired  # noqa: E402 - the seconds of importing are measured
+from kvmha.pacemaker import desired_xml  # noqa: E402
 from kvmha.pacemaker import system as pacemaker  # noqa: E402
 from kvmha.pacemaker.cib import document as cib  # noqa: E402
 from kvmha.pacemaker.cib import merge as cib_merge  # noqa: E402
@@ -86,7 +86,7 @@ def plan(document: dict[str, Any], runs: int) -> dict[str, Any]:
 def existing(path: Path, runs: int) -> dict[str, Any]:
     """Plan the export of the CIB in a file against that, and against it with one value changed."""
     text = path.read_text(encoding="utf-8")
-    document = {"cib": cib_codec.export(cib.parse(text)), "agents": "report"}
+    document = {"cib": desired_xml.export(cib.parse(text)), "agents": "report"}
     drifted = path.with_suffix(".drifted.xml")
     files.write(drifted, text.replace('value="wanted"', 'value="drifted"', 1))
     seconds = {}
@@ -106,7 +106,7 @@ def desired_cib(document: dict[str, Any], runner: Runner) -> cib.DesiredCib:
     """Return what the document wants, as ``_modules/pacemaker.py`` makes it."""
     part = load_part(document)
     types = Typed(Catalogue(runner), refuse=part.agents == "refuse")
-    return build.of_words(part.cib, unmanaged=part.unmanaged, types=types)
+    return pacemaker_desired.of_words(part.cib, unmanaged=part.unmanaged, types=types)
 
 
 def main() -> None:

@@ -279,3 +279,21 @@ def test_no_salt_file_shadows_a_library():
     shadowed = {"libvirt", "lxml", "salt", "yaml", "platform", "time"}
     problems = [short(path) for path in python_files(*SALT_FOLDERS) if path.stem in shadowed]
     assert not problems, listed(problems)
+
+
+def test_an_alias_of_a_module_is_made_of_its_path():
+    """``as pacemaker`` tells which ``system.py`` is meant; ``as build`` hides it."""
+
+    def words(name: str) -> set[str]:
+        return {word.removesuffix("s") for word in name.replace(".", "_").split("_")}
+
+    problems = [
+        f"{short(path)}: {name} as {alias.asname}"
+        for path in python_files(*CODE)
+        for node in nodes(path)
+        if isinstance(node, ast.ImportFrom)
+        for alias in node.names
+        if alias.asname and (name := f"{node.module}.{alias.name}") in library_files_cached()
+        if not words(alias.asname) <= words(name)
+    ]
+    assert not problems, listed(problems)

@@ -14,7 +14,7 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync.desired import implied
 from kvmha.fencing import system_sbd as sbd
 from kvmha.host import format_sysconfig as sysconfig
-from kvmha.pacemaker import desired_xml as cib_codec
+from kvmha.pacemaker import desired_xml
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
@@ -50,7 +50,7 @@ def read(runner: Runner, sbd_config: str) -> dict[str, Any]:
         "defaults": _defaults(runner),
         "key": node_key.fingerprint(corosync.AUTHKEY.read_bytes()) if has_key else "",
         "sbd": _sbd(sbd_config) if sbd.runs(runner) else {},
-        "cib": cib_codec.export(_lasting(root), {}),
+        "cib": desired_xml.export(_lasting(root), {}),
         "failed": sorted({item["resource"] for item in failures if not item["recovered"]}),
     }
 

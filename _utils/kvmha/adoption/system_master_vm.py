@@ -17,7 +17,7 @@ from kvmha.salt_adapter.call_minions import call_all_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.domain import desired as build
+from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 
 _REACH = "kvmha_adopt.list_reachable"
@@ -106,7 +106,7 @@ def _case(
         reasons += _pending(master, pillar, name, source, cluster)
     _refuse(name, reasons)
     bigger = load(whole)
-    vm = build.find(bigger, name)
+    vm = domain_desired.find(bigger, name)
     _refuse(name, adopt.added_disks(bigger, vm, root))
     notes = [*adopt.notes(bigger, vm, root, live=live), f"for the pillar, under vms: {snippet}"]
     plan = adopt.plan(bigger, vm, source, observed[source], notes, live=live)
@@ -166,7 +166,7 @@ def _pending(master: Master, pillar: str, name: str, node: str, cluster: Cluster
 
 
 def _shut_down(master: Master, case: adopt.Case) -> None:
-    timeout = build.find(case.cluster, case.vm).stop_timeout / 1000
+    timeout = domain_desired.find(case.cluster, case.vm).stop_timeout / 1000
     _call_host(master, case, "kvmha_adopt.shut_down", {"timeout": timeout})
 
 

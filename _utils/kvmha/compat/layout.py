@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.deployment import node_steps
-from kvmha.spec import volumes as lvm
+from kvmha.spec import volumes
 from kvmha.spec.cluster import ClusterSpec
 
 
 def of_node(spec: ClusterSpec | None) -> dict[str, Any]:
     """Return the names in ``spec``, in its order; all is empty for a pillar with mistakes."""
-    named = list(lvm.volumes(spec)) if spec else []
+    named = list(volumes.volumes(spec)) if spec else []
     return of_master(spec) | {
         "filesystems": [
             {"name": filesystem.name, "maker": filesystem.maker}

@@ -17,9 +17,8 @@ from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.memo import once
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.corosync import desired as build
+from kvmha.corosync import desired, export, misplaced
 from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import export, misplaced
 from kvmha.corosync import format_cmap as corosync_cmap
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import format_tools as corosync_tools
@@ -213,11 +212,11 @@ def _observe_conf(
 ) -> tuple[Plan, str, str | None]:
     text = _conf(path)
     old = corosync_conf.parse(text) if text is not None else None
-    new = build.build(spec, old)
+    new = desired.build(spec, old)
     notes = list(misplaced.notes(new))
     impact: tuple[str, ...] = ()
     if old is not None and live and spec.corosync.quorum.device.model:
-        notes += build.hold_sync_timeout(old, new, _self_fencing())
+        notes += desired.hold_sync_timeout(old, new, _self_fencing())
     changes = corosync_diff.diff(old, new, running=False)
     if changes and old is not None and live and is_running(runner):
         changes = _with_departures(runner, corosync_diff.diff(old, new, running=True), path)
@@ -238,7 +237,7 @@ def _observe_conf(
     elif live and _unread(path).exists() and is_running(runner):
         why = "an earlier run wrote the file but did not reload it"
         changes = (Change(Action.RUN, "corosync:reload", None, why, Disruption.RELOAD),)
-    if old is not None and spec.unmanaged == "report" and (left := build.unmanaged(spec, old)):
+    if old is not None and spec.unmanaged == "report" and (left := desired.unmanaged(spec, old)):
         notes.append(f"in the file, not in the pillar, kept: {', '.join(left)}")
     plan = Plan(
         changes, sha256(text)[:16] if text is not None else "no file", tuple(notes), impact=impact
@@ -251,7 +250,7 @@ def unmanaged(spec: ClusterSpec, path: Path = CONF) -> tuple[str, ...]:
     text = _conf(path)
     if text is None or spec.unmanaged != "report":
         return ()
-    left = build.unmanaged(spec, corosync_conf.parse(text))
+    left = desired.unmanaged(spec, corosync_conf.parse(text))
     return tuple(f"{corosync_conf.FILE}:{address}" for address in left)
 
 

@@ -10,7 +10,7 @@ from kvmha.core import files
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.corosync import desired as build
+from kvmha.corosync import desired
 from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
@@ -29,7 +29,7 @@ def plan(runner: Runner, spec: ClusterSpec) -> Plan:
     """
     text, running = files.read(corosync.CONF), corosync.running(runner)
     written = corosync_conf.parse(text or "")
-    if not running.items or corosync_diff.diff(written, build.build(spec, written), running=True):
+    if not running.items or corosync_diff.diff(written, desired.build(spec, written), running=True):
         return Plan()
     changes = [
         replace(change, address=f"running:{change.address}")

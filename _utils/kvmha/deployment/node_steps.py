@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from kvmha.deployment.steps import Step
-from kvmha.spec import volumes as lvm
+from kvmha.spec import volumes as spec_volumes
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import pool_volumes
 
@@ -203,7 +203,7 @@ def _volumes(spec: ClusterSpec) -> Iterator[Step]:
             needs=(locks.id,),
             affects_all=True,
         )
-    for name in (volume.name for volume in lvm.volumes(spec) if volume.present):
+    for name in (volume.name for volume in spec_volumes.volumes(spec) if volume.present):
         yield _on_storage(
             f"Volume {name} exists",
             "clvm.lv_present",
@@ -215,7 +215,7 @@ def _volumes(spec: ClusterSpec) -> Iterator[Step]:
 
 
 def _filesystems(spec: ClusterSpec) -> Iterator[Step]:
-    volumes = {f"/dev/{volume.name}" for volume in lvm.volumes(spec) if volume.present}
+    volumes = {f"/dev/{volume.name}" for volume in spec_volumes.volumes(spec) if volume.present}
     for filesystem in spec.storage.filesystems:
         yield _once(
             f"Filesystem {filesystem.name} is on its disk",
@@ -254,7 +254,7 @@ def vms(spec: ClusterSpec) -> Iterator[Step]:
             {"vm": vm.name},
             needs=(VMS_RUN,),
         )
-    for volume in (volume.name for volume in lvm.volumes(spec) if not volume.present):
+    for volume in (volume.name for volume in spec_volumes.volumes(spec) if not volume.present):
         yield _on_storage(
             f"Volume {volume} is removed",
             "clvm.lv_absent",

@@ -8,8 +8,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.health import failover_result as proof
-from kvmha.health import guests
+from kvmha.health import failover_result, guests
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import earlier, latest, observe, validate
@@ -64,7 +63,7 @@ def apply(
         refuse_unconfirmed(confirm, cluster.cluster.name, f"means that {'; '.join(todo.impact)}")
         away = [f"{node} is in maintenance" for node in snapshot.out_of_service]
         refuse(away or validate(master, pillar))  # one more node less may be one too many
-    vm = proof.vm_to_prove(cluster)
+    vm = failover_result.vm_to_prove(cluster)
     hosts = snapshot.hosts(vm)
     if transition := snapshot.transition(f"vm-{vm}"):
         raise KvmhaError(transition.text(vm), hint="wait for the end: salt-run kvmha.watch")
@@ -82,7 +81,7 @@ def of_snapshot(
     master: Master, cluster: ClusterSpec, snapshot: Snapshot, *, deploying: bool
 ) -> Plan:
     """Return the plan by what the nodes see."""
-    vm = proof.vm_to_prove(cluster)
+    vm = failover_result.vm_to_prove(cluster)
     if not vm:
         return Plan(notes=("there is no virtual machine to fail over",))
     objections = _objections(master, cluster, snapshot) if deploying else ()
@@ -93,15 +92,15 @@ def of_snapshot(
     change = Change(
         Action.RUN, f"failover:{vm}", "not proven", f"fence {host}", Disruption.RESOURCE_RESTART
     )
-    notes = () if deploying else (f"to do it: {proof.command(cluster)}",)
-    return Plan((change,), notes=notes, impact=proof.impact(cluster, vm, running))
+    notes = () if deploying else (f"to do it: {failover_result.command(cluster)}",)
+    return Plan((change,), notes=notes, impact=failover_result.impact(cluster, vm, running))
 
 
 def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tuple[str, ...]:
     """Return why a deployment fences nobody for a proof, the old proof's age first."""
     results = {vm: result for node in snapshot.nodes for vm, result in node.proofs.items()}
-    doubts = tuple(texts(proof.doubts(cluster, results)))
-    if known := proof.readable(results):
+    doubts = tuple(texts(failover_result.doubts(cluster, results)))
+    if known := failover_result.readable(results):
         return doubts or tuple(f"{vm}: proven: {result.text()}" for vm, result in known.items())
     # Kept by the preflight of this run; a run without one knows nothing of its hosts.
     used = master.context.get(IN_USE, ["they were not checked when this run began"])
@@ -110,7 +109,7 @@ def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tup
 
 def _prove(
     master: Master, cluster: ClusterSpec, pillar: str, vm: str, victim: str
-) -> proof.FailoverResult:
+) -> failover_result.FailoverResult:
     """Have a survivor fence ``victim`` and time what follows; wait until all is whole again."""
     watcher = next(node.name for node in cluster.nodes if node.name != victim)
     limit = cluster.deadlines.failover / 1000
@@ -126,11 +125,11 @@ def _prove(
     )
     master.wait(lambda: "\n".join(validate(master, pillar)), timeout=limit, interval=5)
     now = latest(master, pillar)
-    return proof.FailoverResult(
+    return failover_result.FailoverResult(
         guest=guests.verdict(cluster, earlier(master, now), now, vm),
         fenced=victim,
-        cluster=proof.fingerprint(cluster),
+        cluster=failover_result.fingerprint(cluster),
         date=time.strftime("%Y-%m-%d", time.gmtime()),
-        parts=proof.parts(cluster),
+        parts=failover_result.parts(cluster),
         **{key: times[key] for key in ("host", "seconds", "detection", "fencing", "start")},
     )

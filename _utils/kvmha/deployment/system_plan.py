@@ -30,8 +30,8 @@ from kvmha.jobs.system_health import remember
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_states import DUE, LEADER, LIMIT, PLAN, UNREPORTED
 from kvmha.migration import system_master as migration
-from kvmha.operations.cluster_key import system_master as authkey
-from kvmha.operations.cluster_wide import system_master as together
+from kvmha.operations.cluster_key import system_master as cluster_key
+from kvmha.operations.cluster_wide import system_master as cluster_wide_master
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.salt_adapter.modules import allowance
@@ -65,7 +65,7 @@ def plan(
     ready = preflight.check(master, spec, observed, window)
     ready["problems"] += texts(silence.causes(master, cluster, snapshot))
     job = Job(master, pillar, cluster, snapshot)
-    if rest := together.unfinished(job):
+    if rest := cluster_wide_master.unfinished(job):
         return _continuation(job, rest, ready["problems"])
     unfit, awaited = joining.plan(master, spec, snapshot, observed)
     planned, obstacles = _after_cluster_wide(job, listed, cluster_plan.planned(observed))
@@ -129,8 +129,8 @@ def _after_cluster_wide(
     job: Job, listed: Sequence[Step], planned: cluster_plan.Answers
 ) -> tuple[cluster_plan.Answers, list[str]]:
     """Plan what all nodes take together; return what is left for each, and the obstacles."""
-    todo, reasons = together.priced(job, cluster_wide.of_answers(planned))
-    job.master.context[together.TODO] = todo
+    todo, reasons = cluster_wide_master.priced(job, cluster_wide.of_answers(planned))
+    job.master.context[cluster_wide_master.TODO] = todo
     reasons += answers.grouped(answers.broken(planned, "cluster_wide"), planned)
     return cluster_wide.remaining(listed, planned, todo), reasons
 
@@ -138,7 +138,9 @@ def _after_cluster_wide(
 def _continuation(job: Job, rest: Plan, problems: Sequence[str]) -> dict[str, Any]:
     """Return the plan for a cluster that a deployment has left stopped: little else can be seen."""
     allowed = allowance(job.master.pillar)
-    job.master.context.update({together.TODO: rest, LIMIT: allowed.limited_to(()).to_dict()})
+    job.master.context.update(
+        {cluster_wide_master.TODO: rest, LIMIT: allowed.limited_to(()).to_dict()}
+    )
     whole = cluster_plan.joined([Part({CLUSTER: rest})], allowed)
     later = ["all other changes; those that interrupt a VM need another run"]
     return preview.of_plan(whole, [], problems=problems, later=later, cluster=job.cluster)
@@ -228,11 +230,11 @@ class _MasterSteps:
             case "kvmha_maintenance.nodes_retired":
                 part = self._part(CLUSTER, self._removal)
             case "kvmha.authkey_made":
-                part = self._keys(authkey.plan)
+                part = self._keys(cluster_key.plan)
             case "kvmha_maintenance.qdevice_certified":
                 part = self._part(CLUSTER, partial(qdevice.plan, self.master, self.pillar))
             case "kvmha_maintenance.changed_together":
-                part = self._part(CLUSTER, partial(together.plan, self.master))
+                part = self._part(CLUSTER, partial(cluster_wide_master.plan, self.master))
             case "kvmha.restarted":
                 part = self._part(CLUSTER, partial(self._restarts, of_nodes.plans))
             case "kvmha.migration_keys_known" if has_all:

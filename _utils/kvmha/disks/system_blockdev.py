@@ -25,8 +25,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.disks import format_layout as disk_layout
-from kvmha.disks import format_sbd as sbd_header
-from kvmha.disks import samples
+from kvmha.disks import format_sbd, samples
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_openers as openers
@@ -83,10 +82,10 @@ def _signatures(runner: Runner, path: str) -> tuple[Signature, ...]:
     return tuple(_signature(item) for item in signatures)
 
 
-def read_sbd(path: str) -> tuple[sbd_header.Header | None, dict[str, str]]:
+def read_sbd(path: str) -> tuple[format_sbd.Header | None, dict[str, str]]:
     """Return SBD's header on ``path``, None where there is none, and node -> message."""
-    header = sbd_header.parse(disk_io.read(path, 0, PAGE))
-    slots = sbd_header.parse_slots(disk_io.read(path, 0, header.length), header) if header else {}
+    header = format_sbd.parse(disk_io.read(path, 0, PAGE))
+    slots = format_sbd.parse_slots(disk_io.read(path, 0, header.length), header) if header else {}
     return header, slots
 
 

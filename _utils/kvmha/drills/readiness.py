@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from kvmha.core.values import duration
-from kvmha.corosync import desired as corosync_conf
+from kvmha.corosync import desired as corosync_desired
 from kvmha.drills import readiness_cib
 from kvmha.drills.quorum import rules_of
 from kvmha.fencing.desired_sbd import header
@@ -54,7 +54,7 @@ def _membership(spec: ClusterSpec, answer: Mapping[str, Any]) -> Iterator[str]:
     if not cmap:
         yield "corosync is not running (hint: run journalctl -b -u corosync on the node)"
         return
-    built = corosync_conf.build(spec)
+    built = corosync_desired.build(spec)
     quorum = next(iter(built.sections("quorum")), None)
     desired = quorum is not None and quorum.get("two_node") == "1"
     runs = cmap.get("runtime.votequorum.two_node", "0") == "1"

@@ -12,13 +12,12 @@ from kvmha.core import consent, files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import format_sbd as sbd_header
+from kvmha.disks import format_sbd
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_openers as openers
 from kvmha.disks import system_owners as disk_owners
-from kvmha.fencing import desired_sbd as build
-from kvmha.fencing import desired_watchdog
+from kvmha.fencing import desired_sbd, desired_watchdog
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing import system_watchdog_wait as watchdog_wait
 from kvmha.fencing.schema import LOST
@@ -58,12 +57,12 @@ def apply_node(
     ]
     _write_files((change for change in rule if change.new), root)
     addresses = {change.address for change in ours.changes}
-    if (sbd := spec.fencing.sbd) and addresses & {build.LOAD, build.NAME_WATCHDOG}:
+    if (sbd := spec.fencing.sbd) and addresses & {desired_sbd.LOAD, desired_sbd.NAME_WATCHDOG}:
         watchdog.provide(runner, sbd, watchdog.device(sbd, root), root)
     if _other_watchdog(plan):
         watchdog_wait.apply(runner, spec, root)
     _write_settings(ours, config, root)
-    if build.DROPIN in _write_files(ours.changes, root):
+    if desired_sbd.DROPIN in _write_files(ours.changes, root):
         runner.run(["systemctl", "daemon-reload"])
     for change in unit.changes:  # without --now: sbd refuses to be stopped by hand
         runner.run(["systemctl", change.new, "sbd"])
@@ -80,7 +79,7 @@ def _plans(runner: Runner, spec: ClusterSpec, config: str, root: Path) -> tuple[
     running = services.show(runner, ["sbd", "pacemaker"])
     observed = _observe(spec, config, root, running=any(up(state) for state in running.values()))
     service = services.Unit("sbd", enabled=spec.fencing.sbd is not None)
-    return build.plan_node(spec, observed, config), services.plan(runner, [service])
+    return desired_sbd.plan_node(spec, observed, config), services.plan(runner, [service])
 
 
 def up(state: tuple[str, str, str]) -> bool:
@@ -88,14 +87,16 @@ def up(state: tuple[str, str, str]) -> bool:
     return state[1] in ("active", "activating", "reloading", "deactivating")
 
 
-def _observe(spec: ClusterSpec, config: str, root: Path, *, running: bool) -> build.ObservedNode:
+def _observe(
+    spec: ClusterSpec, config: str, root: Path, *, running: bool
+) -> desired_sbd.ObservedNode:
     sbd = spec.fencing.sbd
     module = sbd.watchdog_module if sbd else ""
     device = watchdog.device(sbd, root) if sbd else ""
-    return build.ObservedNode(
+    return desired_sbd.ObservedNode(
         config=files.read(files.below(root, config)),
-        dropin=files.read(files.below(root, build.DROPIN)),
-        modules_file=files.read(files.below(root, build.MODULES_FILE)),
+        dropin=files.read(files.below(root, desired_sbd.DROPIN)),
+        modules_file=files.read(files.below(root, desired_sbd.MODULES_FILE)),
         has_module=bool(module) and kernel.has(module, root),
         has_watchdog=sbd is not None and files.below(root, device).exists(),
         running=running,
@@ -143,7 +144,7 @@ def plan_devices(
     observed = _observe_devices(runner, spec, taken or {})
     asked = any(disk.header or disk.error for disk in observed.values())
     running = asked and runs(runner)
-    return build.plan_devices(spec, observed, running=running)
+    return desired_sbd.plan_devices(spec, observed, running=running)
 
 
 def apply_devices(runner: Runner, spec: ClusterSpec, expect: str | None = None) -> Plan:
@@ -158,17 +159,17 @@ def apply_devices(runner: Runner, spec: ClusterSpec, expect: str | None = None) 
     with ExitStack() as stack:
         disks = {
             device: stack.enter_context(blockdev.held(device))
-            for device in map(build.device_of, planned.changes)
+            for device in map(desired_sbd.device_of, planned.changes)
         }
         if disks:
             plan_devices(runner, spec, disks).refuse_stale(planned.digest)
         for disk in disks.values():
             blockdev.wipe(runner, disk, consent.owner(spec.cluster.name))
-            create(runner, disk.path, build.header(spec))
+            create(runner, disk.path, desired_sbd.header(spec))
     return planned
 
 
-def create(runner: Runner, device: str, timeouts: sbd_header.Timeouts) -> None:
+def create(runner: Runner, device: str, timeouts: format_sbd.Timeouts) -> None:
     """Write a header and empty slots on ``device``, whatever is there."""
     numbers = {
         "-1": timeouts.watchdog,
@@ -182,18 +183,18 @@ def create(runner: Runner, device: str, timeouts: sbd_header.Timeouts) -> None:
 
 def _observe_devices(
     runner: Runner, spec: ClusterSpec, taken: Mapping[str, blockdev.Held]
-) -> dict[str, build.ObservedDevice]:
+) -> dict[str, desired_sbd.ObservedDevice]:
     observed = {}
     for device in spec.fencing.disks:
         path = taken[device].path if device in taken else device
         try:
             observed[device] = _observe_device(runner, spec, path)
         except (KvmhaError, OSError) as error:
-            observed[device] = build.ObservedDevice(error=_why(device, error))
+            observed[device] = desired_sbd.ObservedDevice(error=_why(device, error))
     return observed
 
 
-def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> build.ObservedDevice:
+def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> desired_sbd.ObservedDevice:
     signatures = blockdev.probe(runner, device)
     header, slots = read_header(device)
     others = set(slots) - {node.name for node in spec.nodes}
@@ -202,7 +203,7 @@ def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> build.Obs
     serves = (bool(others) or not known) and " sbd (pid " in openers.opener(device)
     # While kvmha holds the cluster stopped, sbd cannot vouch for the disk that it has just used.
     serves |= is_noted and services.is_masked("corosync")
-    return build.ObservedDevice(
+    return desired_sbd.ObservedDevice(
         signatures,
         header,
         slots,
@@ -213,13 +214,13 @@ def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> build.Obs
     )
 
 
-def read_header(device: str) -> tuple[sbd_header.Header | None, dict[str, str]]:
+def read_header(device: str) -> tuple[format_sbd.Header | None, dict[str, str]]:
     """Return the header of ``device`` and node -> message; starts no program."""
     disk_io.require(device)
     return blockdev.read_sbd(device)
 
 
-def read_disk(device: str) -> tuple[sbd_header.Header, dict[str, str]]:
+def read_disk(device: str) -> tuple[format_sbd.Header, dict[str, str]]:
     """Return what ``read_header`` does; raise KvmhaError where there is no header."""
     header, slots = read_header(device)
     if header is None:
@@ -234,7 +235,7 @@ def free_slot(device: str, node: str) -> None:
     gap does no harm.
     """
     header, _ = read_disk(device)
-    offsets = sbd_header.slot_offsets(disk_io.read(device, 0, header.length), header)
+    offsets = format_sbd.slot_offsets(disk_io.read(device, 0, header.length), header)
     if node in offsets:
         disk_io.zero_sectors(device, offsets[node], 2 * header.sector_size)
 
@@ -251,7 +252,7 @@ def _unprepared(device: str, spec: ClusterSpec) -> str:
         header, _ = read_header(device)
     except (KvmhaError, OSError) as error:
         return _why(device, error)
-    if header and header.timeouts == build.header(spec):
+    if header and header.timeouts == desired_sbd.header(spec):
         return ""
     return f"{device} has no SBD header of this cluster yet: {spec.nodes[0].name} writes it"
 

@@ -8,7 +8,7 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.fencing import desired_watchdog as choice
+from kvmha.fencing import desired_watchdog
 from kvmha.fencing.desired_watchdog import module_name
 from kvmha.fencing.schema import Sbd
 from kvmha.host import system_kernel as kernel
@@ -54,42 +54,49 @@ def _driver(folder: Path) -> str:
         if link.exists():  # a driver that is built in may have no module
             return module_name(link.resolve().name)
     identity = (files.read(folder / "identity") or "").strip()
-    return choice.SOFTDOG if identity == choice.SOFTDOG_IDENTITY else ""
+    return desired_watchdog.SOFTDOG if identity == desired_watchdog.SOFTDOG_IDENTITY else ""
 
 
 def device(sbd: Sbd, root: Path = _ROOT) -> str:
     """Return the device that sbd is to use on this host."""
     module = module_name(sbd.watchdog_module)
-    return choice.device(
+    return desired_watchdog.device(
         sbd,
         drivers(root),
         is_loaded=bool(module) and kernel.has(module, root),
-        is_named=files.below(root, choice.BY_DRIVER + module).is_symlink(),
+        is_named=files.below(root, desired_watchdog.BY_DRIVER + module).is_symlink(),
     )
 
 
 def kernel_name(path: str, root: Path = _ROOT) -> str:
     """Return the device that ``path`` leads to, or will once udev has created the name."""
-    if path.startswith(choice.BY_DRIVER):
-        return next(iter(choice.provided(path.removeprefix(choice.BY_DRIVER), drivers(root))), path)
+    if path.startswith(desired_watchdog.BY_DRIVER):
+        return next(
+            iter(
+                desired_watchdog.provided(
+                    path.removeprefix(desired_watchdog.BY_DRIVER), drivers(root)
+                )
+            ),
+            path,
+        )
     link = files.below(root, path)
     return f"/dev/{link.resolve().name}" if link.is_symlink() else path
 
 
 def is_same(one: str, other: str, root: Path = _ROOT) -> bool:
     """Return True if two names lead to the same watchdog."""
-    return len({choice.numbered(kernel_name(path, root)) for path in (one, other)}) == 1
+    return len({desired_watchdog.numbered(kernel_name(path, root)) for path in (one, other)}) == 1
 
 
 def attribute(path: str, name: str, root: Path = _ROOT) -> str:
     """Return what the kernel tells of a watchdog, such as ``identity``; empty where it does not."""
-    folder = Path(choice.numbered(kernel_name(path, root))).name
+    folder = Path(desired_watchdog.numbered(kernel_name(path, root))).name
     return (files.read(root / _CLASS / folder / name) or "").strip()
 
 
 def provide(runner: Runner, sbd: Sbd, path: str, root: Path = _ROOT) -> None:
     """Load the driver and wait until ``path`` exists; raise TimedOut if it does not appear."""
-    if path.startswith(choice.BY_DRIVER):
+    if path.startswith(desired_watchdog.BY_DRIVER):
         runner.run(["udevadm", "control", "--reload"])
         runner.run(["udevadm", "trigger", "--subsystem-match=watchdog"])
     if sbd.watchdog_module:
@@ -105,7 +112,7 @@ def provide(runner: Runner, sbd: Sbd, path: str, root: Path = _ROOT) -> None:
 
 def users(path: str, root: Path = _ROOT) -> list[str]:
     """Return the programs that have the watchdog ``path`` open, sbd excepted, each with its pid."""
-    first = (choice.FIRST, choice.numbered(choice.FIRST))
+    first = (desired_watchdog.FIRST, desired_watchdog.numbered(desired_watchdog.FIRST))
     names = {path, *(first if path in first else ())}
     programs = []
     for process in processes.processes(root / "proc"):

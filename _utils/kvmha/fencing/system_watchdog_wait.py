@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kvmha.core.runner import Runner
 from kvmha.core.values import whole_seconds
-from kvmha.pacemaker import desired as cib
+from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.watchdog_wait import NAME, seconds
 from kvmha.pacemaker.schema import Cib
@@ -36,7 +36,9 @@ def apply(runner: Runner, spec: ClusterSpec, root: Path) -> None:
     needed, current, cib_file = _compare(runner, spec, root)
     if 0 < current < needed:
         longer = Cib(properties=(NvSet(values={NAME: f"{needed}s"}),))
-        pacemaker.apply(runner, cib.of_words(longer, unmanaged="keep"), cib_file=cib_file)
+        pacemaker.apply(
+            runner, pacemaker_desired.of_words(longer, unmanaged="keep"), cib_file=cib_file
+        )
 
 
 def _compare(runner: Runner, spec: ClusterSpec, root: Path) -> tuple[int, int, str | None]:

@@ -41,11 +41,11 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as storage
 from kvmha.storage import system_drbd as drbd
 from kvmha.storage import system_health as storage_health
-from kvmha.storage import system_lockspaces as dlm
+from kvmha.storage import system_lockspaces
 from kvmha.storage import system_marks as marks
 from kvmha.storage.iscsi import system as iscsi
 from kvmha.vms import system_move as moves
-from kvmha.vms.domain import system as vm_files
+from kvmha.vms.domain import system as domain_system
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_processes import guests
@@ -89,8 +89,8 @@ def observe(
         "processes": guests,
         "addresses": addresses,
         "mounts": lambda: tuple(sorted(_disk_mounts(host.mounts()))),
-        "lockspaces": dlm.lockspaces,
-        "locks_over": dlm.locks_over,
+        "lockspaces": system_lockspaces.lockspaces,
+        "locks_over": system_lockspaces.locks_over,
         "uptime": host.uptime,
         "monitors": lambda: _monitored(spec),
         "power cuts": _power_cuts,
@@ -109,7 +109,7 @@ def observe(
         readers["DRBD"] = lambda: drbd.is_behind(runner, seconds)
         readers["key"] = lambda: corosync.is_switching(runner)
         readers["proofs"] = lambda: marks.read_proofs(spec)
-        readers["restarts"] = lambda: vm_files.pending(runner, spec, planned=planned)
+        readers["restarts"] = lambda: domain_system.pending(runner, spec, planned=planned)
         readers["moves"] = lambda: tuple(vm.name for vm in spec.vms if moves.begun(spec, vm))
         readers["disks"] = lambda: _disks(spec)
         readers["multipath"] = lambda: storage_health.paths(runner, seconds)
@@ -325,7 +325,9 @@ def _power_cuts() -> dict[str, int]:
 
 def _serial(spec: ClusterSpec) -> dict[str, int]:
     return {
-        vm.name: vm_files.serial_output(spec, vm)[0] for vm in spec.vms if vm.heartbeat == "serial"
+        vm.name: domain_system.serial_output(spec, vm)[0]
+        for vm in spec.vms
+        if vm.heartbeat == "serial"
     }
 
 

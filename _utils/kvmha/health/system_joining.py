@@ -13,12 +13,12 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.health.joining import OF_BARE_HOST, asked_of_host
-from kvmha.host import system as this_host
+from kvmha.host import system as host_system
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as storage
 from kvmha.vms.adopt.desired import may_be_at
 from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as documents
+from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain.needs import Needs, needs
 from kvmha.vms.firmware.system import swtpm_id
 from kvmha.vms.libvirt import format_conf
@@ -39,11 +39,11 @@ def of_member(host: Host, spec: ClusterSpec) -> dict[str, Any]:
     vms = {}
     for vm in spec.vms:
         filesystem, path = spec.filesystem_of(vm), domain.xml_path(spec, vm)
-        if filesystem and this_host.type_at(filesystem.mount):
+        if filesystem and host_system.type_at(filesystem.mount):
             storage.before_reading(spec, filesystem)
             with suppress(KvmhaError):  # a damaged file is reported by the plan of its VM
                 if (text := files.read(path)) is not None:
-                    root = documents.parse(text, where=path)
+                    root = domain_format.parse(text, where=path)
                     vms[vm.name] = {"needs": to_dict(needs(root)), "firmware": _chosen(root)}
     return {"vms": vms, "cpus": _cpus(host, vms), "ids": _ids(host, spec)}
 
@@ -69,7 +69,7 @@ def of_new_host(
     }
 
 
-def _chosen(root: documents.Element) -> list[str]:
+def _chosen(root: domain_format.Element) -> list[str]:
     """Return the firmware that the XML leaves to libvirt; a named file is among its needs."""
     if not root.xpath("os[@firmware='efi'][not(normalize-space(loader))]"):
         return []

@@ -13,7 +13,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Change, Plan
 from kvmha.host import format_fstab as fstab
-from kvmha.host import format_hosts as hosts_file
+from kvmha.host import format_hosts
 from kvmha.spec.cluster import ClusterSpec
 
 HOSTS = "/etc/hosts"
@@ -142,12 +142,12 @@ def plan_names(spec: ClusterSpec, path: str = HOSTS) -> Plan:
     addresses = {node.name: node.links[0] for node in spec.nodes}
     notes = tuple(
         f"{path} has a conflicting entry outside the kvmha block: {line}"
-        for line in hosts_file.contradictions(text, addresses)
+        for line in format_hosts.contradictions(text, addresses)
     )
-    plan = plan_block(path, hosts_file.block(addresses), name="hosts:cluster")
+    plan = plan_block(path, format_hosts.block(addresses), name="hosts:cluster")
     return Plan(plan.changes, plan.base, notes)
 
 
 def apply_names(spec: ClusterSpec, path: str = HOSTS) -> None:
     """Write what ``plan_names`` found to be missing."""
-    write_block(path, hosts_file.block({node.name: node.links[0] for node in spec.nodes}))
+    write_block(path, format_hosts.block({node.name: node.links[0] for node in spec.nodes}))

@@ -8,7 +8,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import desired_firewall as build
+from kvmha.host import desired_firewall
 from kvmha.spec.cluster import ClusterSpec
 
 PROGRAM = Path("/usr/bin/firewall-cmd")
@@ -16,14 +16,14 @@ PROGRAM = Path("/usr/bin/firewall-cmd")
 _USAGE, _NO_POLICY, _NOT_RUNNING, _NO_BUS = 2, 140, 252, 36
 
 
-def plan(runner: Runner, spec: ClusterSpec, file: str = build.FILE) -> Plan:
+def plan(runner: Runner, spec: ClusterSpec, file: str = desired_firewall.FILE) -> Plan:
     """Return what opens firewalld for the nodes; nothing where it does not run.
 
     Raises KvmhaError where it is too old to have policies.
     """
     if not spec.firewalld or not PROGRAM.exists():
         return Plan()
-    argv = [str(PROGRAM), f"--policy={build.POLICY}", "--list-rich-rules"]
+    argv = [str(PROGRAM), f"--policy={desired_firewall.POLICY}", "--list-rich-rules"]
     result = runner.run(argv, ok=(0, _USAGE, _NO_POLICY, _NOT_RUNNING, _NO_BUS))
     if result.returncode in (_NOT_RUNNING, _NO_BUS):
         return Plan()
@@ -34,14 +34,14 @@ def plan(runner: Runner, spec: ClusterSpec, file: str = build.FILE) -> Plan:
             hint="open these ports in the zone of the nodes' addresses, then set firewalld: false",
         )
     rules = result.stdout.splitlines() if result.returncode == 0 else []
-    return build.plan(spec, files.read(file), rules)
+    return desired_firewall.plan(spec, files.read(file), rules)
 
 
-def apply(runner: Runner, spec: ClusterSpec, file: str = build.FILE) -> None:
+def apply(runner: Runner, spec: ClusterSpec, file: str = desired_firewall.FILE) -> None:
     """Write the policy and have firewalld read it; connections that stand are kept."""
-    files.write(file, build.policy(spec))
+    files.write(file, desired_firewall.policy(spec))
     runner.run([str(PROGRAM), "--reload"], timeout=120, hint="see: journalctl -b -u firewalld")
 
 
 def _by_hand(spec: ClusterSpec) -> str:
-    return f"the nodes need {', '.join(build.ports(spec))}"
+    return f"the nodes need {', '.join(desired_firewall.ports(spec))}"

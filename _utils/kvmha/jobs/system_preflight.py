@@ -6,11 +6,10 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
-from kvmha.core import fingerprint as code
+from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import kept
-from kvmha.health import answers, system_gather
-from kvmha.health import preflight as preflight_gate
+from kvmha.health import answers, preflight, system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_silence import still_silent
@@ -61,14 +60,14 @@ def observe(
     stale = [
         node
         for node, answer in observed.items()
-        if answer and answer.get("code") != code.fingerprint()
+        if answer and answer.get("code") != fingerprint.fingerprint()
     ]
     if stale:
         master.sync(cluster, stale)
         observed, window = _idle(master, cluster, ask)
     if is_new and any(answer and answer.get("in_use") for answer in observed.values()):
         observed, window = _idle(master, cluster, facts)
-    master.context[IN_USE] = preflight_gate.in_use(observed)
+    master.context[IN_USE] = preflight.in_use(observed)
     master.context[IS_NEW] = all(
         answer and answer.get("was_node") is False for answer in observed.values()
     )
@@ -97,7 +96,7 @@ def check(
     ``kept`` are lines about what is in the cluster, not in the pillar, and stays.
     """
     cluster = master.cluster(spec)[1]
-    problems = preflight_gate.check(cluster, observed, window=window)
+    problems = preflight.check(cluster, observed, window=window)
     unmanaged = [
         address for facts in observed.values() if facts for address in facts.get("kept", ())
     ]
@@ -105,7 +104,7 @@ def check(
         "problems": answers.grouped(problems, observed),
         "notes": [
             *map(str, doubtful(master.pillar, spec)),
-            *preflight_gate.notes(cluster, observed),
+            *preflight.notes(cluster, observed),
         ],
         "kept": kept.lines(unmanaged),
     }
@@ -145,9 +144,9 @@ def _facts(
     window = master.world.clock() - began
 
     def read_all(known: answers.Observations) -> None:
-        preflight_gate.check(cluster, known, window=window)
-        preflight_gate.notes(cluster, known)
-        preflight_gate.in_use(known)
+        preflight.check(cluster, known, window=window)
+        preflight.notes(cluster, known)
+        preflight.in_use(known)
         read(known)
 
     return answers.readable(facts, read_all), window

@@ -13,8 +13,7 @@ from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.core.plan import Change, Plan
 from kvmha.core.serialize import from_dict, from_json, to_dict
 from kvmha.corosync import system_authkey as authkey
-from kvmha.health import answers
-from kvmha.health import migration as migration_gate
+from kvmha.health import answers, migration
 from kvmha.health.migration import Move
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_states import TARGETS
@@ -22,7 +21,7 @@ from kvmha.salt_adapter.call_minions import Answers, call_minions, patient
 from kvmha.salt_adapter.system_salt_master import OUT, Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.needs import Needs
-from kvmha.vms.libvirt import desired_migration as migration_access
+from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt import format_openssh as openssh
 
 MOVES = "kvmha_moves"  # in the context: the moves of VMs in the plan of this run
@@ -64,10 +63,10 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
     nodes = [node for node in master.in_service(cluster) if not snapshot.is_parked(node)]
     live = [vm.name for vm in cluster.vms if vm.migrate]
     observed = _ask(master, pillar, cluster, nodes, live, nodes if live else [])
-    observed = answers.readable(observed, functools.partial(migration_gate.table, cluster))
+    observed = answers.readable(observed, functools.partial(migration.table, cluster))
     return {
-        "problems": texts(migration_gate.check(cluster, observed)),
-        "table": migration_gate.table(cluster, observed),
+        "problems": texts(migration.check(cluster, observed)),
+        "table": migration.table(cluster, observed),
     }
 
 
@@ -92,7 +91,7 @@ def _failures(
     targets = sorted({move.target for move in live if move.vm in own})
     observed = _ask(master, pillar, cluster, nodes, [move.vm for move in live], targets)
     parked = list(filter(latest(master, spec).is_parked, nodes))
-    check = functools.partial(migration_gate.check_moves, cluster, planned=moves, parked=parked)
+    check = functools.partial(migration.check_moves, cluster, planned=moves, parked=parked)
     return check(answers.readable(observed, check))
 
 
@@ -181,7 +180,7 @@ def _compare(
     if problems:
         raise KvmhaError("\n".join(texts(problems)))
     identities = {node: answer for node, answer in observed.items() if answer}
-    migration_access.identities(identities)
+    desired_migration.identities(identities)
     text = files.read(_path(master, cluster))
     known = from_json(text)
     identities |= {node: known[node] for node in master.context.get(OUT, ()) if node in known}

@@ -16,11 +16,9 @@ from kvmha.core.memo import once
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import consequences, retries, services
-from kvmha.pacemaker import desired_xml as cib_codec
+from kvmha.pacemaker import consequences, desired_xml, retries, services, system_archive
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system_archive as cib_archive
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import about as cib_about
@@ -98,7 +96,7 @@ def export(
     Of ``secrets`` only the keys are said. Raises InvalidInput with everything that cannot be
     said, and KvmhaError when Pacemaker does not run here and no file is named.
     """
-    return cib_codec.export(cib.parse(text or require_cib(runner, cib_file)), secrets)
+    return desired_xml.export(cib.parse(text or require_cib(runner, cib_file)), secrets)
 
 
 def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = None) -> list[Any]:
@@ -107,7 +105,7 @@ def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = Non
     Raises KvmhaError when Pacemaker does not run here and no file is named.
     """
     text = require_cib(runner, cib_file)
-    return cib_archive.marks_as_data(text, desired and desired.tree, live=cib_file is None)
+    return system_archive.marks_as_data(text, desired and desired.tree, live=cib_file is None)
 
 
 def plan(
@@ -299,7 +297,7 @@ def _with_marks(proposal: Proposal, desired: DesiredCib, cib_file: str | None) -
         return proposal.plan
     live = cib_file is None
     return proposal.plan.noted(
-        *cib_archive.notes(proposal.base, proposal.new, desired.tree, live=live)
+        *system_archive.notes(proposal.base, proposal.new, desired.tree, live=live)
     )
 
 

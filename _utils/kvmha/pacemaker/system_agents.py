@@ -11,7 +11,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import format_agent as agent_metadata
+from kvmha.pacemaker import format_agent
 from kvmha.pacemaker.format_agent import Metadata
 
 CACHE = Path("/var/cache/kvmha/agents")
@@ -109,10 +109,10 @@ class Catalogue:
                 continue
             own_uses = [use for use in uses if use.agent == agent]
             for use in own_uses:
-                problems += agent_metadata.problems(metadata, use.params, use.place)
-                notes += agent_metadata.short_timeouts(metadata, use.ops, use.id)
+                problems += format_agent.problems(metadata, use.params, use.place)
+                notes += format_agent.short_timeouts(metadata, use.ops, use.id)
             pairs = [(use.place, use.params) for use in own_uses]
-            problems += agent_metadata.unique_problems(metadata, pairs)
+            problems += format_agent.unique_problems(metadata, pairs)
         return Checked(tuple(problems), tuple(notes), unchecked)
 
     def _find(self, agent: str) -> Metadata:
@@ -175,4 +175,4 @@ def _cached(path: Path, stamp: str) -> str | None:
 
 
 def _parse(agent: str, xml: str) -> Metadata:
-    return agent_metadata.parse(xml, fencing=agent.startswith("stonith:"))
+    return format_agent.parse(xml, fencing=agent.startswith("stonith:"))

@@ -7,7 +7,7 @@ from typing import Any
 
 from kvmha.core.memo import derived
 from kvmha.schema.fields import Meta, fields_of
-from kvmha.spec import volumes as lvm
+from kvmha.spec import volumes
 from kvmha.spec.cluster import ClusterSpec
 
 # What stands there names disks that stand elsewhere too.
@@ -31,7 +31,7 @@ def paths(spec: ClusterSpec) -> list[str]:
 
     Its logical volumes are none: they are made on disks.
     """
-    made = {lvm.path(volume.name) for volume in lvm.volumes(spec)}
+    made = {volumes.path(volume.name) for volume in volumes.volumes(spec)}
     return list(dict.fromkeys(path for _, path in devices(spec) if path not in made))
 
 

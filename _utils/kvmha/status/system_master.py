@@ -7,9 +7,8 @@ from typing import Any
 
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
-from kvmha.health import explain_text as reasons
-from kvmha.health import support as support_report
-from kvmha.health import system_fencing_history, system_gather
+from kvmha.health import explain_text, system_fencing_history, system_gather
+from kvmha.health import support as health_support
 from kvmha.health.status import status as status_of
 from kvmha.jobs import system_silence as silence
 from kvmha.salt_adapter.call_minions import call_minions_fast, doubtful
@@ -79,7 +78,7 @@ def explain(
     answers = _explain_vm(master, cluster, pillar, vm, silent, always=False)
     if not any((answer or {}).get("headline") for answer in answers.values()):
         answers = _explain_vm(master, cluster, pillar, vm, silent, always=True)
-    return reasons.joined(vm, answers)
+    return explain_text.joined(vm, answers)
 
 
 def support(
@@ -96,7 +95,7 @@ def support(
         silent=float(silent),
         clock=master.world.clock,
     )
-    return support_report.facts(cluster, document, answers)
+    return health_support.facts(cluster, document, answers)
 
 
 def _explain_vm(

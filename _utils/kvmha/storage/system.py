@@ -14,7 +14,7 @@ from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_owners as disk_owners
 from kvmha.host import system as host
 from kvmha.spec.storage_part import HasStorage
-from kvmha.storage import desired as build
+from kvmha.storage import desired as storage_desired
 from kvmha.storage.schema import Filesystem
 
 Volume = TypeVar("Volume")
@@ -75,9 +75,9 @@ def status(
     return statuses
 
 
-def observe(runner: Runner, device: str) -> build.ObservedDisk:
+def observe(runner: Runner, device: str) -> storage_desired.ObservedDisk:
     """Return what ``device`` carries, and who uses it on this node. Changes nothing."""
-    return build.ObservedDisk(
+    return storage_desired.ObservedDisk(
         signatures=blockdev.probe(runner, device),
         size=disk_io.size(device),
         note=blockdev.read_note(device),
@@ -89,11 +89,11 @@ def observe(runner: Runner, device: str) -> build.ObservedDisk:
 def carry_out(
     runner: Runner,
     todo: Plan,
-    desired: build.DesiredFilesystem,
+    desired: storage_desired.DesiredFilesystem,
     disk: blockdev.Held,
     mkfs: Sequence[str],
     *,
-    observed: build.ObservedDisk,
+    observed: storage_desired.ObservedDisk,
     is_there: Callable[[], bool],
 ) -> None:
     """Do what ``build.plan`` found by ``observed`` on ``disk``, which was taken before that.
@@ -103,7 +103,7 @@ def carry_out(
     """
     device = desired.filesystem.device
     if any(change.action is not Action.DELETE for change in todo.changes):
-        blockdev.wipe(runner, disk, build.loss(desired, observed).noted(desired.note))
+        blockdev.wipe(runner, disk, storage_desired.loss(desired, observed).noted(desired.note))
         make(runner, on_disk(mkfs, device, disk))
         if not is_there():
             raise KvmhaError(

@@ -11,8 +11,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.storage_part import HasStorage
 from kvmha.spec.volumes import lookup
-from kvmha.storage import desired as build
-from kvmha.storage import system as formatting
+from kvmha.storage import desired, system
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.lvm.schema import LogicalVolume
 from kvmha.storage.schema import Filesystem
@@ -25,10 +24,10 @@ def plan(runner: Runner, spec: HasStorage, name: str, maker: Maker) -> Plan:
 
     Of a volume that is yet to be made nothing is looked at: it will be blank.
     """
-    filesystem = formatting.filesystem(spec, name)
+    filesystem = system.filesystem(spec, name)
     volume = _hidden(spec, filesystem)
     if volume is not None and not _is_made(runner, volume):
-        change = Change(Action.CREATE, build.address(filesystem), None, build.text(filesystem))
+        change = Change(Action.CREATE, desired.address(filesystem), None, desired.text(filesystem))
         return Plan((change,), notes=(f"{filesystem.device} is created first",))
     return apply(runner, spec, name, maker)
 
@@ -39,7 +38,7 @@ def apply(runner: Runner, spec: HasStorage, name: str, maker: Maker) -> Plan:
     A volume that is not active here is left alone once Pacemaker mounts what is on it: it got
     there after the filesystem was made. Raises CommandFailed when another node has it.
     """
-    filesystem = formatting.filesystem(spec, name)
+    filesystem = system.filesystem(spec, name)
     volume = _hidden(spec, filesystem)
     if volume is None:
         return maker(runner, spec, name)

@@ -17,7 +17,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as documents
+from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt
 
 
@@ -125,13 +125,13 @@ def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str
 
 def _needed_by(runner: Runner, text: str) -> list[str]:
     """Return every path that a domain needs: disks, kernel, firmware, shared folders and so on."""
-    named = documents.parse(text).xpath("(//@* | //text())[starts-with(., '/')]")
+    named = domain.parse(text).xpath("(//@* | //text())[starts-with(., '/')]")
     return [*named, *_backing_files(runner, text)]
 
 
 def _backing_files(runner: Runner, text: str) -> Iterator[str]:
     """Yield what the qcow2 disks of a domain stand on; only the XML of a running one names that."""
-    for path in documents.parse(text).xpath("//disk[driver/@type='qcow2']/source/@file"):
+    for path in domain.parse(text).xpath("//disk[driver/@type='qcow2']/source/@file"):
         if (image := images.inspect(path)) and image.refers:
             argv = [
                 "qemu-img",
@@ -148,7 +148,7 @@ def _backing_files(runner: Runner, text: str) -> Iterator[str]:
 
 def _sources(text: str) -> list[str]:
     """Return the files and devices of a domain's disks; of a running one, backing files too."""
-    return list(documents.parse(text).xpath("//disk//source/@file | //disk//source/@dev"))
+    return list(domain.parse(text).xpath("//disk//source/@file | //disk//source/@dev"))
 
 
 def _xml(folder: Path) -> Path:

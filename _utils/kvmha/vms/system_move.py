@@ -28,7 +28,7 @@ from kvmha.pacemaker.resources.vms import on_filesystem
 from kvmha.pacemaker.schema import Cib
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as documents
+from kvmha.vms.domain import format as domain_format
 from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_blocks import Blocks
@@ -50,7 +50,7 @@ def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
     """Return ``vm`` with its disks where they are now, so that nobody makes new ones for them."""
     path = domain.xml_path(spec, vm)
     text = files.read(path)
-    used = documents.disk_files(documents.parse(text, where=path)).values() if text else ()
+    used = domain_format.disk_files(domain_format.parse(text, where=path)).values() if text else ()
 
     def placed(disk: Disk) -> Disk:
         current, wanted = current_path(spec, vm, disk, used), path_of(spec, vm, disk)
@@ -157,11 +157,11 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
 def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str) -> str:
     """Return the domain XML with the file ``new`` for ``old``; nothing if it does not name that."""
     path = domain.xml_path(spec, vm)
-    root = documents.parse(files.read(path) or "", where=path)
+    root = domain_format.parse(files.read(path) or "", where=path)
     named = root.xpath("devices/disk/source[@file=$old]", old=old)
     for source in named:
         source.set("file", new)
-    return documents.render(root) if named else ""
+    return domain_format.render(root) if named else ""
 
 
 def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:

@@ -23,7 +23,7 @@ from kvmha.drills.faults import system_cuts as cuts
 from kvmha.drills.faults.format_packet_filter import Peer
 from kvmha.drills.faults.healing import Piece
 from kvmha.drills.faults.system_fault import Facts, Here, Prepared
-from kvmha.storage.iscsi import desired as iscsi_paths
+from kvmha.storage.iscsi import desired as iscsi_desired
 from kvmha.storage.iscsi import system as iscsi
 
 _SYS = Path("/sys/class/block")
@@ -43,7 +43,9 @@ def prepare_sbd(here: Here, arguments: Facts) -> Prepared:
 def prepare_san(here: Here, _: Facts) -> Prepared:
     """Look at what takes all shared disks from this node: portals are cut, others fail here."""
     paths = [
-        path for target in here.spec.storage.iscsi.targets for path in iscsi_paths.paths_of(target)
+        path
+        for target in here.spec.storage.iscsi.targets
+        for path in iscsi_desired.paths_of(target)
     ]
     sessions = iscsi.sessions()
     remote = {disk for names in sessions.values() for disk in names}

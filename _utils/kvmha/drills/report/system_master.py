@@ -9,7 +9,7 @@ from kvmha.core import files, serialize
 from kvmha.drills import report as drill_report
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.report import junit as drill_junit
-from kvmha.drills.report import text as drill_words
+from kvmha.drills.report import text as report_text
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.status.system_master import status
@@ -26,7 +26,7 @@ def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str
     for target, make in targets.items():
         files.write(target, make(record))
     return {
-        "text": drill_words.of_record(record),
+        "text": report_text.of_record(record),
         "drill": record.id,
         "verdict": record.verdict,
         "healed": record.healed,
@@ -42,6 +42,6 @@ def report_cluster(master: Master, path: str) -> dict[str, Any]:
         vips = [vip["address"] for vip in data["addresses"]]
         files.write(path, drill_report.html_of_snapshot(snapshot, name, vips))
     return {
-        "text": drill_words.of_snapshot(snapshot, name),
+        "text": report_text.of_snapshot(snapshot, name),
         "written": [path] if path else [],
     }

@@ -29,7 +29,7 @@ from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_lockspaces as dlm
+from kvmha.storage import system_lockspaces
 from kvmha.storage.gfs2 import desired as gfs2_desired
 from kvmha.storage.gfs2 import system as gfs2
 from kvmha.storage.ocfs2 import desired as ocfs2_desired
@@ -71,7 +71,7 @@ def _of_corosync(
 
 
 def _takes_all(change: Change) -> bool:
-    if re.search(r"\.ring\d_addr$", change.address) and dlm.locks_over() == "sctp":
+    if re.search(r"\.ring\d_addr$", change.address) and system_lockspaces.locks_over() == "sctp":
         return True  # DLM reads the addresses of a node once
     is_stop = change.disruption is STOP and not corosync_diff.is_departure(change)
     return is_stop and restarts.takes_all(change)
@@ -92,7 +92,7 @@ def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
 
 
 def _of_dlm(spec: ClusterSpec) -> Iterator[Change]:
-    wanted, spoken = spec.storage.dlm_protocol, dlm.locks_over()
+    wanted, spoken = spec.storage.dlm_protocol, system_lockspaces.locks_over()
     if spoken and wanted not in ("auto", spoken):
         if wanted == "sctp" and not kernel.speaks_sctp():
             raise Refused(

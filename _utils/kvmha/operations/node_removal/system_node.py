@@ -16,12 +16,12 @@ from kvmha.corosync import system as corosync
 from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system_services as services
 from kvmha.monitoring.desired import UNIT as METRICS
-from kvmha.operations.maintenance import system_services as cluster_services
+from kvmha.operations.maintenance import system_services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.address import address
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import desired_migration as migration_access
+from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt.system_openssh import Ssh
 
 NODE = "cib:node/"
@@ -51,8 +51,8 @@ def plan_leave(cluster: str, name: str) -> Plan:
 def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     """Stop the cluster here for good. corosync.conf goes last: by it the next run continues."""
     _keep_quorum(runner, name)
-    cluster_services.stop(runner, name)
-    cluster_services.release(runner)
+    system_services.stop(runner, name)
+    system_services.release(runner)
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
     runner.run(["systemctl", "stop", "o2cb", METRICS], ok=None)
@@ -69,8 +69,8 @@ def _end_trust(runner: Runner, user: str) -> None:
         ssh = Ssh(runner, user)
     except KvmhaError:  # the pillar got this user after the host's last deployment
         ssh = Ssh(runner)
-    nobody, observed = migration_access.DesiredTrust(), ssh.observe()
-    ssh.apply(nobody, observed, migration_access.plan(nobody, observed))
+    nobody, observed = desired_migration.DesiredTrust(), ssh.observe()
+    ssh.apply(nobody, observed, desired_migration.plan(nobody, observed))
 
 
 def _keep_quorum(runner: Runner, name: str) -> None:

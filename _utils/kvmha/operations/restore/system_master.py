@@ -14,7 +14,7 @@ from kvmha.core.plan import Plan
 from kvmha.corosync import system_node_key as node_key
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
-from kvmha.operations.cluster_key import system_master as authkey
+from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.salt_adapter.system_salt_master import Master
 
 _NOUN = "kvmha_backup.restore"
@@ -112,7 +112,7 @@ def _left_out(job: Job, name: str, text: str) -> str:
         return "" if can else "start the cluster, then repeat the command"
     if not job.snapshot.node(node).answered:
         return f"{node} does not respond, or is no longer a node"
-    in_use = authkey.current(job.master, job.cluster) if kind == "authkey" else None
+    in_use = cluster_key.current(job.master, job.cluster) if kind == "authkey" else None
     if in_use and in_use != text.encode(errors="surrogateescape"):
         return f"the cluster has a newer key, {node_key.fingerprint(in_use)}"
     return ""

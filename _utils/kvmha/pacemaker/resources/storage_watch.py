@@ -13,7 +13,7 @@ from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.spec import timeouts
-from kvmha.spec import volumes as lvm
+from kvmha.spec import volumes as spec_volumes
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm.schema import EXCLUSIVE, VolumeGroup
 from kvmha.storage.schema import Filesystem
@@ -83,10 +83,10 @@ def constraints(spec: ClusterSpec, vm: Vm) -> Iterator[Constraint]:
 
 def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
     """Return its volume groups and LUNs. With ``avoid``, ``domain`` may name local disks."""
-    volumes = [lvm.lookup(spec, disk.volume) for disk in vm.disks]
+    volumes = [spec_volumes.lookup(spec, disk.volume) for disk in vm.disks]
     luns = [disk.device for disk in vm.disks if disk.device]
     for source in sources.domain_devices(spec, vm):
-        if volume := lvm.lookup(spec, source.key.removeprefix("/dev/")):
+        if volume := spec_volumes.lookup(spec, source.key.removeprefix("/dev/")):
             volumes.append(volume)
         elif source.path.startswith(_SAN_NAMES) and not vm.avoid:
             luns.append(source.path)
@@ -95,7 +95,7 @@ def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
 
 
 def _filesystem(spec: ClusterSpec, filesystem: Filesystem) -> Watched:
-    volume = lvm.lookup(spec, filesystem.device.removeprefix("/dev/"))
+    volume = spec_volumes.lookup(spec, filesystem.device.removeprefix("/dev/"))
     disks = volume.group.devices if volume else (filesystem.device,)
     is_read_only = "ro" in filesystem.options.split(",")
     return Watched(f"fs-{filesystem.name}", disks, () if is_read_only else (filesystem.mount,))
@@ -103,7 +103,7 @@ def _filesystem(spec: ClusterSpec, filesystem: Filesystem) -> Watched:
 
 def _group(group: VolumeGroup) -> Watched:
     exclusive = (
-        lvm.path(f"{group.name}/{volume.name}")
+        spec_volumes.path(f"{group.name}/{volume.name}")
         for volume in group.volumes
         if volume.present and group.access_of(volume) == EXCLUSIVE
     )

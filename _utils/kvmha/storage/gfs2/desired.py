@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import MIB
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import desired as formatting
+from kvmha.storage import desired as storage_desired
 from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
 from kvmha.storage.gfs2.format import Volume
 from kvmha.storage.schema import Filesystem
@@ -51,8 +51,8 @@ def mkfs(spec: ClusterSpec, filesystem: Filesystem, size: int) -> list[str]:
     of 128 MiB each. Raises KvmhaError for a disk that the journals would fill by half.
     """
     least = max(64 * MIB, 2 * _JOURNAL_SMALLEST * filesystem.max_nodes)
-    formatting.refuse_small(filesystem, size, least, ", or a smaller max_nodes")
-    usable = formatting.usable(size)
+    storage_desired.refuse_small(filesystem, size, least, ", or a smaller max_nodes")
+    usable = storage_desired.usable(size)
     journal = min(max(usable // (16 * filesystem.max_nodes), _JOURNAL_SMALLEST), _JOURNAL_LARGEST)
     return [
         "mkfs.gfs2",
@@ -61,9 +61,9 @@ def mkfs(spec: ClusterSpec, filesystem: Filesystem, size: int) -> list[str]:
         *("-t", table(spec, filesystem)),
         *("-j", str(filesystem.max_nodes)),
         *("-J", str(journal // MIB)),
-        *("-b", str(formatting.BLOCK)),
+        *("-b", str(storage_desired.BLOCK)),
         filesystem.device,
-        str(usable // formatting.BLOCK),
+        str(usable // storage_desired.BLOCK),
     ]
 
 
@@ -74,7 +74,7 @@ def plan(spec: ClusterSpec, filesystem: Filesystem, observed: Observed) -> Plan:
     time; they are never taken away.
     """
     is_there = ours(spec, filesystem, observed.volume)
-    todo = formatting.plan(
+    todo = storage_desired.plan(
         desired_filesystem(spec, filesystem),
         observed.disk,
         spec.consent.overwrite,

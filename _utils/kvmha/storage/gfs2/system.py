@@ -12,9 +12,9 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system as host
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system as formatting
-from kvmha.storage.gfs2 import desired as build
-from kvmha.storage.gfs2 import format as gfs2_volume
+from kvmha.storage import system as storage
+from kvmha.storage.gfs2 import desired
+from kvmha.storage.gfs2 import format as gfs2_format
 from kvmha.storage.gfs2.format import Volume
 from kvmha.storage.schema import Filesystem
 
@@ -23,8 +23,8 @@ _INSTALL = "install gfs2-utils"
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     """Return what is needed for filesystem ``name`` to be on its disk. Changes nothing."""
-    filesystem = formatting.to_make(spec, name, ("gfs2",))
-    return build.plan(spec, filesystem, _observe(runner, filesystem))
+    filesystem = storage.to_make(spec, name, ("gfs2",))
+    return desired.plan(spec, filesystem, _observe(runner, filesystem))
 
 
 def apply(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
@@ -32,13 +32,13 @@ def apply(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = Non
 
     Raises StalePlan when the plan is not the expected one.
     """
-    filesystem = formatting.to_make(spec, name, ("gfs2",))
+    filesystem = storage.to_make(spec, name, ("gfs2",))
     observed = _observe(runner, filesystem)
-    todo = build.plan(spec, filesystem, observed)
+    todo = desired.plan(spec, filesystem, observed)
     todo.refuse_stale(expect)
     journals = [change for change in todo.changes if change.address.endswith(":journals")]
     if journals and observed.volume:
-        runner.run(build.jadd(filesystem, observed.volume), timeout=600, hint=_INSTALL)
+        runner.run(desired.jadd(filesystem, observed.volume), timeout=600, hint=_INSTALL)
     if len(journals) < len(todo.changes):
         _make(runner, spec, filesystem, todo)
     return todo
@@ -48,26 +48,26 @@ def _make(runner: Runner, spec: ClusterSpec, filesystem: Filesystem, planned: Pl
     """Make the volume, if it still is to be made once this run has the disk for itself."""
     with blockdev.held(filesystem.device) as disk:
         observed = _observe(runner, replace(filesystem, device=disk.path))
-        todo = build.plan(spec, filesystem, observed)
+        todo = desired.plan(spec, filesystem, observed)
         todo.refuse_stale(planned.digest)
         making = Plan(
             tuple(change for change in todo.changes if not change.address.endswith(":journals"))
         )
-        formatting.carry_out(
+        storage.carry_out(
             runner,
             making,
-            build.desired_filesystem(spec, filesystem),
+            desired.desired_filesystem(spec, filesystem),
             disk,
             _command(spec, filesystem, observed, making),
             observed=observed.disk,
-            is_there=lambda: build.ours(spec, filesystem, inspect(disk.path)),
+            is_there=lambda: desired.ours(spec, filesystem, inspect(disk.path)),
         )
 
 
 def inspect(device: str) -> Volume | None:
     """Return the GFS2 volume on ``device``, None where there is none. Reads only."""
     try:
-        return gfs2_volume.read(lambda offset, length: disk_io.read(device, offset, length))
+        return gfs2_format.read(lambda offset, length: disk_io.read(device, offset, length))
     except ValueError as error:
         raise KvmhaError(
             f"{device}: {error}", hint="unmount the filesystem and check it with fsck.gfs2 -n"
@@ -81,22 +81,22 @@ def status(spec: ClusterSpec) -> dict[str, dict[str, Any]]:
     """
 
     def describe(filesystem: Filesystem, volume: Volume) -> dict[str, Any]:
-        formatted = build.ours(spec, filesystem, volume)
+        formatted = desired.ours(spec, filesystem, volume)
         return {"formatted": formatted, "table": volume.table, "journals": volume.journals}
 
-    return formatting.status(spec, "gfs2", inspect, describe)
+    return storage.status(spec, "gfs2", inspect, describe)
 
 
-def _observe(runner: Runner, filesystem: Filesystem) -> build.Observed:
-    disk = formatting.observe(runner, filesystem.device)
+def _observe(runner: Runner, filesystem: Filesystem) -> desired.Observed:
+    disk = storage.observe(runner, filesystem.device)
     mounted = host.type_at(filesystem.mount) == "gfs2"
     carries = any(signature.type == "gfs2" for signature in disk.signatures)
-    return build.Observed(disk, inspect(filesystem.device) if carries else None, mounted)
+    return desired.Observed(disk, inspect(filesystem.device) if carries else None, mounted)
 
 
 def _command(
-    spec: ClusterSpec, filesystem: Filesystem, observed: build.Observed, making: Plan
+    spec: ClusterSpec, filesystem: Filesystem, observed: desired.Observed, making: Plan
 ) -> list[str]:
     if all(change.action is Action.DELETE for change in making.changes):
         return []
-    return build.mkfs(spec, filesystem, observed.disk.size)
+    return desired.mkfs(spec, filesystem, observed.disk.size)

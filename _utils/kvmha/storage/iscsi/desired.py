@@ -9,7 +9,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import HIDDEN, fingerprint
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi import format as iscsi_record
+from kvmha.storage.iscsi import format as iscsi_format
 from kvmha.storage.iscsi.schema import IscsiTarget, portal
 
 _AUTH = "node.session.auth"
@@ -135,9 +135,9 @@ def edited(
         desired = record(target, secrets)
         for path in paths_of(target):
             for name, text in records.get(path, {}).items():
-                settings = iscsi_record.parse(text)
+                settings = iscsi_format.parse(text)
                 if any(settings.get(key) != value for key, value in desired.items()):
-                    yield name, iscsi_record.edit(text, desired)
+                    yield name, iscsi_format.edit(text, desired)
 
 
 def portals_of(texts: Collection[str]) -> set[tuple[str, int]]:
@@ -193,7 +193,7 @@ def _record(
         chap = f"CHAP as {user}" if user else "no CHAP"
         yield Change(Action.CREATE, str(path), None, f"node record ({chap})")
         return
-    records = [iscsi_record.parse(text) for text in files.values()]
+    records = [iscsi_format.parse(text) for text in files.values()]
     for key, value in desired.items():
         current = next((stored.get(key) for stored in records if stored.get(key) != value), value)
         if current != value:

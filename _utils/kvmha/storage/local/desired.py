@@ -6,7 +6,7 @@ from kvmha.core import consent
 from kvmha.core.plan import Plan
 from kvmha.core.values import MIB
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import desired as formatting
+from kvmha.storage import desired as storage_desired
 from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
 from kvmha.storage.schema import Filesystem
 
@@ -20,7 +20,7 @@ _SMALLEST = {"xfs": 302 * MIB, "ext4": 17 * MIB}
 def desired_filesystem(spec: ClusterSpec, filesystem: Filesystem) -> DesiredFilesystem:
     """Return ``filesystem`` as it should be made; by its label it is known again."""
     name = spec.cluster.name
-    text, owner = formatting.text(filesystem), consent.owner(name)
+    text, owner = storage_desired.text(filesystem), consent.owner(name)
     return DesiredFilesystem(filesystem, name, filesystem.name, text, owner)
 
 
@@ -38,13 +38,13 @@ def mkfs(filesystem: Filesystem, size: int) -> list[str]:
     The disk is not discarded: that would take our note. Raises KvmhaError for a disk that is
     too small.
     """
-    formatting.refuse_small(filesystem, size, _SMALLEST[filesystem.type])
-    usable = formatting.usable(size)
+    storage_desired.refuse_small(filesystem, size, _SMALLEST[filesystem.type])
+    usable = storage_desired.usable(size)
     label = ["-L", filesystem.name]
     if filesystem.type == "xfs":
         return ["mkfs.xfs", "-q", "-K", *label, "-d", f"size={usable}", filesystem.device]
-    blocks = usable // formatting.BLOCK
-    size_options = ["-b", str(formatting.BLOCK), filesystem.device, str(blocks)]
+    blocks = usable // storage_desired.BLOCK
+    size_options = ["-b", str(storage_desired.BLOCK), filesystem.device, str(blocks)]
     return ["mkfs.ext4", "-q", "-E", "nodiscard", *label, *size_options]
 
 
@@ -57,12 +57,12 @@ def plan(spec: ClusterSpec, filesystem: Filesystem, observed: ObservedDisk) -> P
     same label: where nothing says that it is ours, the pillar has to.
     """
     desired = desired_filesystem(spec, filesystem)
-    is_there = formatting.is_labelled(desired, observed) and not observed.unfinished
+    is_there = storage_desired.is_labelled(desired, observed) and not observed.unfinished
     if is_there and not observed.known:
         device, signatures, stamp = filesystem.device, observed.signatures, observed.stamp
         consent.refuse([consent.strange(device, signatures, spec.consent, stamp)])
         is_there = not consent.is_given(device, signatures, spec.consent.overwrite, stamp)
-    todo = formatting.plan(desired, observed, spec.consent.overwrite, is_there=is_there)
+    todo = storage_desired.plan(desired, observed, spec.consent.overwrite, is_there=is_there)
     if todo:
         mkfs(filesystem, observed.size)
     return todo

@@ -11,36 +11,38 @@ from kvmha.disks import system_io as disk_io
 from kvmha.disks.samples import PAGE
 from kvmha.host import system as host
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import desired as rules
-from kvmha.storage import system as formatting
-from kvmha.storage.local import desired as build
+from kvmha.storage import desired as storage_desired
+from kvmha.storage import system as storage
+from kvmha.storage.local import desired as local_desired
 from kvmha.storage.schema import Filesystem
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     """Return what is needed for filesystem ``name`` to be on its disk. Changes nothing."""
-    filesystem = formatting.to_make(spec, name, build.KINDS)
-    return build.plan(spec, filesystem, _observe(runner, spec, filesystem, filesystem.device))
+    filesystem = storage.to_make(spec, name, local_desired.KINDS)
+    return local_desired.plan(
+        spec, filesystem, _observe(runner, spec, filesystem, filesystem.device)
+    )
 
 
 def apply(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
     """Make filesystem ``name``. To be run on one node. Raises StalePlan."""
-    filesystem = formatting.to_make(spec, name, build.KINDS)
+    filesystem = storage.to_make(spec, name, local_desired.KINDS)
     planned = plan(runner, spec, name)
     planned.refuse_stale(expect)
     if not planned:
         return planned
-    desired = build.desired_filesystem(spec, filesystem)
+    desired = local_desired.desired_filesystem(spec, filesystem)
     with blockdev.held(filesystem.device) as disk:
         observed = _observe(runner, spec, filesystem, disk.path)
-        todo = build.plan(spec, filesystem, observed)
+        todo = local_desired.plan(spec, filesystem, observed)
         todo.refuse_stale(planned.digest)
-        formatting.carry_out(
+        storage.carry_out(
             runner,
             todo,
             desired,
             disk,
-            build.mkfs(filesystem, observed.size),
+            local_desired.mkfs(filesystem, observed.size),
             observed=observed,
             is_there=lambda: _is_whole(runner, spec, desired),
         )
@@ -49,22 +51,24 @@ def apply(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = Non
 
 def _observe(
     runner: Runner, spec: ClusterSpec, filesystem: Filesystem, device: str
-) -> rules.ObservedDisk:
+) -> storage_desired.ObservedDisk:
     """Return what ``device``, which may be another name for that of ``filesystem``, carries.
 
     A filesystem is known as this cluster's by a note of ours, or by a resource of Pacemaker: kvmha
     left no such notes before it had ``consent.adopt``.
     """
-    observed = formatting.observe(runner, device)
-    desired, cib = build.desired_filesystem(spec, filesystem), host.cib()
+    observed = storage.observe(runner, device)
+    desired, cib = local_desired.desired_filesystem(spec, filesystem), host.cib()
     noted = observed.note.text in (desired.note, desired.owner.text)
     return replace(
         observed,
-        unfinished=build.is_unfinished(disk_io.read(device, 0, PAGE)),
+        unfinished=local_desired.is_unfinished(disk_io.read(device, 0, PAGE)),
         known=noted or f'"{filesystem.device}"' in cib or f'"fs-{filesystem.name}"' in cib,
     )
 
 
-def _is_whole(runner: Runner, spec: ClusterSpec, desired: rules.DesiredFilesystem) -> bool:
+def _is_whole(
+    runner: Runner, spec: ClusterSpec, desired: storage_desired.DesiredFilesystem
+) -> bool:
     observed = _observe(runner, spec, desired.filesystem, desired.filesystem.device)
-    return rules.is_labelled(desired, observed) and not observed.unfinished
+    return storage_desired.is_labelled(desired, observed) and not observed.unfinished

@@ -22,7 +22,7 @@ from kvmha.pacemaker.desired import without
 from kvmha.pacemaker.resources.lvm import identity, resources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import path, volumes
-from kvmha.storage.lvm import desired as build
+from kvmha.storage.lvm import desired as lvm_desired
 from kvmha.storage.lvm import format_report as lvm_report
 from kvmha.storage.lvm.format_report import Report
 from kvmha.storage.lvm.schema import LVMLOCKD, LogicalVolume, VolumeGroup
@@ -58,12 +58,12 @@ def plan_group(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     disk_owners.refuse_doubled(spec, *desired.devices)
     report = foresee(runner)
     disks = _disks(runner, desired, report)
-    if report is UNREAD and (of_lvm := build.of_lvm(disks)):
+    if report is UNREAD and (of_lvm := lvm_desired.of_lvm(disks)):
         note = (
             f"{of_lvm} contains a volume group, which cannot be identified until lvm2 is installed"
         )
         return Plan(notes=(note,))
-    return build.plan_group(spec, desired, report.group(name), disks)
+    return lvm_desired.plan_group(spec, desired, report.group(name), disks)
 
 
 def apply_group(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
@@ -75,7 +75,7 @@ def apply_group(runner: Runner, spec: ClusterSpec, name: str, expect: str | None
     desired = group(spec, name)
     disk_owners.refuse_doubled(spec, *desired.devices)
     report, disks = _observe_group(runner, desired)
-    plan = build.plan_group(spec, desired, report.group(name), disks)
+    plan = lvm_desired.plan_group(spec, desired, report.group(name), disks)
     plan.refuse_stale(expect)
     if not plan:
         return plan
@@ -83,17 +83,17 @@ def apply_group(runner: Runner, spec: ClusterSpec, name: str, expect: str | None
     if report.group(name) is not None:
         start_locks(runner, spec, name)
     with ExitStack() as stack:
-        add = build.to_add(desired, disks)
+        add = lvm_desired.to_add(desired, disks)
         taken = {device: stack.enter_context(blockdev.held(device)) for device in add}
         report, disks = _observe_group(runner, desired, taken)
-        build.plan_group(spec, desired, report.group(name), disks).refuse_stale(plan.digest)
-        for device in build.to_empty(desired, disks):
+        lvm_desired.plan_group(spec, desired, report.group(name), disks).refuse_stale(plan.digest)
+        for device in lvm_desired.to_empty(desired, disks):
             blockdev.wipe(runner, taken[device])
         paths = [disk.path for disk in taken.values()]
         exists = report.group(name) is not None
-        _change(runner, build.commands(spec, desired, exists=exists, add=paths))
+        _change(runner, lvm_desired.commands(spec, desired, exists=exists, add=paths))
     report, disks = _observe_group(runner, desired)
-    remaining = build.plan_group(spec, desired, report.group(name), disks)
+    remaining = lvm_desired.plan_group(spec, desired, report.group(name), disks)
     if remaining:
         raise KvmhaError(f"{name} was changed, but still differs: {remaining.text()}")
     return plan
@@ -104,9 +104,9 @@ def plan_volume(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     desired = volume(spec, name)
     group = foresee(runner).group(desired.group.name)
     elsewhere = ""
-    if build.grows(desired, group) and build.is_idle(desired, group):
+    if lvm_desired.grows(desired, group) and lvm_desired.is_idle(desired, group):
         elsewhere = ", ".join(_active_on(runner, desired))
-    return build.plan_volume(desired, group, elsewhere)
+    return lvm_desired.plan_volume(desired, group, elsewhere)
 
 
 def apply_volume(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
@@ -123,15 +123,15 @@ def apply_volume(runner: Runner, spec: ClusterSpec, name: str, expect: str | Non
     for change in plan.changes:
         start_locks(runner, spec, desired.group.name)
         if change.action is Action.UPDATE:
-            _change(runner, build.lvextend(desired))
+            _change(runner, lvm_desired.lvextend(desired))
             continue
         if change.action is Action.CREATE:
-            _change(runner, build.lvcreate(desired))
+            _change(runner, lvm_desired.lvcreate(desired))
         with active(runner, [desired.name]):
             if change.action is Action.RUN:
                 refuse_written(runner, path(desired.name), desired.name)
             blockdev.empty(path(desired.name))
-        _change(runner, build.emptied(desired))
+        _change(runner, lvm_desired.emptied(desired))
     return plan
 
 
@@ -160,7 +160,7 @@ def apply_held(runner: Runner, spec: ClusterSpec, expect: str | None = None) -> 
     joined.refuse_stale(expect)
     for desired, plan in listed:
         for change in plan.changes:
-            command = build.refresh if change.action is Action.RUN else build.lvextend
+            command = lvm_desired.refresh if change.action is Action.RUN else lvm_desired.lvextend
             _change(runner, command(desired))
     return joined
 
@@ -171,7 +171,7 @@ def plan_removal(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     resource = Plan()
     if pacemaker.query(runner) is not None:
         resource = pacemaker.plan(runner, without(resources(desired)))
-    plan = build.plan_removal(
+    plan = lvm_desired.plan_removal(
         spec, desired, read(runner).volume(desired.name), managed=bool(resource)
     )
     return Plan.joined((resource, plan))
@@ -196,7 +196,7 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
         removal.stop(runner, clone if desired.shared else primitive, _STOP)
         pacemaker.apply(runner, without(resources(desired)))
         # That took its time: the name has to lead to the same volume still.
-        build.plan_removal(spec, desired, read(runner).volume(desired.name), managed=True)
+        lvm_desired.plan_removal(spec, desired, read(runner).volume(desired.name), managed=True)
     if any(change.address.startswith("lv:") for change in plan.changes):
         start_locks(runner, spec, desired.group.name)
         _change(runner, ["lvremove", "--yes", name])
@@ -294,7 +294,9 @@ def _volume_status(
 def _held_plans(runner: Runner, spec: ClusterSpec) -> list[tuple[LogicalVolume, Plan]]:
     report = foresee(runner)
     lvs = [lv for lv in volumes(spec) if lv.present]
-    return [(lv, build.plan_held(lv, report.group(lv.group.name), disk_io.size)) for lv in lvs]
+    return [
+        (lv, lvm_desired.plan_held(lv, report.group(lv.group.name), disk_io.size)) for lv in lvs
+    ]
 
 
 def _disks(
@@ -302,7 +304,7 @@ def _disks(
     desired: VolumeGroup,
     report: Report,
     taken: Mapping[str, blockdev.Held] | None = None,
-) -> dict[str, build.ObservedDisk]:
+) -> dict[str, lvm_desired.ObservedDisk]:
     """Return what is on the disks of ``desired``; those ``taken`` are read, not their names."""
     owners = {os.path.realpath(name): (name, "") for name in report.idle}
     for vg in report.groups:
@@ -311,13 +313,15 @@ def _disks(
     return {device: _disk(runner, paths.get(device, device), owners) for device in desired.devices}
 
 
-def _disk(runner: Runner, device: str, owners: Mapping[str, tuple[str, str]]) -> build.ObservedDisk:
+def _disk(
+    runner: Runner, device: str, owners: Mapping[str, tuple[str, str]]
+) -> lvm_desired.ObservedDisk:
     disk_io.require(device)
     known, owner = owners.get(os.path.realpath(device), ("", ""))
     stamp = partial(blockdev.stamp, device)
     if owner:
-        return build.ObservedDisk(known=known, group=owner, stamp=stamp)
-    return build.ObservedDisk(
+        return lvm_desired.ObservedDisk(known=known, group=owner, stamp=stamp)
+    return lvm_desired.ObservedDisk(
         signatures=blockdev.probe(runner, device),
         in_use=blockdev.in_use(device),
         known=known,
@@ -328,7 +332,7 @@ def _disk(runner: Runner, device: str, owners: Mapping[str, tuple[str, str]]) ->
 
 def _observe_group(
     runner: Runner, desired: VolumeGroup, taken: Mapping[str, blockdev.Held] | None = None
-) -> tuple[Report, dict[str, build.ObservedDisk]]:
+) -> tuple[Report, dict[str, lvm_desired.ObservedDisk]]:
     report = read(runner)
     return report, _disks(runner, desired, report, taken)
 

@@ -14,7 +14,7 @@ from kvmha.disks import system_identity as identity
 from kvmha.host import system_services as services
 from kvmha.host.system_services import Unit
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.multipath import format as multipath_conf
+from kvmha.storage.multipath import format as multipath_format
 from kvmha.storage.multipath.blacklist import DiskPath
 from kvmha.storage.multipath.desired import FILE, desired_conf, unhidden
 
@@ -35,9 +35,9 @@ def plan(runner: Runner, spec: ClusterSpec) -> Plan:
     notes = tuple(
         f"{name} overrides the pillar's {', '.join(keys)} (hint: remove that from the file)"
         for name, text in texts.items()
-        if name != FILE and (keys := multipath_conf.overridden(text, desired))
+        if name != FILE and (keys := multipath_format.overridden(text, desired))
     )
-    changes = multipath_conf.diff(texts[FILE], desired)
+    changes = multipath_format.diff(texts[FILE], desired)
     units = services.plan(runner, [Unit("multipathd", running=True)])
     return Plan.joined([Plan(changes, fingerprint(texts), notes), units])
 
@@ -50,7 +50,7 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan) -> None:
     if any(change.address.startswith("multipath.conf:") for change in todo.changes):
         texts = _texts()
         desired = unhidden(desired_conf(spec), texts, disk_paths())
-        write(runner, multipath_conf.edit(texts[FILE], desired))
+        write(runner, multipath_format.edit(texts[FILE], desired))
     services.apply(runner, todo)
 
 
@@ -73,7 +73,7 @@ def disk_paths(root: Path = Path("/")) -> dict[str, list[DiskPath]]:
 def plan_absent(alias: str) -> Plan:
     """Return what takes the name ``alias`` from its disk; the disk keeps its WWID for a name."""
     text = files.read(CONF) or ""
-    wwids = [wwid for wwid, name in multipath_conf.Conf(text).aliases().items() if name == alias]
+    wwids = [wwid for wwid, name in multipath_format.Conf(text).aliases().items() if name == alias]
     changes = [
         Change(Action.DELETE, f"multipath.conf:multipaths[{wwid}]", alias, None, Disruption.RELOAD)
         for wwid in wwids
@@ -83,7 +83,7 @@ def plan_absent(alias: str) -> Plan:
 
 def apply_absent(runner: Runner, alias: str) -> None:
     """Do what ``plan_absent`` said."""
-    write(runner, multipath_conf.without(files.read(CONF) or "", alias))
+    write(runner, multipath_format.without(files.read(CONF) or "", alias))
 
 
 def write(runner: Runner, text: str) -> None:

@@ -12,7 +12,7 @@ from kvmha.core.secrets import fingerprint
 from kvmha.core.values import MIB
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.spec.storage_part import HasStorage
-from kvmha.storage import desired as formatting
+from kvmha.storage import desired as storage_desired
 from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
 from kvmha.storage.ocfs2.format import Volume
 from kvmha.storage.schema import Filesystem
@@ -76,11 +76,11 @@ def mkfs(spec: HasStorage, filesystem: Filesystem, size: int) -> list[str]:
     that, clusters of 64 KiB. Journals, one for each slot, take a sixteenth of a small disk
     instead of 128 MiB each. Raises KvmhaError for a disk below 128 MiB.
     """
-    formatting.refuse_small(filesystem, size, _SMALLEST)
-    usable = formatting.usable(size)
+    storage_desired.refuse_small(filesystem, size, _SMALLEST)
+    usable = storage_desired.usable(size)
     journal = min(max(usable // (16 * filesystem.max_nodes), _JOURNAL_SMALLEST), _JOURNAL_LARGEST)
     kind = ["-T", "vmstore"] if usable >= _VMSTORE_SMALLEST else ["-C", "64K"]
-    blocks = usable // formatting.BLOCK
+    blocks = usable // storage_desired.BLOCK
     wide = ",block64" if blocks > _BLOCKS_32_BIT else ""
     return [
         "mkfs.ocfs2",
@@ -125,7 +125,7 @@ def plan_format(spec: HasStorage, filesystem: Filesystem, observed: ObservedVolu
     if volume and _is_of_another_stack(spec, filesystem, volume):
         return Plan((_restamped(spec, filesystem, observed, volume),), base)
     disk = judged(spec, filesystem, observed)
-    todo = formatting.plan(desired, disk, spec.consent.overwrite, is_there=False)
+    todo = storage_desired.plan(desired, disk, spec.consent.overwrite, is_there=False)
     mkfs(spec, filesystem, observed.size)
     return replace(todo, base=base)
 

@@ -10,7 +10,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.spec.storage_part import HasStorage, StoragePart
-from kvmha.storage.ocfs2 import format_o2cb as o2cb_conf
+from kvmha.storage.ocfs2 import format_o2cb
 
 STACK = "o2cb"
 SERVICE = "o2cb"
@@ -55,14 +55,14 @@ class ObservedKernel:
     others: tuple[str, ...] = ()
 
 
-def cluster(spec: HasStorage) -> o2cb_conf.DesiredCluster:
+def cluster(spec: HasStorage) -> format_o2cb.DesiredCluster:
     """Return the cluster as cluster.conf should say it: addresses are those of link 0."""
     port = str(spec.storage.ocfs2.port)
     nodes = {
         node.name: {"ip_port": port, "ip_address": node.links[0], "number": str(node.id)}
         for node in spec.nodes
     }
-    return o2cb_conf.DesiredCluster(spec.cluster.name, nodes)
+    return format_o2cb.DesiredCluster(spec.cluster.name, nodes)
 
 
 def timeouts(spec: HasStorage) -> dict[str, str]:
@@ -85,7 +85,7 @@ def plan_files(spec: HasStorage, observed: ObservedFiles, config: str) -> Plan:
     ``config`` is the path of the service's settings. Safe at any time: what is in force in the
     kernel is ``plan_online``'s.
     """
-    changes = list(o2cb_conf.diff(o2cb_conf.parse(observed.conf or ""), cluster(spec)))
+    changes = list(format_o2cb.diff(format_o2cb.parse(observed.conf or ""), cluster(spec)))
     changes += sysconfig.diff(config, observed.config, settings(spec))
     if not isinstance(spec, StoragePart) and observed.dropin != _DROPIN:
         changes.append(Change.between(f"file:{DROPIN}", observed.dropin, _DROPIN))
@@ -146,8 +146,8 @@ def plan_absent(spec: HasStorage, files: ObservedFiles, observed: ObservedKernel
         changes.append(Change(Action.RUN, f"service:{SERVICE}.stop", "active", "stop", stop))
     if files.enabled:
         changes.append(Change(Action.RUN, f"service:{SERVICE}.disable", "enabled", "disable"))
-    stanzas = o2cb_conf.parse(files.conf or "")
-    if o2cb_conf.without(stanzas, name) != stanzas:
+    stanzas = format_o2cb.parse(files.conf or "")
+    if format_o2cb.without(stanzas, name) != stanzas:
         changes.append(Change(Action.DELETE, f"cluster.conf:{name}", name))
     if files.dropin is not None:
         changes.append(Change(Action.DELETE, f"file:{DROPIN}", files.dropin))

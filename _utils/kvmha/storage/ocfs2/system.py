@@ -15,9 +15,9 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system_kernel as kernel
 from kvmha.spec.storage_part import HasStorage
-from kvmha.storage import system as formatting
-from kvmha.storage.ocfs2 import desired as build
-from kvmha.storage.ocfs2 import format as ocfs2_volume
+from kvmha.storage import system as storage
+from kvmha.storage.ocfs2 import desired
+from kvmha.storage.ocfs2 import format as ocfs2_format
 from kvmha.storage.ocfs2.format import Volume
 from kvmha.storage.schema import Filesystem
 
@@ -26,8 +26,8 @@ _ROOT = Path("/")
 
 def plan_format(runner: Runner, spec: HasStorage, name: str) -> Plan:
     """Return what is needed for filesystem ``name`` to be on its disk. Changes nothing."""
-    filesystem = formatting.to_make(spec, name, ("ocfs2",))
-    return build.plan_format(spec, filesystem, _observe(runner, spec, filesystem.device))
+    filesystem = storage.to_make(spec, name, ("ocfs2",))
+    return desired.plan_format(spec, filesystem, _observe(runner, spec, filesystem.device))
 
 
 def apply_format(
@@ -45,14 +45,14 @@ def apply_format(
     of this run. Raises KvmhaError when the volume that is read back
     is not the wanted one; StalePlan when the plan is not the expected one.
     """
-    filesystem = formatting.to_make(spec, name, ("ocfs2",))
-    planned = build.plan_format(spec, filesystem, _observe(runner, spec, filesystem.device))
+    filesystem = storage.to_make(spec, name, ("ocfs2",))
+    planned = desired.plan_format(spec, filesystem, _observe(runner, spec, filesystem.device))
     planned.refuse_stale(expect)
     if not planned:
         return planned
     with blockdev.held(filesystem.device) as disk:
         observed = _observe(runner, spec, disk.path)
-        plan = build.plan_format(spec, filesystem, observed)
+        plan = desired.plan_format(spec, filesystem, observed)
         plan.refuse_stale(planned.digest)
         if plan:
             _carry_out(runner, spec, filesystem, disk, plan, observed=observed, prepare=prepare)
@@ -66,39 +66,39 @@ def _carry_out(
     disk: blockdev.Held,
     plan: Plan,
     *,
-    observed: build.ObservedVolume,
+    observed: desired.ObservedVolume,
     prepare: Callable[[Runner], None] | None,
 ) -> None:
     def run(argv: Sequence[str], timeout: float, hint: str = "") -> None:
-        runner.run(formatting.on_disk(argv, filesystem.device, disk), timeout=timeout, hint=hint)
+        runner.run(storage.on_disk(argv, filesystem.device, disk), timeout=timeout, hint=hint)
 
     change = plan.changes[0]
     if change.address.endswith(":stack"):
-        run(build.restamp(spec, filesystem), 300)
+        run(desired.restamp(spec, filesystem), 300)
     elif change.address == f"ocfs2:{filesystem.device}":
-        if prepare or spec.storage.ocfs2.stack == build.PCMK:
+        if prepare or spec.storage.ocfs2.stack == desired.PCMK:
             (prepare or ready_kernel)(runner)
-        formatting.carry_out(
+        storage.carry_out(
             runner,
             plan,
-            build.desired_filesystem(spec, filesystem),
+            desired.desired_filesystem(spec, filesystem),
             disk,
-            build.mkfs(spec, filesystem, observed.size),
-            observed=build.judged(spec, filesystem, observed),
+            desired.mkfs(spec, filesystem, observed.size),
+            observed=desired.judged(spec, filesystem, observed),
             is_there=lambda: _is_whole(spec, filesystem, inspect(runner, disk.path)),
         )
     blockdev.leave_note(disk.path)
     if plan.changes[-1].address.endswith(":slots"):
         hint = "the cluster stack must be online: start dlm (for pcmk) or o2cb"
-        run(build.add_slots(filesystem), 600, hint)
+        run(desired.add_slots(filesystem), 600, hint)
 
 
 def _is_whole(spec: HasStorage, filesystem: Filesystem, volume: Volume | None) -> bool:
-    return volume is not None and build.ours(spec, filesystem, volume) and volume.whole
+    return volume is not None and desired.ours(spec, filesystem, volume) and volume.whole
 
 
-def _observe(runner: Runner, spec: HasStorage, device: str) -> build.ObservedVolume:
-    disk = formatting.observe(runner, device)
+def _observe(runner: Runner, spec: HasStorage, device: str) -> desired.ObservedVolume:
+    disk = storage.observe(runner, device)
     volume, inspected = None, True
     if any(signature.type == "ocfs2" for signature in disk.signatures):
         try:
@@ -108,38 +108,38 @@ def _observe(runner: Runner, spec: HasStorage, device: str) -> build.ObservedVol
                 raise
             inspected = False
     online = kernel.is_online(spec.storage.ocfs2.stack, spec.cluster.name)
-    return build.ObservedVolume(**vars(disk), volume=volume, inspected=inspected, online=online)
+    return desired.ObservedVolume(**vars(disk), volume=volume, inspected=inspected, online=online)
 
 
 def inspect(runner: Runner, device: str) -> Volume | None:
     """Return the OCFS2 volume on ``device``, None where there is none. Reads only."""
     done = runner.run(
         ["debugfs.ocfs2", device],
-        stdin=ocfs2_volume.COMMANDS,
+        stdin=ocfs2_format.COMMANDS,
         ok=None,
         hint="install ocfs2-tools",
     )
-    return ocfs2_volume.parse(done.stdout)
+    return ocfs2_format.parse(done.stdout)
 
 
 def ready_kernel(runner: Runner, root: Path = _ROOT) -> None:
     """Load OCFS2 with its plugin for Pacemaker, and make that the stack of this node."""
-    kernel.load(runner, build.MODULES, root)
-    if kernel.stack(root) != build.PCMK:
-        kernel.set_stack(build.PCMK, root)
+    kernel.load(runner, desired.MODULES, root)
+    if kernel.stack(root) != desired.PCMK:
+        kernel.set_stack(desired.PCMK, root)
 
 
 def plan_stack(config: str, root: Path = _ROOT) -> Plan:
     """Return what makes this node able to mount; ``config`` is the path of o2cb's settings."""
-    loadable = [name for name in build.MODULES if kernel.needs_loading_at_boot(name, root)]
-    observed = build.ObservedStack(
-        modules_file=files.read(files.below(root, build.MODULES_FILE)),
-        missing=tuple(name for name in build.MODULES if not kernel.has(name, root)),
+    loadable = [name for name in desired.MODULES if kernel.needs_loading_at_boot(name, root)]
+    observed = desired.ObservedStack(
+        modules_file=files.read(files.below(root, desired.MODULES_FILE)),
+        missing=tuple(name for name in desired.MODULES if not kernel.has(name, root)),
         loadable=tuple(loadable),
         stack=kernel.stack(root),
         o2cb=files.read(files.below(root, config)),
     )
-    return build.plan_stack(observed, config)
+    return desired.plan_stack(observed, config)
 
 
 def apply_stack(runner: Runner, config: str, expect: str | None = None, root: Path = _ROOT) -> Plan:
@@ -150,8 +150,8 @@ def apply_stack(runner: Runner, config: str, expect: str | None = None, root: Pa
         return plan
     ready_kernel(runner, root)
     for change in plan.changes:
-        if change.address == f"file:{build.MODULES_FILE}":
-            files.write(files.below(root, build.MODULES_FILE), change.new)
+        if change.address == f"file:{desired.MODULES_FILE}":
+            files.write(files.below(root, desired.MODULES_FILE), change.new)
     _write_o2cb(plan, config, root)
     return plan
 
@@ -180,5 +180,5 @@ def status(runner: Runner, spec: HasStorage) -> dict[str, Any]:
             "mounted_by": list(volume.mounted),
         }
 
-    statuses = formatting.status(spec, "ocfs2", partial(inspect, runner), describe)
+    statuses = storage.status(spec, "ocfs2", partial(inspect, runner), describe)
     return {"stack": kernel.stack(), "filesystems": statuses}

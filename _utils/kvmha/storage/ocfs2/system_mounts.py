@@ -9,7 +9,7 @@ from kvmha.core.runner import Runner
 from kvmha.host import format_fstab as fstab
 from kvmha.host import system as host
 from kvmha.spec.storage_part import HasStorage, StoragePart
-from kvmha.storage import system as formatting
+from kvmha.storage import system as storage
 from kvmha.storage.schema import Filesystem
 
 FSTAB = "/etc/fstab"
@@ -30,7 +30,7 @@ def plan(spec: HasStorage, name: str, *, mounted: bool, path: str = FSTAB) -> Pl
     Raises KvmhaError for a cluster with Pacemaker, which mounts by itself, and when something
     else is mounted there.
     """
-    filesystem = formatting.of_kind(spec, name, ("ocfs2",))
+    filesystem = storage.of_kind(spec, name, ("ocfs2",))
     if not isinstance(spec, StoragePart):
         hint = "start or stop the resource fs-" + filesystem.name
         raise KvmhaError(f"the mount {filesystem.mount} is managed by Pacemaker", hint=hint)
@@ -65,7 +65,7 @@ def apply(
     """Do what ``plan`` found. Raises StalePlan when the plan is not the expected one."""
     todo = plan(spec, name, mounted=mounted, path=path)
     todo.refuse_stale(expect)
-    filesystem = formatting.of_kind(spec, name, ("ocfs2",))
+    filesystem = storage.of_kind(spec, name, ("ocfs2",))
     for change in todo.changes:
         if change.address.startswith("fstab:"):
             text = files.read(path) or ""

@@ -14,8 +14,7 @@ from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
 from kvmha.spec.storage_part import HasStorage
-from kvmha.storage.ocfs2 import desired_o2cb as build
-from kvmha.storage.ocfs2 import format_o2cb as o2cb_conf
+from kvmha.storage.ocfs2 import desired_o2cb, format_o2cb
 
 _ROOT = Path("/")
 _CLUSTERS = "sys/kernel/config/cluster"
@@ -24,7 +23,7 @@ _HINT = "see: journalctl -b -u o2cb; dmesg"
 
 def plan_files(runner: Runner, spec: HasStorage, config: str, root: Path = _ROOT) -> Plan:
     """Return what the files of this node lack; ``config`` is the path of o2cb's settings."""
-    return build.plan_files(spec, _files(runner, config, root), config)
+    return desired_o2cb.plan_files(spec, _files(runner, config, root), config)
 
 
 def apply_files(
@@ -32,27 +31,29 @@ def apply_files(
 ) -> Plan:
     """Write cluster.conf and the settings, and have the service start at boot."""
     observed = _files(runner, config, root)
-    todo = build.plan_files(spec, observed, config)
+    todo = desired_o2cb.plan_files(spec, observed, config)
     todo.refuse_stale(expect)
     addresses = [change.address for change in todo.changes]
     if any(address.startswith("cluster.conf:") for address in addresses):
-        stanzas = o2cb_conf.changed(o2cb_conf.parse(observed.conf or ""), build.cluster(spec))
-        files.write(files.below(root, build.CONF), o2cb_conf.render(stanzas))
+        stanzas = format_o2cb.changed(
+            format_o2cb.parse(observed.conf or ""), desired_o2cb.cluster(spec)
+        )
+        files.write(files.below(root, desired_o2cb.CONF), format_o2cb.render(stanzas))
     if any(address.startswith(f"sysconfig:{config}:") for address in addresses):
         text = sysconfig.edit(observed.config, config, todo.changes)
         files.write(files.below(root, config), text)
     for change in todo.changes:
-        if change.address == f"file:{build.DROPIN}":
-            files.write(files.below(root, build.DROPIN), change.new)
+        if change.address == f"file:{desired_o2cb.DROPIN}":
+            files.write(files.below(root, desired_o2cb.DROPIN), change.new)
             runner.run(["systemctl", "daemon-reload"])
-        elif change.address == f"service:{build.SERVICE}.enable":
-            runner.run(["systemctl", "enable", build.SERVICE], hint="install ocfs2-tools")
+        elif change.address == f"service:{desired_o2cb.SERVICE}.enable":
+            runner.run(["systemctl", "enable", desired_o2cb.SERVICE], hint="install ocfs2-tools")
     return todo
 
 
 def plan_online(runner: Runner, spec: HasStorage, root: Path = _ROOT) -> Plan:
     """Return what makes this node a member of the cluster in the kernel. Changes nothing."""
-    return build.plan_online(spec, _kernel(runner, spec.cluster.name, root))
+    return desired_o2cb.plan_online(spec, _kernel(runner, spec.cluster.name, root))
 
 
 def apply_online(
@@ -66,22 +67,22 @@ def apply_online(
         _, _, subject = change.address.rpartition(":")
         if change.address == "ocfs2:stack":
             kernel.load(runner, ["ocfs2_stack_o2cb"], root)
-            kernel.set_stack(build.STACK, root)
-        elif subject == f"{build.SERVICE}.start":
-            runner.run(["systemctl", "start", build.SERVICE], timeout=120, hint=_HINT)
+            kernel.set_stack(desired_o2cb.STACK, root)
+        elif subject == f"{desired_o2cb.SERVICE}.start":
+            runner.run(["systemctl", "start", desired_o2cb.SERVICE], timeout=120, hint=_HINT)
         elif subject.endswith(".unregister"):
             runner.run(["o2cb", "unregister-cluster", str(change.old)], hint=_HINT)
         elif subject.endswith(".register"):
             runner.run(["o2cb", "register-cluster", name], hint=_HINT)
-        elif subject in build.SETTINGS:
-            _set(root / _CLUSTERS / name / build.SETTINGS[subject], str(change.new))
+        elif subject in desired_o2cb.SETTINGS:
+            _set(root / _CLUSTERS / name / desired_o2cb.SETTINGS[subject], str(change.new))
     return todo
 
 
 def plan_absent(runner: Runner, spec: HasStorage, config: str, root: Path = _ROOT) -> Plan:
     """Return what takes this node out of the cluster. Raises KvmhaError while it mounts."""
     observed = _kernel(runner, spec.cluster.name, root)
-    return build.plan_absent(spec, _files(runner, config, root), observed)
+    return desired_o2cb.plan_absent(spec, _files(runner, config, root), observed)
 
 
 def apply_absent(
@@ -92,14 +93,16 @@ def apply_absent(
     todo.refuse_stale(expect)
     for change in todo.changes:
         if change.address.startswith("service:"):
-            runner.run(["systemctl", str(change.new), build.SERVICE], timeout=120, hint=_HINT)
+            runner.run(
+                ["systemctl", str(change.new), desired_o2cb.SERVICE], timeout=120, hint=_HINT
+            )
         elif change.address.startswith("file:"):
-            files.remove(files.below(root, build.DROPIN))
+            files.remove(files.below(root, desired_o2cb.DROPIN))
             runner.run(["systemctl", "daemon-reload"])
         else:
-            path = files.below(root, build.CONF)
-            stanzas = o2cb_conf.parse(files.read(path) or "")
-            files.write(path, o2cb_conf.render(o2cb_conf.without(stanzas, spec.cluster.name)))
+            path = files.below(root, desired_o2cb.CONF)
+            stanzas = format_o2cb.parse(files.read(path) or "")
+            files.write(path, format_o2cb.render(format_o2cb.without(stanzas, spec.cluster.name)))
     return todo
 
 
@@ -116,26 +119,26 @@ def status(runner: Runner, spec: HasStorage, root: Path = _ROOT) -> dict[str, An
     }
 
 
-def _files(runner: Runner, config: str, root: Path) -> build.ObservedFiles:
+def _files(runner: Runner, config: str, root: Path) -> desired_o2cb.ObservedFiles:
     # `systemctl show` says "generated" of an init script, whether it starts at boot or not.
-    enabled = runner.run(["systemctl", "is-enabled", build.SERVICE], ok=None).stdout
-    return build.ObservedFiles(
-        conf=files.read(files.below(root, build.CONF)),
+    enabled = runner.run(["systemctl", "is-enabled", desired_o2cb.SERVICE], ok=None).stdout
+    return desired_o2cb.ObservedFiles(
+        conf=files.read(files.below(root, desired_o2cb.CONF)),
         config=files.read(files.below(root, config)),
-        dropin=files.read(files.below(root, build.DROPIN)),
+        dropin=files.read(files.below(root, desired_o2cb.DROPIN)),
         enabled=enabled.split()[-1:] == ["enabled"],
     )
 
 
-def _kernel(runner: Runner, name: str, root: Path) -> build.ObservedKernel:
+def _kernel(runner: Runner, name: str, root: Path) -> desired_o2cb.ObservedKernel:
     clusters = files.below(root, _CLUSTERS)
     folder = clusters / name
     mounts = [point for point, entry in host.mounts().items() if entry["type"] == "ocfs2"]
-    return build.ObservedKernel(
+    return desired_o2cb.ObservedKernel(
         stack=kernel.stack(root),
-        active=services.is_active(runner, build.SERVICE),
+        active=services.is_active(runner, desired_o2cb.SERVICE),
         nodes={node.name: _node(node) for node in _folders(folder / "node")},
-        settings={key: _value(folder / path) for key, path in build.SETTINGS.items()},
+        settings={key: _value(folder / path) for key, path in desired_o2cb.SETTINGS.items()},
         regions=len(_folders(folder / "heartbeat")),
         mounts=tuple(mounts),
         others=tuple(entry.name for entry in _folders(clusters) if entry.name != name),

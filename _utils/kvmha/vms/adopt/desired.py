@@ -17,7 +17,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.adopt import desired_firmware as adopt_firmware
-from kvmha.vms.domain import desired as build
+from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.firmware import desired_xml as firmware
 from kvmha.vms.schema import Vm
@@ -188,7 +188,7 @@ def check(spec: ClusterSpec, root: Any, reach: Mapping[str, Mapping[str, Any]]) 
 def added_disks(spec: ClusterSpec, vm: Vm, root: Any) -> list[str]:
     """Return why the pillar's ``vm`` is not the domain ``root``: it has disks that this has not."""
     existing = {_target(disk) for disk in root.iterfind("devices/disk")}
-    desired = {_target(disk) for disk in build.build(spec, vm).iterfind("devices/disk")}
+    desired = {_target(disk) for disk in domain_desired.build(spec, vm).iterfind("devices/disk")}
     return [
         f"{vm.name} has no disk {name}, but the pillar would add one (hint: name the disks of "
         "each bus consecutively, or adjust vms[].disks)"
@@ -229,7 +229,7 @@ def plan(
     spec: ClusterSpec, vm: Vm, host: str, here: Observed, notes: Sequence[str], *, live: bool
 ) -> Plan:
     """Return the steps that are left to take ``vm`` from ``host`` under the cluster."""
-    xml = Change(Action.CREATE, f"adopt:{vm.name}:xml", None, build.xml_path(spec, vm))
+    xml = Change(Action.CREATE, f"adopt:{vm.name}:xml", None, domain_desired.xml_path(spec, vm))
     gone = Change(
         Action.DELETE, f"adopt:{vm.name}:definition", f"defined in libvirt on {host}", None
     )
@@ -265,7 +265,7 @@ def notes(spec: ClusterSpec, vm: Vm, root: Any, *, live: bool) -> list[str]:
 
 def adopted_xml(spec: ClusterSpec, vm: Vm, root: Any) -> Any:
     """Return the domain XML with which the cluster starts the domain ``root``."""
-    return build.complete(spec, vm, root, {})
+    return domain_desired.complete(spec, vm, root, {})
 
 
 def _unreachable(

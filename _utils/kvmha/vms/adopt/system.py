@@ -16,7 +16,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms import system_images as images
 from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.domain import format as documents
+from kvmha.vms.domain import format as domain_format
 from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt import format_virsh
 from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
@@ -113,7 +113,7 @@ def release(runner: Runner, spec: ClusterSpec, name: str) -> None:
     paths = [f"{filesystem.mount}/{name}/{name}.xml" for filesystem in spec.storage.filesystems]
     for path in paths:
         firmware.keep(runner, path)
-    if firmware.has_local_tpm(documents.parse(xml(runner, name, inactive=True))):
+    if firmware.has_local_tpm(domain_format.parse(xml(runner, name, inactive=True))):
         hint = f"salt-run kvmha.adopt_vm {name} test=True"
         raise KvmhaError(f"undefining {name} would delete its TPM: it has not moved", hint=hint)
     Libvirt(runner).set_autostart(name, False)

@@ -16,14 +16,13 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.disks import sources as disk_sources
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import desired_monitor as guest_monitor
+from kvmha.vms import desired_monitor
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import desired_hardware as default_hardware
-from kvmha.vms.domain import desired_xml as domain_codec
+from kvmha.vms.domain import desired_hardware, pci
+from kvmha.vms.domain import desired_xml as domain_desired_xml
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain import pci
 from kvmha.vms.domain.desired_devices import add_watching
 from kvmha.vms.domain.hardware import Hardware, Offers, recorded
 from kvmha.vms.domain.identity import identified
@@ -138,9 +137,9 @@ def _build(
     for add_device in _DEVICES:
         add_device(devices, spec, vm)
     if hardware:
-        default_hardware.add(root, vm, hardware, stored, _console_log(spec, vm))
+        desired_hardware.add(root, vm, hardware, stored, _console_log(spec, vm))
     if vm.domain is not None:
-        root = domain_merge.merge(root, domain_codec.encode(settings))
+        root = domain_merge.merge(root, domain_desired_xml.encode(settings))
     return root
 
 
@@ -153,7 +152,7 @@ def complete(
     """
     named = identified(spec, vm, stored)
     desired = _build(spec, named, stored, None)
-    hardware = default_hardware.choose(spec, vm, desired, stored, offers)
+    hardware = desired_hardware.choose(spec, vm, desired, stored, offers)
     if hardware:
         desired = _build(spec, named, stored, hardware)
     domain_merge.mark_owned(desired)
@@ -212,7 +211,7 @@ def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
         Change(Action.DELETE, f"domain:{vm.name}:leftover[{path}]", "unfinished file", None)
         for path in observed.leftovers
     ]
-    changes += guest_monitor.changes(spec, vm, observed.monitor)
+    changes += desired_monitor.changes(spec, vm, observed.monitor)
     changes += _disk_changes(spec, vm, observed, notes)
     changes += domain_disks.changes(spec, vm, observed.disks, notes, files=bool(observed.images))
     advice: list[str] = []
@@ -272,7 +271,7 @@ def _xml_changes(spec: ClusterSpec, vm: Vm, observed: Observed, advice: list[str
         return [Change(Action.CREATE, f"domain:{vm.name}", None, summary)]
     changes = domain.diff(vm.name, old, new)
     if changes:  # only now, when the VM needs a restart anyway
-        advice += default_hardware.advice(vm, new)
+        advice += desired_hardware.advice(vm, new)
     return changes or _record_changes(vm, old, new)
 
 

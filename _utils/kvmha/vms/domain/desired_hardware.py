@@ -8,7 +8,7 @@ from __future__ import annotations
 from kvmha.core.errors import Refused
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import hardware as choice
+from kvmha.vms.domain import hardware as domain_hardware
 from kvmha.vms.domain.desired_devices import AGENT
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.hardware import I440FX, Q35, Hardware, Offers
@@ -40,8 +40,8 @@ def choose(
 
     ``plain`` is its domain without them. Without ``offers``, new choices are only described.
     """
-    was = choice.recorded(stored)
-    is_pc = plain.xpath("os/type[@arch='x86_64']") and choice.family_of(plain)
+    was = domain_hardware.recorded(stored)
+    is_pc = plain.xpath("os/type[@arch='x86_64']") and domain_hardware.family_of(plain)
     if not is_pc or plain.get("type") not in ("kvm", "qemu") or (vm.domain and vm.domain.whole):
         return None
     if stored is not None and not (was or vm.os):
@@ -52,24 +52,28 @@ def choose(
         _refuse_other_firmware(vm, system, was, plain, stored)
     cpu = was.cpu if was and was.type == hypervisor else defaults.cpu
     if not cpu:
-        cpu = _BEST_CPU if offers is None else choice.best_cpu(offers, hypervisor)
+        cpu = _BEST_CPU if offers is None else domain_hardware.best_cpu(offers, hypervisor)
     machine = _machine(spec, plain, stored)
     if machine in _UNDECIDED and not (was and was.machine == machine):
-        machine = _UNDECIDED[machine] if offers is None else choice.best_machine(offers, machine)
+        machine = (
+            _UNDECIDED[machine] if offers is None else domain_hardware.best_machine(offers, machine)
+        )
     _refuse_unfit(vm, system, machine, plain)
     return Hardware(system, hypervisor, cpu, machine)
 
 
 def _machine(spec: ClusterSpec, plain: Element, stored: Element | None) -> str:
     """Return the machine type that the VM has or is to get, or its alias."""
-    was, named = choice.recorded(stored), choice.machine_of(plain)
+    was, named = domain_hardware.recorded(stored), domain_hardware.machine_of(plain)
     if stored is None:
         usual = spec.vm_defaults.machine or Q35
-        family = choice.family(named) if named else I440FX if plain.xpath(_ONLY_I440FX) else ""
+        family = (
+            domain_hardware.family(named) if named else I440FX if plain.xpath(_ONLY_I440FX) else ""
+        )
     else:
-        usual = was.machine if was else choice.machine_of(stored) or I440FX
-        family = choice.family(named) if named else ""
-    return usual if family in ("", choice.family(usual)) else family
+        usual = was.machine if was else domain_hardware.machine_of(stored) or I440FX
+        family = domain_hardware.family(named) if named else ""
+    return usual if family in ("", domain_hardware.family(usual)) else family
 
 
 def _refuse_other_firmware(
@@ -91,7 +95,7 @@ def _refuse_other_firmware(
 
 
 def _refuse_unfit(vm: Vm, system: str, machine: str, plain: Element) -> None:
-    is_q35 = choice.family(machine) == Q35
+    is_q35 = domain_hardware.family(machine) == Q35
     if is_q35 and plain.xpath(_IDE):
         raise Refused(
             f"{vm.name} has an IDE disk, but its q35 machine has no IDE",
@@ -136,7 +140,7 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
         domain.add(domain.add(devices, "video"), "model", type="vga")
     if hardware.os == WINDOWS:
         _add_windows(root, vm, stored)
-    choice.record(root, hardware)
+    domain_hardware.record(root, hardware)
 
 
 def _add_windows(root: Element, vm: Vm, stored: Element | None) -> None:
@@ -181,11 +185,11 @@ def _is_foreign(stored: Element | None, path: str, *addresses: str) -> bool:
 
 def guessed(spec: ClusterSpec, vm: Vm, root: Element, offers: Offers) -> list[str]:
     """Return a note if the hardware in ``root`` was chosen without knowing all hosts."""
-    unknown = ", ".join(choice.unknown_hosts(offers, vm.type))
+    unknown = ", ".join(domain_hardware.unknown_hosts(offers, vm.type))
     named = spec.vm_defaults.cpu or (vm.domain and vm.domain.cpu)
     if not unknown or named:
         return []
-    cpu, machine = root.findtext("cpu/model"), choice.machine_of(root)
+    cpu, machine = root.findtext("cpu/model"), domain_hardware.machine_of(root)
     return [
         f"hardware of {vm.name}: CPU {cpu} and machine {machine} "
         f"were chosen without knowing {unknown}; for a newer CPU, set domain.cpu.model"
@@ -195,8 +199,8 @@ def guessed(spec: ClusterSpec, vm: Vm, root: Element, offers: Offers) -> list[st
 def advice(vm: Vm, root: Element) -> list[str]:
     """Return a note on what the domain ``root`` lacks, and the setting that adds it."""
     if (
-        choice.recorded(root)
-        or not choice.family_of(root)
+        domain_hardware.recorded(root)
+        or not domain_hardware.family_of(root)
         or root.xpath("os/type[@arch!='x86_64']")
     ):
         return []
@@ -208,7 +212,7 @@ def advice(vm: Vm, root: Element) -> list[str]:
         )
     lacking = {
         "a CPU that current Linux boots on": not root.xpath("cpu[@mode or model]"),
-        "a fixed machine type": choice.machine_of(root) in ("", Q35, I440FX),
+        "a fixed machine type": domain_hardware.machine_of(root) in ("", Q35, I440FX),
         "fixed PCI addresses": not root.xpath("devices/*/address[@slot]"),
         "no sleep states": sleeps,
     }

@@ -16,7 +16,7 @@ from typing import Any, TypeAlias
 from lxml import etree
 
 from kvmha.core import secrets, xml_text
-from kvmha.core import values as values_
+from kvmha.core import values as core_values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change
 from kvmha.vms.domain import defaults as domain_defaults
@@ -146,7 +146,7 @@ def _collect(element: Element, path: str, found: list[Value]) -> None:
     text = (element.text or "").strip()
     if text or not (has_children or attributes):
         found.append(
-            (path, element, "", (text or "present") if size is None else values_.size(size))
+            (path, element, "", (text or "present") if size is None else core_values.size(size))
         )
     if has_children:
         prefix = "" if not path or tag in _WRAPPERS else f"{path}."

@@ -17,16 +17,15 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem
-from kvmha.vms import desired_monitor as guest_monitor
+from kvmha.vms import desired_monitor
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import desired_hardware as default_hardware
-from kvmha.vms.domain import format as documents
+from kvmha.vms.domain import desired_hardware, system_live, system_offers, system_vlans
+from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import live as domain_live
-from kvmha.vms.domain import system_live, system_offers, system_vlans
 from kvmha.vms.domain.identity import identified
 from kvmha.vms.install.system import install
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -152,7 +151,7 @@ def apply(
 def _change_running(
     runner: Runner, cluster: ClusterSpec, vm: Vm, steps: tuple[domain_live.Step, ...]
 ) -> None:
-    written = documents.parse(files.read(domain.xml_path(cluster, vm)) or "")
+    written = domain_format.parse(files.read(domain.xml_path(cluster, vm)) or "")
     if refused := system_live.carry_out(Libvirt(runner), vm.name, written, steps):
         reasons = (f"cannot change {step.part} of {vm.name}: {refused[step]}" for step in refused)
         raise KvmhaError("\n".join(reasons), hint=restart_command(vm.name))
@@ -167,8 +166,8 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
         if live and observed.xml is not None:
             plan = plan.noted(f"{vm.name} is not running on this node: nothing is changed live")
         return plan, observed, ()
-    desired = documents.parse(domain.desired_xml(cluster, vm, observed) or observed.xml)
-    running = documents.parse(Libvirt(runner).xml(vm.name))
+    desired = domain_format.parse(domain.desired_xml(cluster, vm, observed) or observed.xml)
+    running = domain_format.parse(Libvirt(runner).xml(vm.name))
     changes = domain_live.live(vm.name, running, desired, on_request=live)
     if live:
         return changes.added_to(plan, vm.name), observed, changes.steps
@@ -190,7 +189,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
         folder=Path(folder).is_dir(),
         xml=files.read(domain.xml_path(cluster, vm)),
         is_open=files.is_open(domain.xml_path(cluster, vm)),
-        monitor=files.read(guest_monitor.path(cluster, vm)),
+        monitor=files.read(desired_monitor.path(cluster, vm)),
         images={file: image for file, image in disk_images.items() if image is not None},
         leftovers=tuple(images.leftovers(folder, owner=minion.name, xml=f"{vm.name}.xml")),
         disks=vm_disks.observe(runner, cluster, vm, _seed_texts(minion, vm)),
@@ -238,9 +237,11 @@ def _write_vm(
     _fill_disks(runner, minion, cluster, identified(cluster, vm, stored), observed, xml=text)
     if text != observed.xml or observed.is_open:
         files.write(domain.xml_path(cluster, vm), text, mode=0o600)
-    if guest_monitor.changes(cluster, vm, observed.monitor):
-        files.write(guest_monitor.path(cluster, vm), guest_monitor.script(cluster, vm), mode=0o755)
-    return default_hardware.guessed(cluster, vm, documents.parse(text), offers)
+    if desired_monitor.changes(cluster, vm, observed.monitor):
+        files.write(
+            desired_monitor.path(cluster, vm), desired_monitor.script(cluster, vm), mode=0o755
+        )
+    return desired_hardware.guessed(cluster, vm, domain_format.parse(text), offers)
 
 
 def _fill_disks(
@@ -286,7 +287,7 @@ def _fill_disks(
                 runner,
                 cluster,
                 vm,
-                documents.parse(xml),
+                domain_format.parse(xml),
                 fetch=minion.fetch,
                 read_text=minion.read_text,
                 on_progress=minion.on_progress,

@@ -18,7 +18,7 @@ from kvmha.storage import system_answers as answers
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as documents
+from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import system_vlans as vlans
 from kvmha.vms.domain.live import ATTACH, DETACH, SET_VCPUS, Live, Step, live, record
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -76,7 +76,7 @@ def apply(
 
 
 def carry_out(
-    libvirt: Libvirt, name: str, desired: documents.Element, steps: Sequence[Step]
+    libvirt: Libvirt, name: str, desired: domain_format.Element, steps: Sequence[Step]
 ) -> dict[Step, str]:
     """Take ``steps`` in the running domain ``name``; return those that it refused, with the reason.
 
@@ -110,7 +110,7 @@ def _is_released(libvirt: Libvirt, name: str, step: Step) -> bool:
     def kept() -> str:
         root = _running(libvirt, name)
         has_count = root.xpath("string(vcpu/@current)") == step.change.new
-        is_gone = step.part not in documents.devices_by_name(root)
+        is_gone = step.part not in domain_format.devices_by_name(root)
         return "" if (is_gone if step.verb == DETACH else has_count) else step.part
 
     with suppress(TimedOut):
@@ -177,7 +177,7 @@ def _outcome(step: Step, refused: Mapping[Step, str]) -> Change:
     return Change(Action.RUN, step.change.address, None, "requested, but not applied")
 
 
-def _desired(cluster: ClusterSpec, vm: Vm, *, planned: bool) -> documents.Element | None:
+def _desired(cluster: ClusterSpec, vm: Vm, *, planned: bool) -> domain_format.Element | None:
     if filesystem := cluster.filesystem_of(vm):
         answers.before_reading(cluster, filesystem)
     path = domain.xml_path(cluster, vm)
@@ -185,8 +185,8 @@ def _desired(cluster: ClusterSpec, vm: Vm, *, planned: bool) -> documents.Elemen
     if text is not None and planned:
         placed = moves.as_placed(cluster, vm)
         text = domain.desired_xml(cluster, placed, domain.Observed(xml=text)) or text
-    return None if text is None else documents.parse(text, where=path)
+    return None if text is None else domain_format.parse(text, where=path)
 
 
-def _running(libvirt: Libvirt, name: str) -> documents.Element:
-    return documents.parse(libvirt.xml(name))
+def _running(libvirt: Libvirt, name: str) -> domain_format.Element:
+    return domain_format.parse(libvirt.xml(name))

@@ -17,7 +17,7 @@ from kvmha.host import system as host
 from kvmha.pacemaker.agents.virtual_domain import SCRIPT
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as documents
+from kvmha.vms.domain import format as domain_format
 from kvmha.vms.firmware import desired
 from kvmha.vms.firmware.desired_xml import STORES, TPMS, in_folder
 from kvmha.vms.libvirt import format_conf
@@ -41,7 +41,7 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
         root = _written(spec, vm)
         if root is None:
             _agent(runner, domain.xml_path(spec, vm), "link-tpm", state.tpm)
-        elif documents.render(root) == documents.render(in_folder(root, spec, vm)):
+        elif domain_format.render(root) == domain_format.render(in_folder(root, spec, vm)):
             keep(runner, domain.xml_path(spec, vm))
         else:
             text = f"cannot move the UEFI or TPM state of {vm.name}: its XML is not updated yet"
@@ -53,15 +53,15 @@ def keep(runner: Runner, xml_path: str) -> None:
     _agent(runner, xml_path, "keep-state")
 
 
-def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, root: documents.Element) -> None:
+def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, root: domain_format.Element) -> None:
     """Do what the agent does before a start, for a domain ``root`` that starts without it."""
     if desired.wanted(spec, vm, root) != desired.Wanted():
         with tempfile.TemporaryDirectory() as folder:
-            files.write(f"{folder}/domain.xml", documents.render(root), mode=0o600)
+            files.write(f"{folder}/domain.xml", domain_format.render(root), mode=0o600)
             _agent(runner, domain.xml_path(spec, vm), "prepare-state", f"{folder}/domain.xml")
 
 
-def has_local_tpm(root: documents.Element) -> bool:
+def has_local_tpm(root: domain_format.Element) -> bool:
     """Return True if this host has TPM state of the domain ``root``, as libvirt prints it."""
     return any(map(_is_local, _places(root.findtext("uuid"))))
 
@@ -96,10 +96,10 @@ def _plans(spec: ClusterSpec) -> Iterator[tuple[Vm, desired.Wanted, Plan]]:
             yield vm, state, desired.plan(spec, vm, state, here)
 
 
-def _written(spec: ClusterSpec, vm: Vm) -> documents.Element | None:
+def _written(spec: ClusterSpec, vm: Vm) -> domain_format.Element | None:
     """Return the domain XML in the folder of ``vm``; None without one, or without a mount."""
     text = _text(spec, vm)
-    return None if text is None else documents.parse(text, where=domain.xml_path(spec, vm))
+    return None if text is None else domain_format.parse(text, where=domain.xml_path(spec, vm))
 
 
 def _text(spec: ClusterSpec, vm: Vm) -> str | None:

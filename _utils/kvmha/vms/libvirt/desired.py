@@ -9,7 +9,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt import format_conf as qemu_conf
+from kvmha.vms.libvirt import format_conf
 
 QEMU_CONF = "/etc/libvirt/qemu.conf"
 LOCKD_CONF = "/etc/libvirt/qemu-lockd.conf"
@@ -131,19 +131,19 @@ def desired_qemu_conf(spec: ClusterSpec, observed: Observed, minion: str = "") -
     """Return the text that qemu.conf must get, None where it is in the desired state."""
     text = observed.qemu_conf or ""
     desired = _with_locking_off(spec, minion, text)
-    return qemu_conf.edit(text, desired) if qemu_conf.diff(text, desired) else None
+    return format_conf.edit(text, desired) if format_conf.diff(text, desired) else None
 
 
 def desired_lockd_conf(spec: ClusterSpec, observed: Observed) -> str | None:
     """Return the text that qemu-lockd.conf must get, None where it is in the desired state."""
     text, desired = observed.lockd_conf or "", lockd_settings(spec)
-    return qemu_conf.edit(text, desired) if qemu_conf.diff(text, desired) else None
+    return format_conf.edit(text, desired) if format_conf.diff(text, desired) else None
 
 
 def _conf_changes(spec: ClusterSpec, minion: str, observed: Observed) -> list[Change]:
     text = observed.qemu_conf or ""
-    changes = qemu_conf.diff(text, _with_locking_off(spec, minion, text))
-    changes += qemu_conf.diff(observed.lockd_conf or "", lockd_settings(spec), "qemu-lockd.conf")
+    changes = format_conf.diff(text, _with_locking_off(spec, minion, text))
+    changes += format_conf.diff(observed.lockd_conf or "", lockd_settings(spec), "qemu-lockd.conf")
     return [
         _priced(change) if _is_locking(change) and observed.running else change
         for change in changes
@@ -160,7 +160,7 @@ def _with_locking_off(spec: ClusterSpec, minion: str, text: str) -> _Settings:
 
 def uses_virtlockd(text: str) -> bool:
     """Return True if ``text``, that of qemu.conf, selects virtlockd."""
-    return qemu_conf.parse(text).get("lock_manager") == "lockd"
+    return format_conf.parse(text).get("lock_manager") == "lockd"
 
 
 def _is_locking(change: Change) -> bool:

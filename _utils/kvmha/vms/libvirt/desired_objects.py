@@ -14,7 +14,7 @@ from kvmha.core.secrets import fingerprint
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi.schema import portal
 from kvmha.vms.domain import desired as domain
-from kvmha.vms.libvirt import format_objects as libvirt_xml
+from kvmha.vms.libvirt import format_objects
 from kvmha.vms.libvirt.schema_networks import OWN_BRIDGE, Network
 from kvmha.vms.libvirt.schema_pools import DIR, ISCSI, LOGICAL, Pool, PoolVolume
 
@@ -106,7 +106,7 @@ def plan(desired: DesiredObject, observed: Observed) -> Plan:
         changes.append(Change(Action.CREATE, desired.address, None, described(desired.settings)))
     else:
         changes += differences(
-            f"{desired.address}:", libvirt_xml.read(observed.defined), desired.settings
+            f"{desired.address}:", format_objects.read(observed.defined), desired.settings
         )
     restart = observed.live is not None and restarts(desired, observed.live)
     if desired.folder and not observed.folder and (observed.live is None or restart):
@@ -129,14 +129,14 @@ def plan(desired: DesiredObject, observed: Observed) -> Plan:
 
 def restarts(desired: DesiredObject, live: str) -> bool:
     """Tell whether an active network or pool is another than the one that is wanted."""
-    return bool(differences(f"{desired.address}:", libvirt_xml.read(live), desired.settings))
+    return bool(differences(f"{desired.address}:", format_objects.read(live), desired.settings))
 
 
 def desired_xml(desired: DesiredObject, observed: Observed) -> str:
     """Return the XML to define."""
     if observed.defined is None:
-        return libvirt_xml.build(desired.kind, desired.name, desired.settings)
-    return libvirt_xml.edited(observed.defined, desired.settings)
+        return format_objects.build(desired.kind, desired.name, desired.settings)
+    return format_objects.edited(observed.defined, desired.settings)
 
 
 def plan_absent(kind: str, name: str, observed: Observed) -> Plan:
@@ -158,7 +158,7 @@ def plan_absent(kind: str, name: str, observed: Observed) -> Plan:
         changes.append(Change(Action.RUN, f"{kind}:{name}:stop", "active", "stop"))
     if observed.defined is not None:
         changes.append(
-            Change(Action.DELETE, f"{kind}:{name}", described(libvirt_xml.read(text)), None)
+            Change(Action.DELETE, f"{kind}:{name}", described(format_objects.read(text)), None)
         )
     return Plan(tuple(changes), _base(observed))
 
@@ -174,7 +174,7 @@ def plan_volume(pool: Pool, volume: PoolVolume, observed: Volume) -> Plan:
         )
         description = f"{volume.format} {values.size(volume.size)}, empty"
         return Plan((Change(Action.CREATE, address, None, description),), _base(observed), notes)
-    existing, noted = libvirt_xml.read(observed.xml), []
+    existing, noted = format_objects.read(observed.xml), []
     size = int(existing["size"])
     if size < volume.size or (pool.type == DIR and size != volume.size):  # LVM rounds up
         have, want = values.size(size), values.size(volume.size)
@@ -205,7 +205,7 @@ def plan_volume_absent(spec: ClusterSpec, pool: Pool, volume: PoolVolume, observ
         notes = () if observed.pool == "active" else (f"pool {pool.name} is {observed.pool} here",)
         return Plan((), _base(observed), notes)
     _refuse_used(f"volume {name}", [*observed.users, *_named_by(spec, pool.name, observed.path)])
-    size = values.size(int(libvirt_xml.read(observed.xml)["size"]))
+    size = values.size(int(format_objects.read(observed.xml)["size"]))
     signatures = (consent.Signature(f"a volume of {size}"),)
     consent.refuse(
         [consent.foreign(observed.path, signatures, spec.consent.overwrite, observed.stamp)]
@@ -217,7 +217,7 @@ def plan_volume_absent(spec: ClusterSpec, pool: Pool, volume: PoolVolume, observ
 def volume_xml(pool: Pool, volume: PoolVolume) -> str:
     """Return the XML to create a volume by."""
     settings = {"size": str(volume.size), "format": volume.format, "type": pool.type}
-    return libvirt_xml.build_volume(volume.name, settings)
+    return format_objects.build_volume(volume.name, settings)
 
 
 def described(settings: Mapping[str, str | None]) -> str:
@@ -254,7 +254,7 @@ def _named_by(spec: ClusterSpec, pool: str, path: str) -> list[str]:
     users = []
     for vm in spec.vms:
         root = domain.build(spec, vm)
-        if path in libvirt_xml.mentions(root) or (pool, name) in libvirt_xml.volumes_of(root):
+        if path in format_objects.mentions(root) or (pool, name) in format_objects.volumes_of(root):
             users.append(f"VM {vm.name} in the pillar")
     return users
 
@@ -277,5 +277,5 @@ def _base(observed: Observed | Volume) -> str:
     else:
         texts = [observed.defined, observed.live]
         rest = (observed.answers, observed.autostart, observed.folder, observed.users)
-    settings = [text and libvirt_xml.read(text) for text in texts]
+    settings = [text and format_objects.read(text) for text in texts]
     return fingerprint((settings, rest))

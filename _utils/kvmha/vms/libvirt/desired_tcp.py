@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.spec.cluster import ClusterSpec, Node
-from kvmha.vms.libvirt import format_conf as qemu_conf
+from kvmha.vms.libvirt import format_conf
 
 PORT = 16509
 
@@ -79,7 +79,7 @@ def changes(
     name, path = socket(service), drop_in_path(service)
     desired = drop_in(spec, minion)
     conf = f"{daemon(service)}.conf"
-    planned = qemu_conf.diff(observed.conf or "", settings(spec, minion, observed), conf)
+    planned = format_conf.diff(observed.conf or "", settings(spec, minion, observed), conf)
     if desired != observed.drop_in:
         address, old = f"file:{path}", observed.drop_in
         planned.append(Change.between(address, old, desired, Disruption.RELOAD))

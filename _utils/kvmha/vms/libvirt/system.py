@@ -15,9 +15,9 @@ from kvmha.core.wait import eventually
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.vms.libvirt import desired as libvirt_desired
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt import format_conf as qemu_conf
+from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt.system_client import Libvirt
 
 _SHOWN = "ActiveState,UnitFileState,ExecMainStartTimestampMonotonic"
@@ -31,23 +31,23 @@ class Host:
     minion: str
 
 
-def observe_host(runner: Runner, service: str) -> libvirt_host.Observed:
+def observe_host(runner: Runner, service: str) -> libvirt_desired.Observed:
     """Return what libvirt is set to on this node, with one program."""
-    names = [f"{service}.service", libvirt_host.VIRTLOCKD, libvirt_tcp.socket(service)]
+    names = [f"{service}.service", libvirt_desired.VIRTLOCKD, libvirt_tcp.socket(service)]
     daemon, locks, tcp = services.properties(runner, names, _SHOWN)
     began = _began(daemon)
     conf = libvirt_tcp.conf_path(service)
-    read = [libvirt_host.QEMU_CONF, libvirt_host.LOCKD_CONF]
+    read = [libvirt_desired.QEMU_CONF, libvirt_desired.LOCKD_CONF]
     read += [conf] if libvirt_tcp.daemon(service) == service else []
-    return libvirt_host.Observed(
-        qemu_conf=files.read(libvirt_host.QEMU_CONF),
-        lockd_conf=files.read(libvirt_host.LOCKD_CONF),
-        drop_in=files.read(libvirt_host.DROP_IN),
+    return libvirt_desired.Observed(
+        qemu_conf=files.read(libvirt_desired.QEMU_CONF),
+        lockd_conf=files.read(libvirt_desired.LOCKD_CONF),
+        drop_in=files.read(libvirt_desired.DROP_IN),
         active=began is not None,
         stale=began is not None and any(_is_newer(Path(path), began) for path in read),
         virtlockd=_listens(locks),
-        autostart=_names(libvirt_host.AUTOSTART),
-        running=_names(libvirt_host.RUNNING),
+        autostart=_names(libvirt_desired.AUTOSTART),
+        running=_names(libvirt_desired.RUNNING),
         tcp=libvirt_tcp.Observed(
             conf=files.read(conf),
             drop_in=files.read(libvirt_tcp.drop_in_path(service)),
@@ -57,7 +57,7 @@ def observe_host(runner: Runner, service: str) -> libvirt_host.Observed:
 
 
 def apply_host(
-    runner: Runner, spec: ClusterSpec, host: Host, observed: libvirt_host.Observed, todo: Plan
+    runner: Runner, spec: ClusterSpec, host: Host, observed: libvirt_desired.Observed, todo: Plan
 ) -> None:
     """Do what ``build.libvirt_host.plan`` found; restart the daemon if it runs and must read.
 
@@ -81,8 +81,8 @@ def apply_host(
     if spec.lockspace is not None and "qemu-lockd.conf:file_lockspace_dir" in addresses:
         _make_mount_point(spec.lockspace.mount)
     written = _write_files(spec, service, observed, minion)
-    if f"service:{libvirt_host.VIRTLOCKD}" in addresses:
-        runner.run(["systemctl", "enable", "--now", libvirt_host.VIRTLOCKD], timeout=120)
+    if f"service:{libvirt_desired.VIRTLOCKD}" in addresses:
+        runner.run(["systemctl", "enable", "--now", libvirt_desired.VIRTLOCKD], timeout=120)
     if f"service:{libvirt_tcp.socket(service)}" in addresses:
         _listen(runner, service)
     elif moved and libvirt_tcp.daemon(service) != service:
@@ -111,9 +111,9 @@ def _make_mount_point(mount: str) -> None:
 
 def _write_units(runner: Runner, service: str, addresses: set[str], tcp: str | None) -> None:
     path = libvirt_tcp.drop_in_path(service)
-    ours = {f"file:{libvirt_host.DROP_IN}", f"file:{path}"} & addresses
-    if f"file:{libvirt_host.DROP_IN}" in addresses:
-        files.write(libvirt_host.DROP_IN, libvirt_host.drop_in(service) or "")
+    ours = {f"file:{libvirt_desired.DROP_IN}", f"file:{path}"} & addresses
+    if f"file:{libvirt_desired.DROP_IN}" in addresses:
+        files.write(libvirt_desired.DROP_IN, libvirt_desired.drop_in(service) or "")
     if f"file:{path}" in addresses:
         if tcp is None:
             files.remove(path)
@@ -124,16 +124,16 @@ def _write_units(runner: Runner, service: str, addresses: set[str], tcp: str | N
 
 
 def _write_files(
-    spec: ClusterSpec, service: str, observed: libvirt_host.Observed, minion: str
+    spec: ClusterSpec, service: str, observed: libvirt_desired.Observed, minion: str
 ) -> bool:
     """Write the daemon's files that are not in the desired state; tell whether there was one."""
     tcp = libvirt_tcp.settings(spec, minion, observed.tcp)
     listening = observed.tcp.conf or ""
     desired = {
-        libvirt_host.LOCKD_CONF: libvirt_host.desired_lockd_conf(spec, observed),
-        libvirt_host.QEMU_CONF: libvirt_host.desired_qemu_conf(spec, observed, minion),
+        libvirt_desired.LOCKD_CONF: libvirt_desired.desired_lockd_conf(spec, observed),
+        libvirt_desired.QEMU_CONF: libvirt_desired.desired_qemu_conf(spec, observed, minion),
         libvirt_tcp.conf_path(service): (
-            qemu_conf.edit(listening, tcp) if qemu_conf.diff(listening, tcp) else None
+            format_conf.edit(listening, tcp) if format_conf.diff(listening, tcp) else None
         ),
     }
     for path, text in desired.items():

@@ -17,10 +17,10 @@ from kvmha.core.serialize import from_dict
 from kvmha.host.system import memory
 from kvmha.spec.cluster import ClusterSpec, Node
 from kvmha.vms.adopt.desired import may_be_at
-from kvmha.vms.domain import desired as build
+from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.needs import Needs, needs
-from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.vms.libvirt import desired
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.libvirt.system_migration_host import Host, free_huge_pages
 from kvmha.vms.schema import Vm
@@ -44,7 +44,7 @@ def facts(
     why a VM cannot be sent there from here, for ``targets``; by default for all, if a VM migrates.
     """
     host = Host(runner)
-    here = {path.stem for path in Path(libvirt_host.RUNNING).glob("*.xml")}
+    here = {path.stem for path in Path(desired.RUNNING).glob("*.xml")}
     vms = {vm.name: _next_start(host, spec, vm) | {"runs": vm.name in here} for vm in spec.vms}
     views = {
         name: host.view(_permitted(spec, from_dict(Needs, data), vms.get(name, {})))
@@ -128,7 +128,7 @@ def _permitted(spec: ClusterSpec, asked: Needs, own: Mapping[str, Any]) -> Needs
 
 
 def _next_start(host: Host, spec: ClusterSpec, vm: Vm) -> dict[str, Any]:
-    path = build.xml_path(spec, vm)
+    path = domain_desired.xml_path(spec, vm)
     root, why = None, "absent"
     try:
         text = files.read(path)
@@ -138,4 +138,4 @@ def _next_start(host: Host, spec: ClusterSpec, vm: Vm) -> dict[str, Any]:
         why = error.strerror or str(error)
     except KvmhaError as error:
         why = str(error)
-    return host.view(needs(build.build(spec, vm) if root is None else root)) | {"xml": why}
+    return host.view(needs(domain_desired.build(spec, vm) if root is None else root)) | {"xml": why}

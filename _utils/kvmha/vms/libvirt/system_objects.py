@@ -16,8 +16,7 @@ from kvmha.disks import system_openers as openers
 from kvmha.host import system_services as services
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt import desired_objects as build
-from kvmha.vms.libvirt import format_objects as libvirt_xml
+from kvmha.vms.libvirt import desired_objects, format_objects
 from kvmha.vms.libvirt import system_daemons as daemons
 from kvmha.vms.libvirt.desired_objects import DesiredObject, Observed
 from kvmha.vms.libvirt.schema_pools import Pool, PoolVolume
@@ -43,7 +42,7 @@ def answers(libvirt: Libvirt, kind: str) -> bool:
 
 def plan(libvirt: Libvirt, desired: DesiredObject) -> Plan:
     """Return what makes a network or pool match the pillar."""
-    return build.plan(desired, observe(libvirt, desired))
+    return desired_objects.plan(desired, observe(libvirt, desired))
 
 
 def observe(libvirt: Libvirt, desired: DesiredObject) -> Observed:
@@ -63,13 +62,13 @@ def apply(libvirt: Libvirt, desired: DesiredObject, expect: str | None, wake: Wa
 
     def observe_and_plan() -> tuple[Observed, Plan]:
         observed = observe(libvirt, desired)
-        return observed, build.plan(desired, observed)
+        return observed, desired_objects.plan(desired, observed)
 
     observed, todo = _awake(libvirt, kind, observe_and_plan, expect, wake)
     if not todo:
         return todo
     # Also where only autostart is missing: one that is active without a definition gets one.
-    libvirt.define(build.desired_xml(desired, observed), kind)
+    libvirt.define(desired_objects.desired_xml(desired, observed), kind)
     verbs = {change.address.removeprefix(f"{desired.address}:") for change in todo.changes}
     if "restart" in verbs:
         libvirt.destroy(name, kind)
@@ -84,7 +83,7 @@ def apply(libvirt: Libvirt, desired: DesiredObject, expect: str | None, wake: Wa
 
 def plan_absent(libvirt: Libvirt, kind: str, name: str) -> Plan:
     """Return what makes libvirt forget a network or pool; raise Refused while it is used."""
-    return build.plan_absent(kind, name, _observe_former(libvirt, kind, name))
+    return desired_objects.plan_absent(kind, name, _observe_former(libvirt, kind, name))
 
 
 def apply_absent(libvirt: Libvirt, kind: str, name: str, expect: str | None, wake: Wake) -> Plan:
@@ -92,7 +91,7 @@ def apply_absent(libvirt: Libvirt, kind: str, name: str, expect: str | None, wak
 
     def observe_and_plan() -> tuple[Observed, Plan]:
         observed = _observe_former(libvirt, kind, name)
-        return observed, build.plan_absent(kind, name, observed)
+        return observed, desired_objects.plan_absent(kind, name, observed)
 
     _, todo = _awake(libvirt, kind, observe_and_plan, expect, wake)
     for change in todo.changes:
@@ -103,38 +102,38 @@ def apply_absent(libvirt: Libvirt, kind: str, name: str, expect: str | None, wak
     return todo
 
 
-def observe_volume(libvirt: Libvirt, pool: Pool, volume: PoolVolume) -> build.Volume:
+def observe_volume(libvirt: Libvirt, pool: Pool, volume: PoolVolume) -> desired_objects.Volume:
     """Return what there is of a volume, and who uses it."""
     if not answers(libvirt, "pool"):
-        return build.Volume()
+        return desired_objects.Volume()
     standing = libvirt.standing("pool").get(pool.name)
     if standing is None or not standing.active:
-        return build.Volume("absent" if standing is None else "inactive")
+        return desired_objects.Volume("absent" if standing is None else "inactive")
     path = libvirt.volumes(pool.name).get(volume.name)
     if path is None:
-        return build.Volume("active")
+        return desired_objects.Volume("active")
     users = tuple(_users_of_pool(libvirt, pool.name, [path]))
     xml = libvirt.volume_xml(pool.name, volume.name)
-    return build.Volume("active", xml, path, users, partial(blockdev.stamp, path))
+    return desired_objects.Volume("active", xml, path, users, partial(blockdev.stamp, path))
 
 
 def plan_volume(libvirt: Libvirt, pool: Pool, volume: PoolVolume) -> Plan:
     """Return what is missing of a volume."""
-    return build.plan_volume(pool, volume, observe_volume(libvirt, pool, volume))
+    return desired_objects.plan_volume(pool, volume, observe_volume(libvirt, pool, volume))
 
 
 def apply_volume(libvirt: Libvirt, pool: Pool, volume: PoolVolume, expect: str | None) -> Plan:
     """Make a volume that is missing; libvirt never writes over one that exists."""
     todo = plan_volume(libvirt, pool, volume)
     return todo.carry_out(
-        expect, lambda: libvirt.create_volume(pool.name, build.volume_xml(pool, volume))
+        expect, lambda: libvirt.create_volume(pool.name, desired_objects.volume_xml(pool, volume))
     )
 
 
 def plan_volume_absent(libvirt: Libvirt, spec: ClusterSpec, pool: Pool, volume: PoolVolume) -> Plan:
     """Return what it takes for a volume to be gone; raise Refused without consent or if used."""
     observed = observe_volume(libvirt, pool, volume)
-    return build.plan_volume_absent(spec, pool, volume, observed)
+    return desired_objects.plan_volume_absent(spec, pool, volume, observed)
 
 
 def apply_volume_absent(
@@ -184,7 +183,7 @@ def _observe(
         return Observed(folder=folder)
     live = libvirt.xml(name, kind) if standing.active else None
     users: tuple[str, ...] = ()
-    if live and (desired is None or build.restarts(desired, live)):
+    if live and (desired is None or desired_objects.restarts(desired, live)):
         find_users = _users_of_network if kind == "network" else _users_of_pool
         users = tuple(find_users(libvirt, name))
     defined = libvirt.xml(name, kind, inactive=True)
@@ -199,7 +198,7 @@ def _running(libvirt: Libvirt) -> Iterator[tuple[str, domain.Element]]:
 
 def _users_of_network(libvirt: Libvirt, name: str) -> Iterator[str]:
     for who, root in _running(libvirt):
-        if name in libvirt_xml.networks_of(root):
+        if name in format_objects.networks_of(root):
             yield who
 
 
@@ -213,8 +212,10 @@ def _users_of_pool(
     chosen = libvirt.volumes(name) if paths is None else {Path(p).name: p for p in paths}
     real = {str(Path(path).resolve()) for path in chosen.values()}
     for who, root in _running(libvirt):
-        named = {volume for pool, volume in libvirt_xml.volumes_of(root) if pool == name}
-        opened = {str(Path(p).resolve()) for p in libvirt_xml.mentions(root) if p.startswith("/")}
+        named = {volume for pool, volume in format_objects.volumes_of(root) if pool == name}
+        opened = {
+            str(Path(p).resolve()) for p in format_objects.mentions(root) if p.startswith("/")
+        }
         if named & set(chosen) or opened & real:
             yield who
     for path in chosen.values():

@@ -9,7 +9,7 @@ from kvmha.core import files, marked_block
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.vms.libvirt import desired_migration as migration_access
+from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt import format_openssh as openssh
 from kvmha.vms.libvirt.desired_migration import DesiredTrust, Identity, Observed
 
@@ -28,7 +28,7 @@ class Ssh:
         own = home or _home("root")
         self._folder = Path(own, ".ssh")
         self._authorized = Path(_home(user) if user else own, ".ssh", "authorized_keys")
-        self._key = self._folder / migration_access.KEY
+        self._key = self._folder / desired_migration.KEY
 
     def observe(self) -> Observed:
         """Return what there is, without starting a program."""
@@ -36,7 +36,7 @@ class Ssh:
             has_key=self._key.exists() and self._public.exists(),
             config=files.read(self._folder / "config"),
             authorized=files.read(self._authorized),
-            known=files.read(migration_access.KNOWN_HOSTS),
+            known=files.read(desired_migration.KNOWN_HOSTS),
         )
 
     def identity(self) -> Identity | None:
@@ -59,14 +59,14 @@ class Ssh:
     def apply(self, desired: DesiredTrust, observed: Observed, todo: Plan) -> None:
         """Do what ``migration_access.plan`` found."""
         addresses = {change.address for change in todo.changes}
-        if f"ssh:{migration_access.KEY}" in addresses:
+        if f"ssh:{desired_migration.KEY}" in addresses:
             self._make() if desired.key else self._remove()
         paths = {
             "config": (self._folder / "config", 0o600),
             "authorized_keys": (self._authorized, 0o600),
-            "known_hosts": (Path(migration_access.KNOWN_HOSTS), 0o644),
+            "known_hosts": (Path(desired_migration.KNOWN_HOSTS), 0o644),
         }
-        for name, text, lines in migration_access.files(desired, observed):
+        for name, text, lines in desired_migration.files(desired, observed):
             if f"ssh:{name}" in addresses:
                 path, mode = paths[name]
                 self._write(path, marked_block.replace(text or "", lines), mode)
@@ -82,7 +82,7 @@ class Ssh:
         public = new.with_name(f"{new.name}.pub")
         for path in (new, public):
             files.remove(path)
-        options = ["-t", "ed25519", "-N", "", "-C", migration_access.KEY, "-f", str(new)]
+        options = ["-t", "ed25519", "-N", "", "-C", desired_migration.KEY, "-f", str(new)]
         self._runner.run(["ssh-keygen", "-q", *options], hint="install the OpenSSH client")
         files.rename(public, self._public)
         files.rename(new, self._key)
