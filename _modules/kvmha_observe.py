@@ -27,8 +27,8 @@ from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
 from kvmha.host import platforms
 from kvmha.pillar import load_own
-from kvmha.pillar.document import DIFFERS, PillarDiffers, own_document, with_locking
-from kvmha.pillar.system_salt import is_outdated
+from kvmha.pillar.document import PillarDiffers, own_document, with_locking
+from kvmha.pillar.system_salt import renew
 from kvmha.salt_adapter.modules import at_work, loadable, user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_platform
@@ -60,7 +60,8 @@ def plan(spec: dict[str, Any] | None = None, locking: str = "") -> dict[str, Any
     kept
         Objects that are not in the pillar and are left in place.
 
-    ``locking`` replaces ``libvirt.locking``; the master passes it for a new cluster.
+    The minion reads its pillar anew first. ``locking`` replaces ``libvirt.locking``; the master
+    passes it for a new cluster.
 
     CLI Example:
 
@@ -68,6 +69,7 @@ def plan(spec: dict[str, Any] | None = None, locking: str = "") -> dict[str, Any
 
         salt '*' kvmha_observe.plan
     """
+    renew(__opts__, __pillar__, lambda: __salt__["saltutil.refresh_pillar"](wait=True))
     with one_look():
         document = own_document(__pillar__, spec)
         return _plan(with_locking(document, locking) if locking else document)
@@ -108,8 +110,7 @@ def _plan(document: Mapping[str, Any]) -> dict[str, Any]:
         "notes": notes,
         "node": _with_marks(observed, document),
         "is_able": is_able,
-        # The master then has this node read its pillar anew, and asks once more.
-        "errors": {"pillar": DIFFERS} if is_outdated(__opts__, __pillar__) else {},
+        "errors": {},
         "ssh": _catch_error(lambda: __salt__["libvirt_migration.identity"](document)),
         "plans": plans,
     }

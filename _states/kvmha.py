@@ -327,10 +327,13 @@ def completed(name: str) -> dict[str, Any]:
 
 
 @when_due
-def validated(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
+def validated(
+    name: str, spec: dict[str, Any] | None = None, thorough: bool = True
+) -> dict[str, Any]:
     """Validate the deployed cluster, and report each failed check. Runs on the master.
 
-    Writes a small test file to every shared filesystem, except in test mode.
+    If ``thorough`` (bool), it also compares the nodes' files, queries the fencing devices and,
+    except in test mode, writes a small test file to every shared filesystem.
 
     .. code-block:: yaml
 
@@ -342,7 +345,7 @@ def validated(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
         master,
         _say,
         name,
-        "validated",
+        "validated" if thorough else "guests",
         spec,
         writing=not __opts__["test"],
         comment=lambda: master.call(health.places_text, spec=spec),

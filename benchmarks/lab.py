@@ -119,8 +119,13 @@ def _change(story: Story, run: int, results: Measured, say: Say) -> None:
 
 
 def _fence_by_ipmi(story: Story) -> None:
-    """Deploy IPMI as the first fencing level and SBD as the second, with a short token."""
+    """Deploy IPMI as the first fencing level and SBD as the second, with a short token.
+
+    The fenced host stays off, as with SBD: it would boot on the cores of the others.
+    """
     fencing = _pillar(CHECKOUT / "pillar/examples/lab_breadth.sls")["fencing"]
+    for device in fencing["devices"]:
+        device["params"]["pcmk_reboot_action"] = "off"
     set_secrets(story, {"ipmi": bmc.PASSWORD})
     with edited(story) as pillar:
         pillar["fencing"] |= {key: fencing[key] for key in ("devices", "levels")}

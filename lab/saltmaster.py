@@ -44,7 +44,8 @@ def environment(spec: LabSpec) -> dict[str, str]:
         "PATH": f"{spec.venv}/bin:{path}",
         "VIRTUAL_ENV": spec.venv,
         "SALT_CONFIG_DIR": str(spec.paths.salt_etc),
-        "PYTHONDONTWRITEBYTECODE": "1",
+        # Compiled once, as an installation is, but not into the checkout.
+        "PYTHONPYCACHEPREFIX": str(spec.paths.root / "bytecode"),
     }
 
 

@@ -207,11 +207,12 @@ def _vms(spec: ClusterSpec) -> _Rows:
 def _validation() -> _Rows:
     return (
         MasterStep("Nothing is left to do", "kvmha.completed", is_always=True),
+        MasterStep("The guests respond", "kvmha.validated", {"thorough": False}, due_with=("vms",)),
         MasterStep(
             VALIDATED,
             "kvmha.validated",
             gate="validated",
-            due_with=("cluster", "fencing", "storage", "vms"),
+            due_with=("cluster", "fencing", "storage"),
         ),
         MasterStep(
             "The result is backed up", "kvmha_backup.taken", {"deployed": True}, is_always=True

@@ -12,7 +12,7 @@ from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.system_plan import rehearse
 from kvmha.health import gates
 from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_health import remember
+from kvmha.jobs.system_health import keep_as_latest
 from kvmha.jobs.system_states import UNREPORTED
 from kvmha.salt_adapter.states import IDLE
 from kvmha.salt_adapter.system_salt_master import Master
@@ -30,7 +30,7 @@ def left(master: Master) -> list[str]:
     listed = steps(cluster)
     observed = preflight.observe_again(master, cluster, pillar, partial(rehearse, cluster))
     snapshot = preflight.snapshot_of(master, cluster, observed)
-    remember(master, snapshot)
+    keep_as_latest(master, snapshot, is_unjudged=True)
     if gates.gate("validated").problems_among(cluster, snapshot, master.in_service(cluster)):
         master.context.get(IDLE, {}).pop(VALIDATED, None)
     planned = cluster_plan.planned(observed)

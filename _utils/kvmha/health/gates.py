@@ -76,6 +76,11 @@ GATES = {
         lambda spec: stop_time.of_cluster(spec) + spec.deadlines.resources,
         "every virtual machine to run on exactly one node",
     ),
+    "guests": Gate(
+        (*_VMS, "reserve"),
+        lambda spec: spec.deadlines.heartbeat,
+        "output from each guest with a serial heartbeat",
+    ),
     "validated": Gate(
         (*_VMS, "reserve", "examination"),
         lambda spec: spec.deadlines.heartbeat,

@@ -14,6 +14,7 @@ from kvmha.spec.cluster import ClusterSpec
 
 _LATEST = "kvmha_snapshot"  # in the context: what the nodes saw last
 _EARLIER = "kvmha_earlier"  # in the context: the look before that one
+_IS_UNJUDGED = "kvmha_unjudged"  # in the context: a validation may begin with the latest look
 _CUTS = "kvmha_power_cuts"  # in the context: those of each node at its first look, and all since
 _POLL = 10  # seconds after which Salt is asked who is still at work; the silent cost that much
 
@@ -33,16 +34,20 @@ def check_gate(
     """Look at all nodes; return ``problems``, lines that say what keeps the gate ``name`` closed.
 
     ``is_final`` beside them tells whether it stays closed until somebody acts. With ``writing``
-    each node first writes a small file on every filesystem, which all then read, and each guest
-    with a serial heartbeat must have written since. Changes nothing else.
+    each guest with a serial heartbeat must write between two looks, and for a thorough gate each
+    node writes a small file on every filesystem, which all then read. Changes nothing else.
     """
     gate, (pillar, cluster) = gates.gate(name), master.cluster(spec)
-    before = observe(master, cluster, pillar) if writing else None
-    problems = _write_test_files(master, cluster, pillar) if writing else []
-    snapshot = observe(master, cluster, pillar, thorough=gate.is_thorough)
+    problems: list[Problem] = []
+    if gate.is_thorough and writing:
+        observe(master, cluster, pillar)
+        problems += _write_test_files(master, cluster, pillar)
+    if gate.is_thorough or not (writing and master.context.get(_IS_UNJUDGED)):
+        observe(master, cluster, pillar, thorough=gate.is_thorough)
+    master.context[_IS_UNJUDGED], snapshot = False, master.context[_LATEST]
     problems += gate.problems(cluster, snapshot)
-    if before:
-        problems += guests.standing(cluster, before, snapshot)
+    if writing:
+        problems += guests.standing(cluster, earlier(master, snapshot), snapshot)
     lines = answers.grouped(problems, [node.name for node in cluster.nodes])
     return {"problems": lines, "is_final": gates.is_final(problems)}
 
@@ -79,12 +84,12 @@ def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
 def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list[str]:
     """Return the power cuts of this run, and past failures as the gate ``name`` saw them.
 
-    After the last gate also lost SBD disks, pending restarts, and guests that were not checked.
+    After a validation also lost SBD disks, pending restarts, and guests that were not checked.
     """
     cluster = master.cluster(spec)[1]
     status = combined(cluster, latest(master, spec))
     listed = list(problems_vms.past_failures(status))
-    if gates.gate(name).is_thorough:
+    if "reserve" in gates.gate(name).aspects:
         listed += problems_cluster.disks_spared(cluster, status)
         listed += problems_vms.restarts_pending(status)
         listed += guests.unchecked(cluster, status.snapshot)
@@ -143,9 +148,13 @@ def observe(
         timeout=_POLL,
         nodes=master.in_service(cluster),
     )
-    master.context[_EARLIER] = master.context.get(_LATEST)
-    snapshot = master.context[_LATEST] = system_gather.snapshot(
-        cluster, returned, master.world.now()
-    )
-    remember(master, snapshot)
+    snapshot = system_gather.snapshot(cluster, returned, master.world.now())
+    keep_as_latest(master, snapshot, is_unjudged=False)
     return snapshot
+
+
+def keep_as_latest(master: Master, snapshot: Snapshot, *, is_unjudged: bool) -> None:
+    """Make ``snapshot`` the latest look; if it ``is_unjudged``, a validation begins with it."""
+    context = master.context
+    context.update({_EARLIER: context.get(_LATEST), _LATEST: snapshot, _IS_UNJUDGED: is_unjudged})
+    remember(master, snapshot)

@@ -1,18 +1,21 @@
-"""Whether the pillar that a minion has in memory is still the one that the master would send."""
+"""The pillar that the master would send now, in the place of the one in a minion's memory."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, MutableMapping
 from typing import Any
 
 
-def is_outdated(opts: Mapping[str, Any], pillar: Mapping[str, Any]) -> bool:
-    """Tell whether keys or passwords have changed: the digest of a document leaves those out.
+def renew(
+    opts: Mapping[str, Any], pillar: MutableMapping[str, Any], refresh: Callable[[], object]
+) -> None:
+    """Update kvmha's keys in ``pillar`` for this job; if any has changed, ``refresh`` the minion's.
 
-    States always get a new pillar, other functions the one that the minion has read last.
+    States always get a new pillar, other functions the one that the minion has read last. The
+    digest of a document cannot replace this: it leaves out keys and passwords.
     """
     if not opts.get("master_uri"):
-        return False
+        return
     import salt.pillar  # noqa: PLC0415 - the library loads without Salt
 
     environment = {"saltenv": opts["saltenv"], "pillarenv": opts.get("pillarenv")}
@@ -21,5 +24,12 @@ def is_outdated(opts: Mapping[str, Any], pillar: Mapping[str, Any]) -> bool:
         new = compiler.compile_pillar()
     finally:
         compiler.destroy()
-    ours = (key for key in {*new, *pillar} if str(key).startswith("kvmha"))
-    return any(new.get(key) != pillar.get(key) for key in ours)
+    ours = (key for key in {*new, *pillar} if str(key).startswith(("kvmha", "_errors")))
+    changed = [key for key in ours if new.get(key) != pillar.get(key)]
+    for key in changed:
+        if key in new:
+            pillar[key] = new[key]
+        else:
+            del pillar[key]
+    if changed:
+        refresh()

@@ -104,8 +104,8 @@ def test_a_running_vm_is_changed_by_the_leader_and_then_wherever_it_is(run):
         "live": ALL,
     }
     assert stages_of(results) == ["vms", "validation"]
-    assert {"Each virtual machine runs on one node", "The cluster is validated"} <= set(results)
-    assert "Fencing is ready" not in results
+    assert {"Each virtual machine runs on one node", "The guests respond"} <= set(results)
+    assert not {"Fencing is ready", "The cluster is validated"} & set(results)
 
 
 def test_a_vm_that_does_not_run_needs_the_hardware_of_all_hosts(run):
@@ -168,3 +168,12 @@ def test_a_change_is_not_called_effective_if_its_step_cannot_be_planned_again(ru
     run.nodes.sls = break_plan
     (note,) = run([("corosync.plan", TOKEN)])["Nothing is left to do"]["plan"]["notes"]
     assert note == f"planned, but not confirmed: {TOKEN.address} (hint: salt-run kvmha.plan)"
+
+
+@pytest.mark.parametrize(("beat", "last"), [(10**9, PLAN), (0, LOOK)])
+def test_guests_are_asked_again_only_if_the_last_plan_heard_nothing_new(run, beat, last):
+    run.nodes.healthy["ha-host1"]["heartbeats"] = {"web1": beat}
+    result = run([("libvirt_domain.plan", XML)])["The guests respond"]
+    assert result["comment"] == "web1 runs on ha-host1, guest answers"
+    assert run.nodes.asked[-1] == last
+    assert "filesystem.write_test_files" not in run.nodes.asked

@@ -1,0 +1,26 @@
+"""A node plans with the pillar as it is now, in one job, although its minion has an older one."""
+
+from __future__ import annotations
+
+import json
+
+from kvmha.deployment.stages import steps
+from kvmha.pillar import load
+from kvmha.pillar.document import digest
+from tests.salt import live
+
+
+def test_a_plan_sees_the_edit_in_every_module_and_leaves_the_minion_current(salt, example):
+    edited = example("lab") | {"corosync": {"token": "17s"}}
+    salt.describe(edited, live.beta(), {"kvmha_allow": "resource_restart"})
+    try:
+        answer = salt.call("ha-host1", "kvmha_observe.plan", digest(edited))
+        raw = salt.call("ha-host1", "kvmha_observe.node", digest(edited), light=True)
+    finally:
+        salt.describe(example("lab"), live.beta())
+        salt.run("salt", "ha-host1", "saltutil.refresh_pillar", "wait=True")
+    functions = [step.function for step in steps(load(edited))]
+    corosync = answer["plans"][functions.index("corosync.plan")]
+    assert "17000" in json.dumps(corosync["changes"])
+    assert corosync["allow"] == {"all": "resource_restart"}  # from that module's own __pillar__
+    assert "pillar" not in raw["errors"]
