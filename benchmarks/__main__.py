@@ -1,4 +1,4 @@
-"""Command line: ``python -m benchmarks`` with ``cib``, ``vms`` or ``lab``."""
+"""Command line: ``python -m benchmarks`` with ``cib``, ``vms``, ``lab`` or ``bootstrap``."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "_utils"))
 
-from benchmarks import cib, lab, peers, report, vms
+from benchmarks import bootstrap, cib, lab, peers, report, vms
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from lab.errors import LabError
@@ -28,7 +28,7 @@ def main() -> int:
     # A terminated run ends as Ctrl-C does; a shell's background ignores even that.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    return {"cib": _cib, "vms": _vms, "lab": _lab}[args.command](args)
+    return {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}[args.command](args)
 
 
 def _cib(args: argparse.Namespace) -> int:
@@ -51,6 +51,11 @@ def _vms(args: argparse.Namespace) -> int:
 def _lab(args: argparse.Namespace) -> int:
     results = lab.Measured()
     return _measured(args, results, lambda: lab.measure(results, args.runs, _say), lab.text)
+
+
+def _bootstrap(args: argparse.Namespace) -> int:
+    results = bootstrap.Measured()
+    return _measured(args, results, lambda: bootstrap.measure(results, _say), bootstrap.text)
 
 
 def _measured(
@@ -98,7 +103,8 @@ def _parse_arguments() -> argparse.Namespace:
     vms_parser.add_argument(
         "--sizes", type=_numbers, default=(30, 300, 3000), help="numbers of VMs"
     )
-    for command in (cib_parser, vms_parser, lab_parser):
+    bootstrap_parser = commands.add_parser("bootstrap", help="build a cluster, beside crmsh")
+    for command in (cib_parser, vms_parser, lab_parser, bootstrap_parser):
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
     args = parser.parse_args()
     if args.command != "cib":

@@ -33,7 +33,7 @@ VMS = 20
 # What looks at a cluster that is as the pillar says, and how many times a test.ping it may take.
 LOOKS = {"kvmha.status": 2.0, "kvmha.plan": 3.0, "kvmha.deploy": 3.0}
 CHANGES = {"a longer token": 10.0, "a new VM": 15.0}  # the same for deployments that change it
-SHORT_TOKEN = "2s"
+SHORT_TOKEN = "1s"
 
 
 @dataclass

@@ -18,6 +18,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load
 from tests.contract.cluster_of_one import Inside, started
 
+pytestmark = pytest.mark.slow
+
 NAME = "fencing-sbd"
 SBD = "/usr/sbin/sbd"
 
