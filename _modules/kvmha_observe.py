@@ -193,12 +193,13 @@ def versions() -> dict[str, str]:
 
 
 @user_errors
-def node(
+def node(  # noqa: PLR0917 - Salt fills arguments by their names
     spec: dict[str, Any] | None = None,
     light: bool = False,
     drift: bool | str = False,
     seconds: float = 0.0,
     thorough: bool = False,
+    settle: float = 0.0,
 ) -> dict[str, Any]:
     """Return this node's view of the cluster and of itself.
 
@@ -217,6 +218,8 @@ def node(
     thorough
         Also query each fencing device and read the other nodes' test files (boolean). This can
         take minutes. Default: ``False``.
+    settle
+        Seconds to wait first while a resource starts, stops or migrates. Default: 0.
 
     In the result, ``errors`` lists the parts that could not be checked. The DC also reports
     manual changes by operators, such as bans.
@@ -228,6 +231,8 @@ def node(
         salt '*' kvmha_observe.node
         salt '*' kvmha_observe.node light=True
     """
+    if settle:
+        health.settle(Runner(), settle)
     with one_look():
         return _node(spec, drift, seconds, light=light, thorough=thorough)
 

@@ -9,6 +9,7 @@ import ipaddress
 import os
 import re
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
@@ -16,9 +17,11 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
+from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.values import canonical
+from kvmha.core.wait import eventually
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import format_tools as corosync_tools
 from kvmha.corosync import system as corosync
@@ -157,6 +160,16 @@ def observe(
         **results.get("disks", {}),
     )
     return observed if light or observed.dc != name else _with_scheduled(runner, spec, observed)
+
+
+def settle(runner: Runner, seconds: float) -> None:
+    """Wait up to ``seconds`` while Pacemaker starts, stops or migrates a resource."""
+
+    def under_way() -> str:
+        return ", ".join(pacemaker.status(runner, timeout=_POLL_SECONDS)["transitions"])
+
+    with suppress(KvmhaError):  # the look that follows reports it
+        eventually(under_way, timeout=seconds)
 
 
 def _with_scheduled(runner: Runner, spec: ClusterSpec, dc: ObservedNode) -> ObservedNode:

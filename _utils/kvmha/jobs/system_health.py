@@ -17,6 +17,7 @@ _EARLIER = "kvmha_earlier"  # in the context: the look before that one
 _IS_UNJUDGED = "kvmha_unjudged"  # in the context: a validation may begin with the latest look
 _CUTS = "kvmha_power_cuts"  # in the context: those of each node at its first look, and all since
 _POLL = 10  # seconds after which Salt is asked who is still at work; the silent cost that much
+_SETTLE = 15  # seconds that nodes wait for Pacemaker: a new job costs them more than that wait
 
 
 def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -43,7 +44,7 @@ def check_gate(
         observe(master, cluster, pillar)
         problems += _write_test_files(master, cluster, pillar)
     if gate.is_thorough or not (writing and master.context.get(_IS_UNJUDGED)):
-        observe(master, cluster, pillar, thorough=gate.is_thorough)
+        observe(master, cluster, pillar, thorough=gate.is_thorough, settle=_SETTLE)
     master.context[_IS_UNJUDGED], snapshot = False, master.context[_LATEST]
     problems += gate.problems(cluster, snapshot)
     if writing:
@@ -136,16 +137,16 @@ def latest(master: Master, spec: dict[str, Any] | str | None) -> Snapshot:
 
 
 def observe(
-    master: Master, cluster: ClusterSpec, pillar: str, *, thorough: bool = False
+    master: Master, cluster: ClusterSpec, pillar: str, *, thorough: bool = False, settle: int = 0
 ) -> Snapshot:
     """Return what the nodes see; whoever is still at work on the answer is waited for."""
-    kwargs = {"spec": pillar, "thorough": thorough}
+    kwargs = {"spec": pillar, "thorough": thorough} | ({"settle": settle} if settle else {})
     returned = call_minions(
         master.cmd,
         cluster,
         "kvmha_observe.node",
         kwargs,
-        timeout=_POLL,
+        timeout=_POLL + settle,
         nodes=master.in_service(cluster),
     )
     snapshot = system_gather.snapshot(cluster, returned, master.world.now())
