@@ -78,6 +78,8 @@ def measure(results: Measured, runs: int, say: Say) -> None:
         lab.up(nodes=3, image="prepared", salt="3008", pillar=PILLAR, bmc=True)
         _enlarge(lab, (runs + 1) * 2 * VMS * IMAGE_MIB)  # OCFS2 frees space late
         story = Story(lab)
+        with edited(story) as pillar:
+            del pillar["validate"]  # failovers follow
         story.deploy()
         for run in range(runs):
             _look(story, results, say)

@@ -1,4 +1,4 @@
-"""The gates of an orchestration, and the validation of a cluster, by what all nodes see."""
+"""Health checks of a deployment, and the snapshots that they use."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _LATEST = "kvmha_snapshot"  # in the context: what the nodes saw last
 _EARLIER = "kvmha_earlier"  # in the context: the look before that one
 _IS_UNJUDGED = "kvmha_unjudged"  # in the context: a validation may begin with the latest look
 _CUTS = "kvmha_power_cuts"  # in the context: those of each node at its first look, and all since
-_POLL = 10  # seconds after which Salt is asked who is still at work; the silent cost that much
+_POLL = 10  # seconds until Salt asks which minions still run the job
 _SETTLE = 15  # seconds that nodes wait for Pacemaker: a new job costs them more than that wait
 
 
@@ -32,9 +32,9 @@ def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) ->
 def check_gate(
     master: Master, name: str, spec: dict[str, Any] | str | None = None, *, writing: bool = False
 ) -> dict[str, Any]:
-    """Look at all nodes; return ``problems``, lines that say what keeps the gate ``name`` closed.
+    """Observe all nodes; return the ``problems`` that keep the gate ``name`` closed.
 
-    ``is_final`` beside them tells whether it stays closed until somebody acts. With ``writing``
+    ``is_final`` is True if the gate stays closed until somebody intervenes. With ``writing``
     each guest with a serial heartbeat must write between two looks, and for a thorough gate each
     node writes a small file on every filesystem, which all then read. Changes nothing else.
     """
@@ -54,7 +54,7 @@ def check_gate(
 
 
 def validate(master: Master, spec: dict[str, Any] | str | None = None) -> list[str]:
-    """Return what a validated cluster should not have; writes test files to see that."""
+    """Return the problems that a validation finds. Writes test files."""
     return list(check_gate(master, "validated", spec, writing=True)["problems"])
 
 
@@ -77,7 +77,7 @@ def _write_test_files(master: Master, cluster: ClusterSpec, pillar: str) -> list
 
 
 def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
-    """Return where each VM runs, as a sentence; as ``validate`` saw it when that came before."""
+    """Return a sentence on where each VM runs, from the latest snapshot."""
     now = latest(master, spec)
     return "; ".join(guests.summary(master.cluster(spec)[1], earlier(master, now), now))
 
@@ -108,9 +108,9 @@ def power_cuts(master: Master) -> list[str]:
 
 
 def remember(master: Master, snapshot: Snapshot) -> None:
-    """Keep the power cuts in ``snapshot``. Those at a node's first look are not of this run.
+    """Record the power cuts in ``snapshot``, except those in a node's first answer.
 
-    So no clocks are compared, and the reboot of a host loses none.
+    This needs no comparison of clocks, and survives the reboot of a host.
     """
     cuts = master.context.setdefault(_CUTS, {})
     for node in snapshot.nodes:
@@ -131,7 +131,7 @@ def earlier(master: Master, now: Snapshot) -> Snapshot:
 
 
 def latest(master: Master, spec: dict[str, Any] | str | None) -> Snapshot:
-    """Return what the nodes saw last in this run; have them look when that is nothing."""
+    """Return the latest snapshot of this run, or take the first."""
     pillar, cluster = master.cluster(spec)
     return master.context.get(_LATEST) or observe(master, cluster, pillar)
 
@@ -139,7 +139,7 @@ def latest(master: Master, spec: dict[str, Any] | str | None) -> Snapshot:
 def observe(
     master: Master, cluster: ClusterSpec, pillar: str, *, thorough: bool = False, settle: int = 0
 ) -> Snapshot:
-    """Return what the nodes see; whoever is still at work on the answer is waited for."""
+    """Return a new snapshot. A node that is still working on its answer is waited for."""
     kwargs = {"spec": pillar, "thorough": thorough} | ({"settle": settle} if settle else {})
     returned = call_minions(
         master.cmd,

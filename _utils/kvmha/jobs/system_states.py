@@ -31,10 +31,10 @@ def run_states(
 ) -> dict[str, Any]:
     """Run ``sls`` on ``minions``; return ``result``, ``changes`` and ``comment`` of all together.
 
-    As the state ``salt.state`` does, whose answers any minion can forge. ``pillar`` is merged with
-    the minions' own. Without ``minions`` it is the leader in the plan of this run, or the first
-    node. Only the steps that this plan found due run. Notes of ``plan`` tell what it did not have.
-    Nodes refuse another document than the master's, and disruptions beyond the plan.
+    Replaces the state ``salt.state``, whose answers any minion can forge. ``pillar`` is merged with
+    the minions' own. ``minions`` defaults to the leader. Only due steps run, and the notes of
+    ``plan`` list unplanned changes. Nodes refuse a pillar that differs from the master's, and any
+    disruption beyond the plan.
     """
     digest, cluster = master.cluster(None)
     leader, due = master.context.get(LEADER), master.context.get(DUE, {}).get(sls)

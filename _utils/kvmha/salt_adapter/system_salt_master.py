@@ -34,7 +34,7 @@ OUT = "kvmha_out"  # in the context: the nodes that this deployment leaves out, 
 class Master:
     """Salt's ``opts`` of the master, and its own ``pillar``, with the document of this run.
 
-    ``context`` is what lasts as long as the run, for its later steps: ``__context__`` of states.
+    ``context`` keeps data for the later steps of a run: it is the states' ``__context__``.
     ``simulation`` takes the place of the real nodes and clock.
     """
 
@@ -44,7 +44,7 @@ class Master:
     simulation: World | None = None
 
     def __post_init__(self) -> None:
-        """Raise KvmhaError on a node, which keeps no keys and asks nobody."""
+        """Raise KvmhaError unless this process runs on the master."""
         if self.opts.get("__role") != "master":
             raise KvmhaError("this runs only on the master", hint="salt-run kvmha.deploy")
         if document := self.pillar.get(DOCUMENT):
@@ -52,10 +52,9 @@ class Master:
 
     @classmethod
     def load(cls, opts: Mapping[str, Any], minion: str = "", *, is_given: bool = False) -> Master:
-        """Return the master with a pillar made anew, as ``salt.cmd with_pillar=True`` has it.
+        """Return the master with a freshly compiled pillar.
 
-        Its document is that of ``minion``, if there is one: see ``document_of_node``, which is not
-        asked where the document ``is_given``.
+        Unless the caller's document ``is_given``, ``document_of_node`` may replace the master's.
         """
         import salt.loader  # noqa: PLC0415 - the library loads without Salt
 
@@ -80,7 +79,7 @@ class Master:
         eventually(missing, timeout=timeout, interval=interval, clock=clock, pause=pause)
 
     def call(self, function: Callable[..., R], **kwargs: Any) -> R:
-        """Call ``function`` with this master, guarded as those of modules are: ``user_errors``."""
+        """Call ``function`` with this master, and the error handling of ``user_errors``."""
         salt = {"__opts__": self.opts, "__pillar__": self.pillar}
         changes = function.__name__.endswith("apply")
         return guard(functools.partial(function, self), salt, changes=changes)(**kwargs)
@@ -95,9 +94,9 @@ class Master:
         consent: Mapping[str, str] | None = None,
         **kwargs: Any,
     ) -> dict[str, Any]:
-        """Carry out what ``plan`` says by ``apply``; return what a state does: ``converge``.
+        """Run ``converge`` with ``plan`` and ``apply``, and return the state's result.
 
-        Both are given this master and ``kwargs``, ``apply`` also ``consent`` and the plan's digest.
+        Both get this master and ``kwargs``, ``apply`` also ``consent`` and the plan's digest.
         """
         return converge(
             name,
@@ -120,7 +119,7 @@ class Master:
         return own_document(self.pillar, spec)
 
     def document_of_run(self) -> dict[str, Any]:
-        """Return what an orchestration gets in its pillar to use the document of this one."""
+        """Return the pillar data that makes an orchestration use this run's document."""
         return {DOCUMENT: self.pillar[DOCUMENT]} if DOCUMENT in self.pillar else {}
 
     @property
@@ -142,10 +141,10 @@ class Master:
         return from_json(files.read(self.folder_of(cluster) / name))
 
     def cmd(self, minions: list[str], function: str, **options: Any) -> dict[str, dict[str, Any]]:
-        """Call a function on minions, as ``saltutil.cmd``; take signed answers alone.
+        """Call a function on minions like ``saltutil.cmd``, but accept only signed answers.
 
-        After ``timeout`` seconds Salt asks who is still at work, and waits ``gather_job_timeout``
-        for that (by default the master's setting), but at least ``patience`` seconds.
+        After ``timeout`` seconds, Salt asks which minions still run the job. It waits for their
+        replies for ``gather_job_timeout``, but at least ``patience`` seconds.
         """
         kwargs = options.pop("kwarg", {})
         if patience := options.pop("patience", 0):
@@ -169,14 +168,11 @@ class Master:
 
     @property
     def publish(self) -> Callable[..., Any]:
-        """What ``call_minions_fast`` takes to ask minions."""
+        """The function that ``call_minions_fast`` publishes jobs with."""
         return self.world.publish
 
     def progress(self, text: str, jid: str = "") -> None:
-        """Tell whoever watches, on standard error: that leaves standard output to the result.
-
-        With ``jid``, the job that this is part of, it is an event on the master, too.
-        """
+        """Print a progress line to standard error. With a job's ``jid``, also fire an event."""
         began = self.context.setdefault(_BEGAN, self.world.clock())
         if not self.opts.get("quiet"):
             progress.say(text, self.world.clock() - began)

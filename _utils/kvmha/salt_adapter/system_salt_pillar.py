@@ -1,7 +1,7 @@
-"""The document of a cluster on a master whose own pillar has none: from the pillar of a node.
+"""Reading a cluster's document from a node's pillar, if the master's own pillar has none.
 
-Forms of SUSE Multi-Linux Manager reach the nodes alone. What is compiled here is what the master
-gives the node at its next highstate; the node is not asked.
+Forms of SUSE Multi-Linux Manager reach only the nodes. The master compiles the node's pillar as it
+would for a highstate, without contacting the node.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.values import is_file_name
 from kvmha.salt_adapter import system_members as members
 
-# By this key an orchestration brings the document: ``kvmha`` would be merged with the master's own.
+# An orchestration gets the document in this key: Salt would merge ``kvmha`` with the master's own.
 DOCUMENT = "kvmha_document"
 _Compile = Callable[[str], Mapping[str, Any]]
 
