@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import itertools
 
-from kvmha.drills.record import Absence, Breach, Cut, Outcome, Record, StepRecord
-from kvmha.health.snapshot import Link, ObservedNode, Partition, Snapshot
+from kvmha.corosync.quorum import Cut, Outcome, Partition
+from kvmha.drills.record import Absence, Breach, Record, StepRecord
+from kvmha.health.snapshot import Link, ObservedNode, Snapshot
 from kvmha.health.timeline import BOTH, Sample
 
 EPOCH = 1_795_800_000.0

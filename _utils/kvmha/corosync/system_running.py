@@ -15,7 +15,7 @@ from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_node_key as node_key
-from kvmha.drills.quorum import rules_of
+from kvmha.corosync.quorum import rules_of
 from kvmha.spec.cluster import ClusterSpec
 
 # What the map of corosync 2 and 3 spells as the file does.

@@ -13,9 +13,9 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.corosync import cost as corosync_cost
 from kvmha.corosync import diff as corosync_diff
+from kvmha.corosync import quorum
 from kvmha.corosync.format_cmap import KEYS
 from kvmha.corosync.format_conf import FILE, Section
-from kvmha.drills import quorum
 from kvmha.fencing import desired_sbd as sbd
 from kvmha.pacemaker.cib import watchdog_wait
 from kvmha.spec.cluster import ClusterSpec

@@ -7,9 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills import quorum
-from kvmha.drills.quorum import Before, Graph, Rules
-from kvmha.drills.record import Cut, Outcome
+from kvmha.corosync import quorum
+from kvmha.corosync.quorum import Before, Cut, Graph, Outcome, Rules
 from kvmha.drills.schema import ARRAY_HANG, Step, selector
 from kvmha.health.snapshot import Snapshot
 from kvmha.spec.cluster import ClusterSpec

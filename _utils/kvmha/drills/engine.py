@@ -11,7 +11,9 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills import actions, expectations, invariants, quorum, timing
+from kvmha.corosync import quorum
+from kvmha.corosync.quorum import Outcome
+from kvmha.drills import actions, expectations, invariants, timing
 from kvmha.drills.actions import Action, Standing
 from kvmha.drills.backend import Backend, NoAnswer
 from kvmha.drills.expectations import Expectations, Setting
@@ -20,7 +22,6 @@ from kvmha.drills.record import (
     BROKEN,
     NOT_PREDICTED,
     Absence,
-    Outcome,
     Record,
     StepRecord,
 )

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from kvmha.drills import guests, invariants, quorum, timing
+from kvmha.corosync import quorum
+from kvmha.corosync.quorum import Outcome
+from kvmha.drills import guests, invariants, timing
 from kvmha.drills.actions import STORAGE_LOSS, Action
 from kvmha.drills.faults.kinds import block_disks
 from kvmha.drills.outcome import (
@@ -19,7 +21,7 @@ from kvmha.drills.outcome import (
     storage_problems,
     unclean,
 )
-from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED, Outcome
+from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED
 from kvmha.drills.schema import ARRAY_HANG, Drill, Step
 from kvmha.health.snapshot import EVERYTHING, Snapshot
 from kvmha.health.timeline import BOTH

@@ -12,8 +12,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import combinations
 
+from kvmha.corosync.quorum import Rules, rules_of
 from kvmha.drills import guests
-from kvmha.drills.quorum import Rules, rules_of
 from kvmha.drills.record import Breach
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.pacemaker.resources import migration_time

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills import guests
-from kvmha.drills.record import Outcome
-from kvmha.health.snapshot import Partition, Snapshot
+from kvmha.health.snapshot import Snapshot
 
 
 def matching(

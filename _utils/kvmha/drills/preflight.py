@@ -6,11 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills import actions, expectations, quorum, scenarios
+from kvmha.corosync import quorum
+from kvmha.corosync.quorum import Outcome
+from kvmha.drills import actions, expectations, scenarios
 from kvmha.drills.actions import Action, Standing
 from kvmha.drills.expectations import Setting
 from kvmha.drills.outcome import outcome_text, partitions_text
-from kvmha.drills.record import Outcome
 from kvmha.drills.schema import ARRAY_HANG, Step
 from kvmha.health.snapshot import Snapshot
 

@@ -12,8 +12,8 @@ from typing import Any
 
 from kvmha.core.values import duration
 from kvmha.corosync import desired as corosync_desired
+from kvmha.corosync.quorum import rules_of
 from kvmha.drills import readiness_cib
-from kvmha.drills.quorum import rules_of
 from kvmha.fencing.desired_sbd import header
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec

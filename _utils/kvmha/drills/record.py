@@ -5,22 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from kvmha.health.snapshot import Partition, Snapshot
+from kvmha.corosync.quorum import Cut, Outcome
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.timeline import Sample
 
 # Verdicts of a step.
 AS_PREDICTED, NOT_PREDICTED, BROKEN = "as predicted", "not predicted", "broken"
 WRONG = frozenset({NOT_PREDICTED, BROKEN})
-
-Cut = tuple[str, str]  # two nodes between which no packet passes
-
-
-@dataclass(frozen=True)
-class Outcome:
-    """One way in which a cluster may stand: its partitions, and nodes that are to be fenced."""
-
-    partitions: tuple[Partition, ...]
-    fenced: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -7,8 +7,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
+from kvmha.corosync.quorum import Partition
 from kvmha.fencing.schema import LOST
-from kvmha.health.snapshot import ObservedNode, Partition, slots_of
+from kvmha.health.snapshot import ObservedNode, slots_of
 from kvmha.pacemaker.cib.marks import REASONS
 from kvmha.spec.cluster import ClusterSpec
 

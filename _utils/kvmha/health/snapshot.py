@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from kvmha.corosync.quorum import Partition
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
@@ -153,15 +154,6 @@ def slots_of(disk: str) -> str:
 def storage_at(mount: str) -> str:
     """Return the key of ``errors`` for the filesystem at ``mount``."""
     return f"storage at {mount}"
-
-
-@dataclass(frozen=True)
-class Partition:
-    """Nodes that agree on being each other's only members; ``dc`` is empty without one."""
-
-    members: tuple[str, ...]
-    quorate: bool
-    dc: str = ""
 
 
 @dataclass(frozen=True)

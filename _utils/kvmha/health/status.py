@@ -7,10 +7,11 @@ from dataclasses import dataclass, field, replace
 
 from kvmha.core.errors import Problem, texts
 from kvmha.core.values import timestamp
+from kvmha.corosync.quorum import Partition
 from kvmha.health import failover_result, fencing_history, guests, problems
 from kvmha.health.fencing_history import NodeFencing
 from kvmha.health.problems_vms import unlisted
-from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.pacemaker.domains import AGENTS
 from kvmha.pacemaker.overlay import flatten
 from kvmha.spec.cluster import ClusterSpec

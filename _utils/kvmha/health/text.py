@@ -9,9 +9,10 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.printable import short
 from kvmha.core.values import age, utc
+from kvmha.corosync.quorum import Partition
 from kvmha.health.fencing_history import NodeFencing
 from kvmha.health.problems_vms import is_hidden
-from kvmha.health.snapshot import ObservedNode, Partition
+from kvmha.health.snapshot import ObservedNode
 from kvmha.health.status import LinkState, Place, Status
 
 WIDTH = 96  # salt-run indents by four

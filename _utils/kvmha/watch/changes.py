@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
+from kvmha.corosync.quorum import Partition
 from kvmha.health import guests
-from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.timeline import BOTH, Event, Sample, events
 from kvmha.spec.cluster import ClusterSpec
 

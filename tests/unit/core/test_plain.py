@@ -5,8 +5,9 @@ from __future__ import annotations
 import json
 
 from kvmha.core import serialize
-from kvmha.drills.record import Breach, Outcome, Record, StepRecord
-from kvmha.health.snapshot import Link, ObservedNode, Partition, Snapshot
+from kvmha.corosync.quorum import Outcome, Partition
+from kvmha.drills.record import Breach, Record, StepRecord
+from kvmha.health.snapshot import Link, ObservedNode, Snapshot
 from kvmha.health.timeline import Sample
 
 SEEN = ObservedNode(

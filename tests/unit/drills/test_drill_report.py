@@ -16,11 +16,12 @@ from lxml import etree
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
+from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills import report
-from kvmha.drills.record import Breach, Outcome, Record, StepRecord
+from kvmha.drills.record import Breach, Record, StepRecord
 from kvmha.drills.report import facts, geometry, junit, lanes, page, palette, shapes
 from kvmha.drills.report import text as words
-from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.timeline import Sample
 from tests.conftest import ROOT
 from tests.drill_records import H1, H2, H3, RECORDS, THREE, VIP, look

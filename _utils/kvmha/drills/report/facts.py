@@ -6,9 +6,10 @@ import ipaddress
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from kvmha.drills.record import WRONG, Absence, Outcome, Record, StepRecord
+from kvmha.corosync.quorum import Outcome, Partition
+from kvmha.drills.record import WRONG, Absence, Record, StepRecord
 from kvmha.health import timeline
-from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 
 _OFF = "shut off"  # libvirt's word
 _LATE = 5.0  # seconds by which an answer may be late

@@ -12,7 +12,8 @@ from typing import Any
 
 import drawsvg as draw
 
-from kvmha.drills.record import Cut, Record
+from kvmha.corosync.quorum import Cut
+from kvmha.drills.record import Record
 from kvmha.drills.report import facts, palette
 from kvmha.drills.report.shapes import Element, Nested, picture, shortened, text
 from kvmha.health import timeline

@@ -9,7 +9,8 @@ import jinja2
 from markupsafe import Markup
 
 from kvmha.core.values import utc
-from kvmha.drills.record import Outcome, Record
+from kvmha.corosync.quorum import Outcome
+from kvmha.drills.record import Record
 from kvmha.drills.report import bars, facts, key, lanes, style, template, topology
 from kvmha.drills.report.shapes import Element, svg
 from kvmha.drills.report.topology import Scene

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 import drawsvg as draw
 
-from kvmha.drills.record import Cut, Outcome
+from kvmha.corosync.quorum import Cut, Outcome, Partition
 from kvmha.drills.report import facts, palette
 from kvmha.drills.report.geometry import CARD, WIDTH, Box, Point, bend, half, ring
 from kvmha.drills.report.shapes import (
@@ -22,7 +22,7 @@ from kvmha.drills.report.shapes import (
     shortened,
     text,
 )
-from kvmha.health.snapshot import ObservedNode, Partition, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 
 _MOST = 8  # lines of a card; what is more is in the table
 _HEAD = 42.0

@@ -10,11 +10,27 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import combinations, product
 
-from kvmha.drills.record import Cut, Outcome
-from kvmha.health.snapshot import Partition
 from kvmha.spec.cluster import ClusterSpec
 
 Members = frozenset[str]
+Cut = tuple[str, str]  # two nodes between which no packet passes
+
+
+@dataclass(frozen=True)
+class Partition:
+    """Nodes that agree on being each other's only members; ``dc`` is empty without one."""
+
+    members: tuple[str, ...]
+    quorate: bool
+    dc: str = ""
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """One way in which a cluster may stand: its partitions, and nodes that are to be fenced."""
+
+    partitions: tuple[Partition, ...]
+    fenced: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -9,10 +9,9 @@ import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from kvmha.drills import quorum
+from kvmha.corosync import quorum
+from kvmha.corosync.quorum import Before, Graph, Partition, Rules, predict
 from kvmha.drills.outcome import outcome_text
-from kvmha.drills.quorum import Before, Graph, Rules, predict
-from kvmha.health.snapshot import Partition
 from kvmha.pillar import load
 from tests.conftest import ROOT
 
