@@ -84,11 +84,16 @@ class Before:
     expected: Mapping[str, int] = field(default_factory=dict)
 
 
+def votes_of(spec: ClusterSpec) -> list[int]:
+    """Return the votes of each node, in the order of ``nodes``."""
+    configured = {extra.name: extra.quorum_votes for extra in spec.corosync.nodelist}
+    return [_value_or(configured.get(node.name), 1) for node in spec.nodes]
+
+
 def rules_of(spec: ClusterSpec, *, fencing: bool = True) -> Rules:
     """Return the rules of ``spec``; without ``fencing`` as if nobody were ever fenced."""
     quorum = spec.corosync.quorum
-    configured = {extra.name: extra.quorum_votes for extra in spec.corosync.nodelist}
-    votes = {node.name: _value_or(configured.get(node.name), 1) for node in spec.nodes}
+    votes = dict(zip((node.name for node in spec.nodes), votes_of(spec), strict=True))
     device = quorum.device
     algorithm = (device.net.algorithm or "ffsplit") if device.model else ""
     least = sum(votes.values()) - 1 if algorithm == "lms" else 1

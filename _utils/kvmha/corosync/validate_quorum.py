@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.corosync.keys import repeats, unwritable
+from kvmha.corosync.quorum import votes_of
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import repeated
 from kvmha.spec.rules import rule
@@ -23,7 +24,7 @@ _MULTICAST = ("bindnetaddr", "broadcast", "mcastaddr", "ttl")
 def two_node_has_two_votes(spec: ClusterSpec) -> Iterator[Problem]:
     """Require two votes and no qdevice for ``two_node`` (votequorum(5))."""
     quorum = spec.corosync.quorum
-    votes = sum(_votes(spec))
+    votes = sum(votes_of(spec))
     if quorum.two_node and (quorum.device.model or votes != 2):
         device = " and a qdevice" if quorum.device.model else ""
         message = f"two_node requires two votes and no qdevice, found {votes}{device}"
@@ -47,7 +48,7 @@ def last_man_standing_waits_for_all(spec: ClusterSpec) -> Iterator[Problem]:
 @rule(*_LMS, *_VOTES)
 def last_man_standing_wants_equals(spec: ClusterSpec) -> Iterator[Problem]:
     """Require one vote per node with ``last_man_standing`` (votequorum(5))."""
-    if spec.corosync.quorum.last_man_standing and set(_votes(spec)) - {1}:
+    if spec.corosync.quorum.last_man_standing and set(votes_of(spec)) - {1}:
         message = "requires exactly one vote per node"
         hint = "remove quorum_votes from corosync.nodelist"
         yield Problem("corosync.quorum.last_man_standing", message, hint, "LMS_UNEVEN")
@@ -107,7 +108,7 @@ def qdevice_votes_suit_its_algorithm(spec: ClusterSpec) -> Iterator[Problem]:
     if device.model != "net":
         return
     algorithm = device.net.algorithm or "ffsplit"
-    if algorithm == "ffsplit" and (device.votes != 1 or set(_votes(spec)) - {1}):
+    if algorithm == "ffsplit" and (device.votes != 1 or set(votes_of(spec)) - {1}):
         message = "ffsplit requires one vote for the qdevice and for every node"
         yield Problem(f"{_DEVICE}.votes", message, "set it to 1", "QDEVICE_VOTES")
     if algorithm == "lms" and device.votes is not None:
@@ -138,7 +139,7 @@ def tie_breakers_are_nodes(spec: ClusterSpec) -> Iterator[Problem]:
 def expected_votes_are_all(spec: ClusterSpec) -> Iterator[Problem]:
     """Refuse ``expected_votes`` below the actual total: two partitions could both have quorum."""
     quorum = spec.corosync.quorum
-    votes = sum(_votes(spec)) + (quorum.device.votes or 0 if quorum.device.model else 0)
+    votes = sum(votes_of(spec)) + (quorum.device.votes or 0 if quorum.device.model else 0)
     if quorum.expected_votes is not None and quorum.expected_votes < votes:
         message = f"{quorum.expected_votes} is less than the cluster's {votes} votes"
         hint = "remove the key: corosync counts the votes in the nodelist"
@@ -233,9 +234,3 @@ def corosync_conf_can_say_it(spec: ClusterSpec) -> Iterator[Problem]:
 def free_keys_have_no_word(spec: ClusterSpec) -> Iterator[Problem]:
     """Refuse options in ``more`` that have their own key: they would bypass rules and defaults."""
     yield from repeats(spec.corosync)
-
-
-def _votes(spec: ClusterSpec) -> list[int]:
-    votes_by_name = {extra.name: extra.quorum_votes for extra in spec.corosync.nodelist}
-    votes = (votes_by_name.get(node.name) for node in spec.nodes)
-    return [1 if count is None else count for count in votes]

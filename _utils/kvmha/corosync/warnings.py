@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
+from kvmha.corosync.quorum import votes_of
 from kvmha.spec.cluster import ClusterSpec
 
 
@@ -14,10 +15,8 @@ def fencing_loop(spec: ClusterSpec) -> Iterator[Problem]:
     Source: votequorum(5). A qdevice or ``auto_tie_breaker`` replaces ``two_node``.
     """
     quorum = spec.corosync.quorum
-    votes = {node.name: node.quorum_votes for node in spec.corosync.nodelist}
-    is_pair = [votes.get(node.name) in (None, 1) for node in spec.nodes] == [True, True]
     is_replaced = quorum.two_node is False or quorum.device.model or quorum.auto_tie_breaker
-    if is_pair and not is_replaced and quorum.wait_for_all is False:
+    if votes_of(spec) == [1, 1] and not is_replaced and quorum.wait_for_all is False:
         message = (
             "allows a fencing loop: while the network is down, a node that boots fences the "
             "other, which then boots and does the same"
