@@ -296,13 +296,11 @@ def _nodelist(builder: _Builder, nodes: Sequence[Node]) -> None:
             part.drop(section)
     for node in nodes:
         desired = _node(node)
-        mate = corosync_conf.same_node(left, desired)
-        if mate:
-            left = [other for other in left if other is not mate]
-            section = _updated(mate, desired)
-        else:
-            section = desired
-        builder.own(section, "name", "nodeid", *_RINGS)
+        section = corosync_conf.same_node(left, desired) or Section("node")
+        left = [other for other in left if other is not section]
+        for key in (*_RINGS, "name", "nodeid"):
+            section.set(key, desired.get(key))
+            builder.own(section, key)
         nodelist.items.append(section)
 
 
@@ -323,10 +321,4 @@ def _node(node: Node) -> Section:
         section.set(key, address)
     section.set("name", node.name)
     section.set("nodeid", str(node.id))
-    return section
-
-
-def _updated(section: Section, desired: Section) -> Section:
-    for key in (*_RINGS, "name", "nodeid"):
-        section.set(key, desired.get(key))
     return section

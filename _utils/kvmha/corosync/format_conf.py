@@ -66,15 +66,7 @@ class Section:
 
         A value that means the same already is left as it is written.
         """
-        entries = [item for item in self.items if isinstance(item, Entry) and item.key == key]
-        for extra in entries if value is None else entries[:-1]:
-            self.drop(extra)
-        if value is None:
-            return
-        if not entries:
-            self.items.append(Entry(key, value))
-        elif canonical(entries[-1].value) != canonical(value):
-            entries[-1].value = value
+        put(self, key, value, ())
 
     def drop(self, item: Entry | Section) -> None:
         """Take out ``item`` itself, not one that equals it."""
