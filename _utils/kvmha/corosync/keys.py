@@ -16,7 +16,7 @@ from typing import Any
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
-from kvmha.corosync.schema import Corosync, CorosyncPart
+from kvmha.corosync.schema import CorosyncPart
 from kvmha.schema import kinds
 from kvmha.schema.fields import Meta, class_of
 
@@ -131,17 +131,8 @@ def pillar_value(option: Option, text: str) -> Any:
         return None
 
 
-def unwritable(corosync: CorosyncPart) -> Iterator[Problem]:
-    """Yield what ``corosync`` says and corosync.conf has no way to hold."""
-    yield from _unwritable(corosync, "corosync")
-
-
-def repeats(corosync: Corosync) -> Iterator[Problem]:
-    """Yield the keys of free mappings that have a word of their own."""
-    yield from _repeats(corosync, "corosync")
-
-
-def _unwritable(scope: Any, place: str) -> Iterator[Problem]:
+def unwritable(scope: Any, place: str = "corosync") -> Iterator[Problem]:
+    """Yield what ``scope``, at ``place`` of the pillar, says and corosync.conf cannot hold."""
     cls: type = type(scope)
     for option in options(cls):
         value, where = option.value(scope), ".".join((place, *option.place))
@@ -152,7 +143,7 @@ def _unwritable(scope: Any, place: str) -> Iterator[Problem]:
                     yield Problem(f"{where}.{key}", *reason)
         elif option.meta.of:
             for index, item in enumerate(value):
-                yield from _unwritable(item, f"{where}[{index}]")
+                yield from unwritable(item, f"{where}[{index}]")
         elif value is not None and (reason := _bad_value(written(option, value))):
             yield Problem(where, *reason)
         elif option.path in _SECONDS and value and value > 0 and value % 1000:
@@ -180,14 +171,15 @@ def _bad_value(text: str) -> tuple[str, str, str] | None:
     return None
 
 
-def _repeats(scope: Any, place: str) -> Iterator[Problem]:
+def repeats(scope: Any, place: str = "corosync") -> Iterator[Problem]:
+    """Yield the keys of free mappings in ``scope`` that have a word of their own."""
     cls: type = type(scope)
     known = {option.path: option for option in options(cls) if not option.free}
     for option in options(cls):
         where = ".".join((place, *option.place))
         if option.meta.many:
             for index, item in enumerate(option.value(scope)):
-                yield from _repeats(item, f"{where}[{index}]")
+                yield from repeats(item, f"{where}[{index}]")
         for key in option.value(scope) if option.free else ():
             if other := known.get(f"{option.prefix}{key}"):
                 hint = f"move it to {'.'.join((place, *other.place))}"

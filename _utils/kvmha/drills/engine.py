@@ -343,7 +343,7 @@ class Run:
             return ()
         names = (*self.setting.terms.vms, *self.setting.terms.addresses)
         worst = timing.worst_of(self.setting.spec, self.setting.drill)
-        return timing.absences(self.record.watched, worst, names)
+        return tuple(timing.absences(self.record.watched, worst, names))
 
     def _has_surprises(self) -> bool:
         return any(step.verdict == NOT_PREDICTED for step in self.record.steps)

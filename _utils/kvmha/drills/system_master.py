@@ -125,9 +125,6 @@ def _run(
             publish, cluster, function, kwargs, silent=seconds, clock=time.monotonic
         )
 
-    def keep(latest: Record) -> None:
-        drill_records.write(folder, latest)
-
     effects = OverSalt(
         drill=record.id,
         names=[node.name for node in cluster.nodes],
@@ -138,7 +135,7 @@ def _run(
         clock=time.monotonic,
         pause=pause,
         say=master.progress,
-        keep=keep,
+        keep=functools.partial(drill_records.write, folder),
         pillar=pillar,
     )
     with signals.once(effects.say):

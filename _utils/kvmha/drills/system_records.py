@@ -16,11 +16,10 @@ def folder_of(cachedir: str) -> Path:
     return Path(cachedir) / "kvmha" / "drills"
 
 
-def write(folder: Path, record: Record) -> Path:
+def write(folder: Path, record: Record) -> None:
     """Write ``record`` durably, for root alone, in place of what was known before."""
     path = folder / f"{record.id}.json"
     files.write(path, json.dumps(to_dict(record), indent=1) + "\n", mode=0o600)
-    return path
 
 
 def known(folder: Path) -> list[str]:

@@ -130,14 +130,8 @@ def worst_of(spec: ClusterSpec, drill: Drill) -> dict[str, dict[str, float]]:
 
 def absences(
     samples: Sequence[Sample], worst: Mapping[str, Mapping[str, float]], names: Collection[str]
-) -> tuple[Absence, ...]:
-    """Return the longest absence of each of ``names`` that was ever somewhere."""
-    return tuple(_absences(samples, worst, names))
-
-
-def _absences(
-    samples: Sequence[Sample], worst: Mapping[str, Mapping[str, float]], names: Collection[str]
 ) -> Iterator[Absence]:
+    """Yield the longest absence of each of ``names`` that was ever somewhere."""
     for name in names:
         first = next((sample.time for sample in samples if name in sample.where), None)
         if first is None:

@@ -10,14 +10,9 @@ from kvmha.core.settings_file import text_of
 _OCTAL = re.compile(r"\\([0-7]{3})")
 
 
-def entry(text: str, mount: str) -> str | None:
-    """Return the line that mounts something at ``mount``, None when there is none."""
-    return next((line for line in text.splitlines() if _mount(line) == mount), None)
-
-
 def diff(text: str, mount: str, desired: str | None) -> tuple[Change, ...]:
     """Return what makes ``desired`` the line for ``mount``; None: no such line."""
-    old = entry(text, mount)
+    old = next((line for line in text.splitlines() if _mount(line) == mount), None)
     if (old.split() if old else None) == (desired.split() if desired else None):
         return ()
     return (Change.between(f"fstab:{mount}", old, desired),)

@@ -30,7 +30,7 @@ def plan(runner: Runner, spec: ClusterSpec, file: str = desired_firewall.FILE) -
     if result.returncode == _USAGE:
         raise KvmhaError(
             "firewalld on this host is older than 0.9 and does not support policies; "
-            f"{_by_hand(spec)}",
+            f"the nodes need {', '.join(desired_firewall.ports(spec))}",
             hint="open these ports in the zone of the nodes' addresses, then set firewalld: false",
         )
     rules = result.stdout.splitlines() if result.returncode == 0 else []
@@ -41,7 +41,3 @@ def apply(runner: Runner, spec: ClusterSpec, file: str = desired_firewall.FILE) 
     """Write the policy and have firewalld read it; connections that stand are kept."""
     files.write(file, desired_firewall.policy(spec))
     runner.run([str(PROGRAM), "--reload"], timeout=120, hint="see: journalctl -b -u firewalld")
-
-
-def _by_hand(spec: ClusterSpec) -> str:
-    return f"the nodes need {', '.join(desired_firewall.ports(spec))}"

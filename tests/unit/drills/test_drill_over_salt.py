@@ -133,8 +133,8 @@ def test_faults_in_force_are_told_with_their_node():
 
 def test_record_is_one_private_file_that_reads_back(tmp_path):
     record = Record("a-1", "a", "x", "alpha", "2026-01-01T00:00:00Z", 0.0, "interrupted", False)
-    path = drill_records.write(drill_records.folder_of(str(tmp_path)), record)
-    assert path == tmp_path / "kvmha" / "drills" / "a-1.json"
+    drill_records.write(drill_records.folder_of(str(tmp_path)), record)
+    path = tmp_path / "kvmha" / "drills" / "a-1.json"
     assert path.stat().st_mode & 0o777 == 0o600
     assert from_dict(Record, json.loads(path.read_text())) == record
 

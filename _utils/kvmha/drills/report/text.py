@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.drills.record import WRONG, Absence, Record, StepRecord
+from kvmha.drills.record import WRONG, Record, StepRecord
 from kvmha.drills.report import facts
 from kvmha.health.snapshot import Snapshot
 
@@ -13,7 +13,8 @@ def of_record(record: Record) -> str:
     for number, step in enumerate(record.steps, 1):
         lines += _step(number, step, facts.before(record, number - 1))
     lines += [
-        f"  downtime of {absence.name}: {facts.away(absence)}{_over(absence)}"
+        f"  downtime of {absence.name}: {facts.away(absence)}"
+        + ("  OVER" if facts.is_over(absence) else "")
         for absence in record.absences
     ]
     lines += [
@@ -49,7 +50,3 @@ def _predicted(step: StepRecord, last: StepRecord | None) -> list[str]:
     others = len(step.predicted) - 1
     also = f", one of {others + 1} allowed outcomes" if others else ""
     return [f"{facts.outcome_text(came[0])} (matched{also})"]
-
-
-def _over(absence: Absence) -> str:
-    return "  OVER" * facts.is_over(absence)

@@ -114,17 +114,17 @@ def plan_online(spec: HasStorage, observed: ObservedKernel) -> Plan:
     if not observed.active:
         changes.append(Change(Action.RUN, f"service:{SERVICE}.start", "inactive", "start"))
         return Plan(tuple(changes), fingerprint(observed))
-    if _members(observed.nodes) != _members(cluster(spec).nodes):
+    if observed.nodes != cluster(spec).nodes:
         old = ", ".join(observed.nodes) or None
         new = ", ".join(node.name for node in spec.nodes)
         changes.append(Change(Action.RUN, f"o2cb:{spec.cluster.name}.register", old, new))
     differ = {
-        key: value for key, value in timeouts(spec).items() if _current(observed, key) != value
+        key: value for key, value in timeouts(spec).items() if observed.settings.get(key) != value
     }
     if observed.regions:
         return Plan(tuple(changes), fingerprint(observed), tuple(_timeout_notes(observed, differ)))
     changes += [
-        Change(Action.UPDATE, f"o2cb:{spec.cluster.name}:{key}", _current(observed, key), value)
+        Change(Action.UPDATE, f"o2cb:{spec.cluster.name}:{key}", observed.settings.get(key), value)
         for key, value in differ.items()
     ]
     return Plan(tuple(changes), fingerprint(observed))
@@ -173,17 +173,9 @@ def _refuse_other(spec: HasStorage, observed: ObservedKernel) -> None:
         )
 
 
-def _members(nodes: Mapping[str, Mapping[str, str]]) -> dict[str, dict[str, str]]:
-    return {name: dict(values) for name, values in nodes.items()}
-
-
-def _current(observed: ObservedKernel, key: str) -> str | None:
-    return observed.settings.get(key)
-
-
 def _timeout_notes(observed: ObservedKernel, differ: Mapping[str, str]) -> list[str]:
     return [
-        f"{key} is still {_current(observed, key)}: to set {value}, unmount OCFS2 on every node "
+        f"{key} is still {observed.settings.get(key)}: to set {value}, unmount OCFS2 on every node "
         "and try again"
         for key, value in differ.items()
     ]
