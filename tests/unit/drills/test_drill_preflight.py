@@ -195,7 +195,7 @@ def test_shipped_scenarios_use_every_fault():
 def test_faults_of_the_vocabulary_are_those_that_nodes_can_make():
     assert set(FAULTS) - {"migrate", "array_hang"} == set(faults.FAULTS), "the master makes those"
     for name, fault in faults.FAULTS.items():
-        assert set(NEEDED.get(name, ())) == set(fault.needed)
+        assert set(NEEDED.get(name, ())) <= set(fault.arguments)
 
 
 def test_shipped_faults_are_told_what_they_take(example):

@@ -13,6 +13,7 @@ from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.values import milliseconds, nearest, size_bytes
+from kvmha.drills.schema import NEEDED
 from kvmha.spec import devices
 from kvmha.spec.cluster import ClusterSpec
 
@@ -39,12 +40,11 @@ RESTARTABLE = (
 
 @dataclass(frozen=True)
 class Fault:
-    """One fault: its arguments with their kinds, those it cannot do without, what it is."""
+    """One fault: what it is, what heals it, and its arguments with their kinds."""
 
     about: str
     heals: str
     arguments: Mapping[str, str]
-    needed: tuple[str, ...] = ()
 
 
 _RULES = "removing the drill's packet filter rules"
@@ -54,12 +54,9 @@ FAULTS: Mapping[str, Fault] = {
         "drop all packets to and from the link addresses of `peers`, optionally only on `links`",
         _RULES,
         {"peers": "nodes", "links": "links"},
-        ("peers",),
     ),
     "isolate": Fault("cut off every other node, on all links", _RULES, {}),
-    "link_down": Fault(
-        "cut off every other node on `links`", _RULES, {"links": "links"}, ("links",)
-    ),
+    "link_down": Fault("cut off every other node on `links`", _RULES, {"links": "links"}),
     "sbd_disk_loss": Fault(
         "fail I/O to the SBD `devices` (default: all)",
         "restoring the state of devices and maps",
@@ -79,14 +76,8 @@ FAULTS: Mapping[str, Fault] = {
         "fail I/O to the first LUN or volume group on which `vm` has a disk",
         "restoring the state of devices and maps",
         {"vm": "vm"},
-        ("vm",),
     ),
-    "kill": Fault(
-        "SIGKILL the processes of `daemon`",
-        _STARTED,
-        {"daemon": "daemon"},
-        ("daemon",),
-    ),
+    "kill": Fault("SIGKILL the processes of `daemon`", _STARTED, {"daemon": "daemon"}),
     "freeze": Fault(
         "stop every process except init for `seconds` (default: 30); the kernel keeps running",
         "resuming the processes",
@@ -107,7 +98,6 @@ FAULTS: Mapping[str, Fault] = {
         "stop the time service and shift the clock by `seconds`",
         "restoring the time from the monotonic clock, and starting the time service",
         {"seconds": "shift"},
-        ("seconds",),
     ),
     "restart": Fault(
         "restart the libvirt `unit` (default: the daemon that manages QEMU)",
@@ -115,10 +105,7 @@ FAULTS: Mapping[str, Fault] = {
         {"unit": "unit"},
     ),
     "kill_guest": Fault(
-        "SIGKILL the QEMU process of `vm`",
-        "Pacemaker, which restarts the VM",
-        {"vm": "vm"},
-        ("vm",),
+        "SIGKILL the QEMU process of `vm`", "Pacemaker, which restarts the VM", {"vm": "vm"}
     ),
 }
 
@@ -139,7 +126,7 @@ def read(spec: ClusterSpec, node: str, fault: str, arguments: Mapping[str, Any])
     for name in given.keys() - known.arguments.keys():
         takes = ", ".join(known.arguments) or "none"
         problems.append(_problem(name, "unknown argument", f"valid arguments: {takes}"))
-    for name in known.needed:
+    for name in NEEDED.get(fault, ()):
         if name not in given:
             problems.append(_problem(name, "is required", known.about))
     values: dict[str, Any] = {}
