@@ -7,7 +7,7 @@ off does not come back by itself, where it has no clock that wakes it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -133,9 +133,9 @@ def read(spec: ClusterSpec, node: str, fault: str, arguments: Mapping[str, Any])
     for name, kind in known.arguments.items():
         if name in given:
             try:
-                values[name] = _READERS[kind](given[name])
+                values[name] = _KINDS[kind].read(given[name])
             except (ValueError, TypeError) as error:
-                problems.append(_problem(name, str(error), f"for example {_EXAMPLES[kind]}"))
+                problems.append(_problem(name, str(error), f"for example {_KINDS[kind].example}"))
                 continue
             problems += _strangers(spec, node, name, kind, values[name])
     if problems:
@@ -158,9 +158,10 @@ def addresses(
 
 def _strangers(spec: ClusterSpec, node: str, name: str, kind: str, value: Any) -> Iterator[Problem]:
     """Yield what of ``value`` the cluster does not have, or ``node`` may not use."""
-    known = _known(spec, node, kind)
-    if known is None:
+    known_in = _KINDS[kind].known
+    if known_in is None:
         return
+    known = [item for item in known_in(spec) if kind != "nodes" or item != node]
     values = value if isinstance(value, tuple) else (value,)
     for item in values:
         if item == node and kind == "nodes":
@@ -169,21 +170,6 @@ def _strangers(spec: ClusterSpec, node: str, name: str, kind: str, value: Any) -
             listed = ", ".join(map(str, known)) or "none"
             hint = nearest(str(item), map(str, known)) or f"known: {listed}"
             yield _problem(name, f"{item!r} is not known", hint)
-
-
-def _known(spec: ClusterSpec, node: str, kind: str) -> list[Any] | None:
-    sbd = spec.fencing.sbd
-    readers: dict[str, Callable[[], list[Any]]] = {
-        "nodes": lambda: [peer.name for peer in spec.nodes if peer.name != node],
-        "links": lambda: list(range(max(len(peer.links) for peer in spec.nodes))),
-        "devices": lambda: list(sbd.devices) if sbd else [],
-        "daemon": lambda: list(DAEMONS),
-        "how": lambda: ["reboot", "panic"],
-        "unit": lambda: [f"{name}.service" for name in RESTARTABLE],
-        "filesystem": lambda: [filesystem.name for filesystem in spec.storage.filesystems],
-        "vm": lambda: [vm.name for vm in spec.vms],
-    }
-    return readers[kind]() if kind in readers else None
 
 
 def shared_disks(spec: ClusterSpec) -> list[str]:
@@ -235,26 +221,29 @@ def _unit(value: Any) -> str:
     return str(value) if "." in str(value) else f"{value}.service"
 
 
-_EXAMPLES: Mapping[str, str] = {
-    "nodes": "ha-host2,ha-host3",
-    "devices": "/dev/disk/by-id/scsi-sbd",
-    "links": "0 or [0, 1]",
-    "seconds": "30 or 2min",
-    "shift": "3600 or -90s",
-    "size": "64MiB",
-}
-_READERS: Mapping[str, Callable[[Any], Any]] = {
-    "nodes": _names,
-    "devices": _names,
-    "links": _numbers,
-    "seconds": _seconds,
-    "shift": _shift,
-    "size": _size,
-    "unit": _unit,
-    "daemon": str,
-    "filesystem": str,
-    "how": str,
-    "vm": str,
+@dataclass(frozen=True)
+class _Kind:
+    """A kind of argument: how it is read, and the only values that a cluster takes, if any."""
+
+    read: Callable[[Any], Any] = str
+    example: str = ""
+    known: Callable[[ClusterSpec], Iterable[Any]] | None = None
+
+
+_KINDS = {
+    "nodes": _Kind(_names, "ha-host2,ha-host3", lambda spec: (node.name for node in spec.nodes)),
+    "devices": _Kind(_names, "/dev/disk/by-id/scsi-sbd", lambda spec: spec.fencing.disks),
+    "links": _Kind(
+        _numbers, "0 or [0, 1]", lambda spec: range(max(len(node.links) for node in spec.nodes))
+    ),
+    "seconds": _Kind(_seconds, "30 or 2min"),
+    "shift": _Kind(_shift, "3600 or -90s"),
+    "size": _Kind(_size, "64MiB"),
+    "unit": _Kind(_unit, known=lambda _: map(_unit, RESTARTABLE)),
+    "daemon": _Kind(known=lambda _: DAEMONS),
+    "filesystem": _Kind(known=lambda spec: (item.name for item in spec.storage.filesystems)),
+    "how": _Kind(known=lambda _: ("reboot", "panic")),
+    "vm": _Kind(known=lambda spec: (vm.name for vm in spec.vms)),
 }
 
 
