@@ -23,10 +23,15 @@ def matching(
     return [
         outcome
         for outcome in outcomes
-        if _observed(snapshot) == _visible(outcome, snapshot)
+        if has_partitions(outcome, snapshot)
         and (down is None or set(outcome.fenced) == set(down))
         and not pending & set(outcome.fenced)
     ]
+
+
+def has_partitions(outcome: Outcome, snapshot: Snapshot) -> bool:
+    """Return True if the nodes that respond report the partitions of ``outcome``."""
+    return _observed(snapshot) == _visible(outcome, snapshot)
 
 
 def is_forming(outcomes: Collection[Outcome], snapshot: Snapshot) -> bool:

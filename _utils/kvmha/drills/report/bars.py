@@ -8,7 +8,7 @@ import drawsvg as draw
 
 from kvmha.drills.record import Absence, Record
 from kvmha.drills.report import facts
-from kvmha.drills.report.shapes import Element, Nested, picture, text
+from kvmha.drills.report.shapes import Element, Nested, percent, picture, text
 
 _ROW = 58.0
 
@@ -34,7 +34,7 @@ def _bar(absence: Absence, longest: float, y: float) -> Iterator[Element]:
     bar = draw.Rectangle(
         0,
         y + 17,
-        _share(absence.seconds, longest),
+        percent(absence.seconds, longest),
         16,
         class_="over" if facts.is_over(absence) else "was",
     )
@@ -42,17 +42,13 @@ def _bar(absence: Absence, longest: float, y: float) -> Iterator[Element]:
     yield bar
     at = 0.0
     for place, (part, seconds) in enumerate(absence.parts.items()):
-        box = Nested(x=_share(at, longest), y=y + 36, width=_share(seconds, longest), height=14)
+        box = Nested(x=percent(at, longest), y=y + 36, width=percent(seconds, longest), height=14)
         box.append_title(f"{part} {seconds:.1f} s")
         box.append(draw.Rectangle(0, 0, "100%", "100%", class_=f"piece piece{place % 2}"))
         box.append(text(f"{part} {seconds:g}", 10, 4, 10.5, "on-bar"))
         yield box
         at += seconds
     if absence.worst:
-        limit = draw.Rectangle(_share(absence.worst, longest), y + 14, 2.5, 36, class_="limit")
+        limit = draw.Rectangle(percent(absence.worst, longest), y + 14, 2.5, 36, class_="limit")
         limit.append_title(f"limit {absence.worst:.1f} s")
         yield limit
-
-
-def _share(seconds: float, longest: float) -> str:
-    return f"{seconds / longest * 100:.2f}%"

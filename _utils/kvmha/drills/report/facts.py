@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from kvmha.corosync.quorum import Outcome, Partition
+from kvmha.drills.outcome import has_partitions
 from kvmha.drills.record import WRONG, Absence, Record, StepRecord
 from kvmha.health import timeline
 from kvmha.health.snapshot import ObservedNode, Snapshot
@@ -126,10 +127,8 @@ def came(outcome: Outcome, step: StepRecord, last: StepRecord | None) -> bool:
     Nodes are fenced as it says when those, and no others, are silent or were booted since ``last``,
     the step before.
     """
-    there = {node.name for node in step.snapshot.nodes if node.answered}
-    visible = [partition for partition in outcome.partitions if there & {*partition.members}]
-    ended = {node.name for node in step.snapshot.nodes} - there | restarted(step, last)
-    return _shape(visible) == _shape(step.snapshot.partitions) and {*outcome.fenced} == ended
+    ended = {node.name for node in step.snapshot.nodes if not node.answered} | restarted(step, last)
+    return has_partitions(outcome, step.snapshot) and {*outcome.fenced} == ended
 
 
 def fenced(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
@@ -137,7 +136,8 @@ def fenced(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
     silent = {node.name for node in step.snapshot.nodes if not node.answered}
     outcomes = [outcome for outcome in step.predicted if came(outcome, step, last)]
     predicted = {name for outcome in outcomes for name in outcome.fenced}
-    return frozenset(predicted | (silent & {*_flagged(step.snapshot, "unclean")}))
+    flags = (item for node in step.snapshot.nodes for item in node.flags.items())
+    return frozenset(predicted | (silent & {name for name, said in flags if "unclean" in said}))
 
 
 def restarted(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
@@ -239,15 +239,6 @@ def gaps(record: Record, name: str) -> list[timeline.Gap]:
     first = next((sample.time for sample in record.watched if name in sample.where), None)
     places = [timeline.Sample(sample.time, sample.where) for sample in record.watched]
     return [] if first is None else timeline.missing(places, [name], since=first)
-
-
-def _shape(partitions: Iterable[Partition]) -> set[tuple[frozenset[str], bool]]:
-    return {(frozenset(partition.members), partition.quorate) for partition in partitions}
-
-
-def _flagged(snapshot: Snapshot, flag: str) -> Iterator[str]:
-    for node in snapshot.nodes:
-        yield from (name for name, flags in node.flags.items() if flag in flags)
 
 
 def _healed(record: Record) -> str:

@@ -15,7 +15,7 @@ import drawsvg as draw
 from kvmha.corosync.quorum import Cut
 from kvmha.drills.record import Record
 from kvmha.drills.report import facts, palette
-from kvmha.drills.report.shapes import Element, Nested, picture, shortened, text
+from kvmha.drills.report.shapes import Element, Nested, percent, picture, shortened, text
 from kvmha.health import timeline
 
 _AXIS = 34.0
@@ -43,7 +43,7 @@ def drawn(record: Record, name: str) -> Element:
     """Return the lanes of ``record``; ``name`` is the beginning of the picture's ids."""
     long = length(record)
     names = watched(record)
-    cuts = [span for span in _cuts(record, long) if span.value]
+    cuts = _cuts(record, long)
     lanes = len(names) + bool(cuts)
     height = _AXIS + _LANE * lanes + 22
     title = "Location of each VM and address over time"
@@ -126,7 +126,7 @@ def _probe(record: Record, name: str, long: float, y: float) -> Iterator[Element
     values = {sample.time: states[sample.answers.get(name)] for sample in record.watched}
     for span in spans(values, long):
         kind = "answers" if span.value == "responds" else "mute"
-        bar = draw.Rectangle(_x(span.begin, long), y + 1, _wide(span, long), 3, class_=kind)
+        bar = draw.Rectangle(percent(span.begin, long), y + 1, _wide(span, long), 3, class_=kind)
         bar.append_title(f"{name} {span.text()}")
         yield bar
 
@@ -135,7 +135,7 @@ def _span(
     span: Span, long: float, y: float, kinds: Sequence[str], *, tooltip: str, label: str = ""
 ) -> Iterator[Element]:
     """A bar with its words, as far as they fit; one above the other where it is in two places."""
-    box = Nested(x=_x(span.begin, long), y=round(y, 1), width=_wide(span, long), height=_BAR)
+    box = Nested(x=percent(span.begin, long), y=round(y, 1), width=_wide(span, long), height=_BAR)
     box.append_title(tooltip)
     tall = _BAR / len(kinds)
     for row, kind in enumerate(kinds):
@@ -162,9 +162,9 @@ def _axis(long: float, height: float) -> Iterator[Element]:
     apart = next((tick for tick in _TICKS if long / tick <= 8), _TICKS[-1])
     for number in range(int(long / apart) + 1):
         time = number * apart
-        yield draw.Rectangle(_x(time, long), _AXIS - 6, 1, height - _AXIS - 12, class_="tick")
+        yield draw.Rectangle(percent(time, long), _AXIS - 6, 1, height - _AXIS - 12, class_="tick")
         anchor = "start" if not number else "end" if time / long > 0.94 else "middle"
-        yield text(f"{time} s", 10, _x(time, long), height - 6, "soft", text_anchor=anchor)
+        yield text(f"{time} s", 10, percent(time, long), height - 6, "soft", text_anchor=anchor)
 
 
 def _steps(record: Record, long: float, height: float) -> Iterator[Element]:
@@ -175,12 +175,12 @@ def _steps(record: Record, long: float, height: float) -> Iterator[Element]:
         share = step.at / long
         row = 1 - row if before >= 0 and share - before < 0.06 else 0
         before = share
-        line = draw.Rectangle(_x(step.at, long), 14, 1.5, height - 34, class_="step-line")
+        line = draw.Rectangle(percent(step.at, long), 14, 1.5, height - 34, class_="step-line")
         line.append_title(f"step {number}: {step.name}, at {step.at:.1f} s")
         yield line
         yield _flag(f"{number}", share, 10 + row * 14, "step-flag")
     for breach in record.breaches:
-        line = draw.Rectangle(_x(breach.at, long), 14, 2.5, height - 34, class_="breach-line")
+        line = draw.Rectangle(percent(breach.at, long), 14, 2.5, height - 34, class_="breach-line")
         line.append_title(f"{breach.invariant}: {breach.evidence}")
         yield line
         yield _flag("!", breach.at / long, 24, "breach-flag")
@@ -200,10 +200,11 @@ def _flag(label: str, share: float, y: float, kind: str) -> Element:
 
 def _cuts(record: Record, long: float) -> list[Span]:
     ends = [*(step.at for step in record.steps[1:]), long]
-    cuts: list[Span] = []
-    for step, end in zip(record.steps, ends, strict=False):
-        cuts.append(Span(step.at, end, _cut_words(step.cuts, facts.hosts(record))))
-    return cuts
+    return [
+        Span(step.at, end, _cut_words(step.cuts, facts.hosts(record)))
+        for step, end in zip(record.steps, ends, strict=False)
+        if step.cuts
+    ]
 
 
 def _cut_words(cuts: Sequence[Cut], hosts: Sequence[str]) -> str:
@@ -215,10 +216,6 @@ def _cut_words(cuts: Sequence[Cut], hosts: Sequence[str]) -> str:
 
 def _short(name: str, hosts: Sequence[str]) -> str:
     return shortened(name, 11, _WIDE, hosts)
-
-
-def _x(time: float, long: float) -> str:
-    return f"{time / long * 100:.2f}%"
 
 
 def _wide(span: Span, long: float) -> str:

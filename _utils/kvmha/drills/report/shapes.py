@@ -44,6 +44,11 @@ def text(content: str, size: float, x: Any, y: float, kind: str = "", **more: An
     return draw.Text(content.replace("\n", " "), size, x=x, y=y, class_=kind or None, **more)
 
 
+def percent(part: float, whole: float) -> str:
+    """Return a place or a width as a share of the picture's width."""
+    return f"{part / whole * 100:.2f}%"
+
+
 def shortened(label: str, size: float, width: float, among: Collection[str] = ()) -> str:
     """Return ``label`` short enough for ``width``, so that they still differ from those ``among``.
 
