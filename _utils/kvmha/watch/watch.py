@@ -42,12 +42,8 @@ class Watch:
     def take(self, now: Snapshot) -> list[Event]:
         """Take a look; return what changed since the last one."""
         events = changes.between(self.last, now, self.vips)
-        counts: dict[str, int] = {}
-        for node in now.nodes:
-            for vm, count in node.heartbeats.items():
-                counts[vm] = max(count, counts.get(vm, count))
-        for vm, count in counts.items():
-            if vm in self.serial and count and self._beats.get(vm, (0,))[0] != count:
+        for vm in self.serial:
+            if (count := now.heartbeat(vm)) and self._beats.get(vm, (0,))[0] != count:
                 self._beats[vm] = (count, now.time)
         self.last = now
         return events
