@@ -46,10 +46,7 @@ def parse(text: str) -> dict[str, str]:
 
     Raises KvmhaError with the line that cannot be read.
     """
-    settings: dict[str, str] = {}
-    for setting in _settings(text):
-        settings[setting.path] = setting.value
-    return settings
+    return {setting.path: setting.value for setting in _settings(text)}
 
 
 def edit(text: str, desired: Mapping[str, str | None]) -> str:
@@ -133,39 +130,24 @@ def _with(text: str, path: str, value: str) -> str:
     line = f"{_INDENT}{key} = {value}\n"
     # The file as shipped explains every setting above a line such as "# use_lvmlockd = 0".
     default = re.search(rf"^([ \t]*)#[ \t]*{re.escape(key)}[ \t]*=[^\n]*\n", text, re.MULTILINE)
-    if default and _section_at(text, default.end()) == section:
-        return f"{text[: default.end()]}{default[1]}{key} = {value}\n{text[default.end() :]}"
-    opened = _opening(text, section)
-    if opened is not None:
-        return f"{text[:opened]}\n{line.rstrip()}{text[opened:]}"
+    braces = list(_braces(text))
+    if default:
+        entered = ["", *(inside for brace, inside in braces if brace.start < default.end())]
+        if entered[-1] == section:
+            return f"{text[: default.end()]}{default[1]}{key} = {value}\n{text[default.end() :]}"
+    for brace, inside in braces:
+        if brace.text == "{" and inside == section:
+            return f"{text[: brace.end]}\n{line.rstrip()}{text[brace.end :]}"
     gap = "\n" if text and not text.endswith("\n") else ""
     return f"{text}{gap}{section} {{\n{line}}}\n"
 
 
-def _section_at(text: str, at: int) -> str:
+def _braces(text: str) -> Iterator[tuple[_Token, str]]:
+    """Yield each brace with the path of the section that is open behind it."""
     inside: list[str] = []
     before = ""
     for token in _tokens(text):
-        if token.start >= at:
-            break
-        if token.text == "{":
-            inside.append(before)
-        elif token.text == "}" and inside:
-            inside.pop()
+        if token.text in ("{", "}"):
+            inside = [*inside, before] if token.text == "{" else inside[:-1]
+            yield token, "/".join(inside)
         before = token.text
-    return "/".join(inside)
-
-
-def _opening(text: str, section: str) -> int | None:
-    """Return where the first ``section {`` ends, None where there is none."""
-    before = ""
-    inside: list[str] = []
-    for token in _tokens(text):
-        if token.text == "{":
-            inside.append(before)
-            if "/".join(inside) == section:
-                return token.end
-        elif token.text == "}" and inside:
-            inside.pop()
-        before = token.text
-    return None
