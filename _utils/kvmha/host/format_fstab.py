@@ -20,16 +20,10 @@ def diff(text: str, mount: str, desired: str | None) -> tuple[Change, ...]:
 
 def changed(text: str, mount: str, desired: str | None) -> str:
     """Return the text with ``desired`` as the line for ``mount``, in its place or at the end."""
-    lines, done = [], desired is None
-    for line in text.splitlines():
-        if _mount(line) != mount:
-            lines.append(line)
-        elif not done and desired is not None:
-            lines.append(desired)
-            done = True
-    if not done and desired is not None:
-        lines.append(desired)
-    return text_of(lines)
+    lines = text.splitlines()
+    place = next((n for n, line in enumerate(lines) if _mount(line) == mount), len(lines))
+    rest = (line for line in lines[place:] if _mount(line) != mount)
+    return text_of([*lines[:place], *([] if desired is None else [desired]), *rest])
 
 
 def mounts(text: str) -> dict[str, dict[str, str]]:

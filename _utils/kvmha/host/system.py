@@ -122,11 +122,9 @@ def fingerprint(path: str) -> str:
 def plan_block(path: str, lines: list[str], *, name: str) -> Plan:
     """Return what makes our block in ``path`` hold ``lines``, called ``name``."""
     text = files.read(path) or ""
-    if lines and (marked_block.lines_of(text) or []) == lines:
-        return Plan()
-    if not lines and marked_block.lines_of(text) is None:
-        return Plan()
     old = marked_block.lines_of(text)
+    if old == (lines or None):
+        return Plan()
     change = Change.between(name, "\n".join(old or []) or None, "\n".join(lines) or None)
     return Plan((change,), secrets.fingerprint(text))
 
@@ -144,8 +142,7 @@ def plan_names(spec: ClusterSpec, path: str = HOSTS) -> Plan:
         f"{path} has a conflicting entry outside the kvmha block: {line}"
         for line in format_hosts.contradictions(text, addresses)
     )
-    plan = plan_block(path, format_hosts.block(addresses), name="hosts:cluster")
-    return Plan(plan.changes, plan.base, notes)
+    return plan_block(path, format_hosts.block(addresses), name="hosts:cluster").noted(*notes)
 
 
 def apply_names(spec: ClusterSpec, path: str = HOSTS) -> None:
