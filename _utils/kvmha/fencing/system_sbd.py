@@ -21,7 +21,6 @@ from kvmha.fencing import desired_sbd, desired_watchdog
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing import system_watchdog_wait as watchdog_wait
 from kvmha.fencing.schema import LOST
-from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
@@ -61,7 +60,7 @@ def apply_node(
         watchdog.provide(runner, sbd, watchdog.device(sbd, root), root)
     if _other_watchdog(plan):
         watchdog_wait.apply(runner, spec, root)
-    _write_settings(ours, config, root)
+    host.write_settings(config, ours.changes, root)
     if desired_sbd.DROPIN in _write_files(ours.changes, root):
         runner.run(["systemctl", "daemon-reload"])
     for change in unit.changes:  # without --now: sbd refuses to be stopped by hand
@@ -104,14 +103,6 @@ def _observe(
         drivers=watchdog.drivers(root),
         rule_file=files.read(files.below(root, desired_watchdog.RULE_FILE)),
     )
-
-
-def _write_settings(plan: Plan, config: str, root: Path) -> None:
-    path = files.below(root, config)
-    text = files.read(path)
-    new = sysconfig.edit(text, config, plan.changes)
-    if new != (text or ""):
-        files.write(path, new)
 
 
 def _write_files(changes: Iterable[Change], root: Path) -> set[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import socket
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from kvmha.core import files, marked_block, secrets, values
@@ -14,6 +14,7 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Change, Plan
 from kvmha.host import format_fstab as fstab
 from kvmha.host import format_hosts
+from kvmha.host import format_sysconfig as sysconfig
 from kvmha.spec.cluster import ClusterSpec
 
 HOSTS = "/etc/hosts"
@@ -117,6 +118,14 @@ def fingerprint(path: str) -> str:
         return hashlib.sha256(Path(path).read_bytes()).hexdigest()
     except FileNotFoundError:
         return ""
+
+
+def write_settings(config: str, changes: Sequence[Change], root: Path) -> None:
+    """Make those of ``changes`` that are for the sysconfig file ``config``."""
+    path = files.below(root, config)
+    text = files.read(path) or ""
+    if (new := sysconfig.edit(text, config, changes)) != text:
+        files.write(path, new)
 
 
 def plan_block(path: str, lines: list[str], *, name: str) -> Plan:

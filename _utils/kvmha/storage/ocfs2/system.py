@@ -12,7 +12,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_blockdev as blockdev
-from kvmha.host import format_sysconfig as sysconfig
+from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.spec.storage_part import HasStorage
 from kvmha.storage import system as storage
@@ -152,16 +152,8 @@ def apply_stack(runner: Runner, config: str, expect: str | None = None, root: Pa
     for change in plan.changes:
         if change.address == f"file:{desired.MODULES_FILE}":
             files.write(files.below(root, desired.MODULES_FILE), change.new)
-    _write_o2cb(plan, config, root)
+    host.write_settings(config, plan.changes, root)
     return plan
-
-
-def _write_o2cb(plan: Plan, config: str, root: Path) -> None:
-    path = files.below(root, config)
-    text = files.read(path)
-    new = sysconfig.edit(text, config, plan.changes)
-    if text is not None and new != text:
-        files.write(path, new)
 
 
 def status(runner: Runner, spec: HasStorage) -> dict[str, Any]:
