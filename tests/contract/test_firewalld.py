@@ -13,6 +13,7 @@ from kvmha.drills.faults import kinds as faults
 from kvmha.drills.faults import system_cuts as cuts
 from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
 from kvmha.drills.faults.system_fault import Here
+from kvmha.host import desired_firewall
 from kvmha.host import system_firewall as firewalld
 from kvmha.pillar import load
 from kvmha.spec.cluster import ClusterSpec
@@ -82,10 +83,10 @@ def test_the_nodes_speak_through_the_firewall_and_nobody_else_does(host):
 def test_a_policy_that_was_written_and_not_read_is_read_by_the_next_run(host):
     host.apply()
     Path(host.file).unlink()
-    assert host.plan() == [f"+ file:{firewalld.build.FILE} = kvmha"]
+    assert host.plan() == [f"+ file:{desired_firewall.FILE} = kvmha"]
     host.reload()
     assert host.plan()[0].startswith("+ firewalld:5405/udp")
-    Path(host.file).write_text(firewalld.build.policy(host.spec))
+    Path(host.file).write_text(desired_firewall.policy(host.spec))
     assert host.plan()[0].startswith("+ firewalld:5405/udp")
     host.apply()
 
