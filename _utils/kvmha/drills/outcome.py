@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills import guests
-from kvmha.drills.record import Outcome
-from kvmha.health.snapshot import Partition, Snapshot
+from kvmha.health.snapshot import Snapshot
 
 
 def matching(
@@ -23,10 +23,15 @@ def matching(
     return [
         outcome
         for outcome in outcomes
-        if _observed(snapshot) == _visible(outcome, snapshot)
+        if has_partitions(outcome, snapshot)
         and (down is None or set(outcome.fenced) == set(down))
         and not pending & set(outcome.fenced)
     ]
+
+
+def has_partitions(outcome: Outcome, snapshot: Snapshot) -> bool:
+    """Return True if the nodes that respond report the partitions of ``outcome``."""
+    return _observed(snapshot) == _visible(outcome, snapshot)
 
 
 def is_forming(outcomes: Collection[Outcome], snapshot: Snapshot) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import socket
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from kvmha.core import files, marked_block, secrets, values
@@ -14,6 +14,7 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Change, Plan
 from kvmha.host import format_fstab as fstab
 from kvmha.host import format_hosts
+from kvmha.host import format_sysconfig as sysconfig
 from kvmha.spec.cluster import ClusterSpec
 
 HOSTS = "/etc/hosts"
@@ -119,14 +120,20 @@ def fingerprint(path: str) -> str:
         return ""
 
 
+def write_settings(config: str, changes: Sequence[Change], root: Path) -> None:
+    """Make those of ``changes`` that are for the sysconfig file ``config``."""
+    path = files.below(root, config)
+    text = files.read(path) or ""
+    if (new := sysconfig.edit(text, config, changes)) != text:
+        files.write(path, new)
+
+
 def plan_block(path: str, lines: list[str], *, name: str) -> Plan:
     """Return what makes our block in ``path`` hold ``lines``, called ``name``."""
     text = files.read(path) or ""
-    if lines and (marked_block.lines_of(text) or []) == lines:
-        return Plan()
-    if not lines and marked_block.lines_of(text) is None:
-        return Plan()
     old = marked_block.lines_of(text)
+    if old == (lines or None):
+        return Plan()
     change = Change.between(name, "\n".join(old or []) or None, "\n".join(lines) or None)
     return Plan((change,), secrets.fingerprint(text))
 
@@ -144,8 +151,7 @@ def plan_names(spec: ClusterSpec, path: str = HOSTS) -> Plan:
         f"{path} has a conflicting entry outside the kvmha block: {line}"
         for line in format_hosts.contradictions(text, addresses)
     )
-    plan = plan_block(path, format_hosts.block(addresses), name="hosts:cluster")
-    return Plan(plan.changes, plan.base, notes)
+    return plan_block(path, format_hosts.block(addresses), name="hosts:cluster").noted(*notes)
 
 
 def apply_names(spec: ClusterSpec, path: str = HOSTS) -> None:

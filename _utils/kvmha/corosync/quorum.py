@@ -10,11 +10,27 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import combinations, product
 
-from kvmha.drills.record import Cut, Outcome
-from kvmha.health.snapshot import Partition
 from kvmha.spec.cluster import ClusterSpec
 
 Members = frozenset[str]
+Cut = tuple[str, str]  # two nodes between which no packet passes
+
+
+@dataclass(frozen=True)
+class Partition:
+    """Nodes that agree on being each other's only members; ``dc`` is empty without one."""
+
+    members: tuple[str, ...]
+    quorate: bool
+    dc: str = ""
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """One way in which a cluster may stand: its partitions, and nodes that are to be fenced."""
+
+    partitions: tuple[Partition, ...]
+    fenced: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -68,11 +84,16 @@ class Before:
     expected: Mapping[str, int] = field(default_factory=dict)
 
 
+def votes_of(spec: ClusterSpec) -> list[int]:
+    """Return the votes of each node, in the order of ``nodes``."""
+    configured = {extra.name: extra.quorum_votes for extra in spec.corosync.nodelist}
+    return [_value_or(configured.get(node.name), 1) for node in spec.nodes]
+
+
 def rules_of(spec: ClusterSpec, *, fencing: bool = True) -> Rules:
     """Return the rules of ``spec``; without ``fencing`` as if nobody were ever fenced."""
     quorum = spec.corosync.quorum
-    configured = {extra.name: extra.quorum_votes for extra in spec.corosync.nodelist}
-    votes = {node.name: _value_or(configured.get(node.name), 1) for node in spec.nodes}
+    votes = dict(zip((node.name for node in spec.nodes), votes_of(spec), strict=True))
     device = quorum.device
     algorithm = (device.net.algorithm or "ffsplit") if device.model else ""
     least = sum(votes.values()) - 1 if algorithm == "lms" else 1
