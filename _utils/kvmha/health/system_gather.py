@@ -23,6 +23,7 @@ def observe_cluster(
     now: float,
     *,
     silent: float = SILENT,
+    awaits_members: bool = False,
     **options: Any,
 ) -> Snapshot:
     """Have all nodes look at once (``kvmha_observe.node``) and return what they say.
@@ -30,11 +31,15 @@ def observe_cluster(
     ``publish`` and ``clock`` are those of ``call_minions_fast``, ``pillar`` the digest of the
     document that ``spec`` was loaded from, ``now`` the time by the master's clock, ``options``
     those of ``kvmha_observe.node``. A node that shows no sign of life is given up ``silent``
-    seconds after the others.
+    seconds after the others; with ``awaits_members``, one that is still a member gets longer.
     """
+
+    def alive(answer: Mapping[str, Any]) -> Iterable[str]:
+        return _read_node("", answer).members if awaits_members else ()
+
     arguments = {"spec": pillar, "seconds": round(silent * _OWN, 1), **options}
     answers = call_minions_fast(
-        publish, spec, "kvmha_observe.node", arguments, silent=silent, clock=clock
+        publish, spec, "kvmha_observe.node", arguments, silent=silent, clock=clock, alive=alive
     )
     return snapshot(spec, answers, now)
 

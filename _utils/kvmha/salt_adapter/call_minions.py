@@ -131,6 +131,7 @@ def call_minions_fast(
     *,
     silent: float,
     clock: Callable[[], float],
+    alive: Callable[[Mapping[str, Any]], Iterable[str]] = lambda _answer: (),
 ) -> Answers:
     """Call ``function``, which takes all nodes equally long; soon give up those that are silent.
 
@@ -140,7 +141,7 @@ def call_minions_fast(
     by asking after the job (``saltutil.find_job``): that takes a node as long as the answer.
     ``publish`` is given ids of minions, function and arguments, and yields what minions say as it
     comes, None at least once a second while nothing does; UNSIGNED is no answer yet. ``clock``
-    tells seconds.
+    tells seconds. Nodes that an answer shows to be ``alive`` get three times ``silent``, too.
     """
 
     def call(minions: list[str], function: str, kwargs: dict[str, Any]) -> Mapping[str, Any]:
@@ -148,7 +149,10 @@ def call_minions_fast(
         doubtful: dict[str, dict[str, Any]] = {}
 
         def patience(taken: float) -> float:
-            return max(silent, taken) if returned else 3 * silent
+            seen = (alive(_parse_return(answer) or {}) for answer in returned.values())
+            missing = {cluster.name_of_minion(minion) for minion in {*minions} - {*returned}}
+            is_expected = not returned or any(missing.intersection(names) for names in seen)
+            return max(3 * silent if is_expected else silent, taken if returned else 0)
 
         last = began = clock()
         for more in publish(minions, function, kwargs):

@@ -47,7 +47,7 @@ def status(
     except KvmhaError as error:
         known = {}
         troubles.append(str(error))
-    snapshot = _observe(master, cluster, pillar, silent, {"drift": drift})
+    snapshot = _observe(master, cluster, pillar, silent, {"drift": drift, "awaits_members": True})
     cluster_status = status_of(cluster, snapshot, known, deleted_vms(master, cluster, snapshot))
     if not troubles:
         troubles += _write_history(path, {proof.node: proof for proof in cluster_status.ledger})

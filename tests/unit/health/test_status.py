@@ -136,6 +136,23 @@ def test_a_silent_node_costs_no_more_than_was_said(after, seconds, silent):
     assert master.now == seconds
 
 
+@pytest.mark.parametrize(
+    ("members", "delay", "is_heard", "seconds"),
+    [(["ha-host3"], 12, True, 12), (["ha-host3"], 99, False, 16.25), ([], 12, False, 6.25)],
+)
+def test_the_status_waits_longer_for_a_busy_member(members, delay, is_heard, seconds):
+    master = Master(n1=1, n2=1, n3=delay)
+
+    def publish(minions, *_):
+        for more in master.publish(minions, "test.ping", {}):
+            yield more and {name: {"ret": {"answered": True, "members": members}} for name in more}
+
+    snapshot = system_gather.observe_cluster(
+        publish, lambda: master.now, SPEC, "", 0.0, awaits_members=True
+    )
+    assert (snapshot.node("ha-host3").answered, master.now) == (is_heard, seconds)
+
+
 def test_the_ledger_outlives_the_history_of_the_cluster():
     now, answers, _ = read("healthy")
     first = fencing_history.merge(SPEC, {}, system_gather.snapshot(SPEC, answers, now))
