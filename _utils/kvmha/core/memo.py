@@ -21,6 +21,8 @@ _KEPT = 16
 class _Same:
     """A key for one object, whatever it contains. It keeps the object, and so its id, in use."""
 
+    __slots__ = ("value",)
+
     def __init__(self, value: Any) -> None:
         self.value = value
 

@@ -84,7 +84,7 @@ def _merge_resource(own: Resource, overrides: dict[str, Resource]) -> Resource:
     members = tuple(_merge_resource(member, overrides) for member in own.members)
     override = overrides.get(own.id)
     if override is None:
-        return dataclasses.replace(own, members=members)
+        return dataclasses.replace(own, members=members) if members else own
     by_id = {member.id: member for member in members}
     blank = Resource(id=own.id)
     chosen = {

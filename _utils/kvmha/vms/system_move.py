@@ -59,7 +59,8 @@ def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
         by_hand = Path(wanted).exists() and not Path(current).exists() and not begun(spec, vm)
         return disk if by_hand else replace(disk, file=current, filesystem="")
 
-    return replace(vm, disks=tuple(map(placed, vm.disks)))
+    disks = tuple(map(placed, vm.disks))
+    return vm if disks == vm.disks else replace(vm, disks=disks)
 
 
 def begun(spec: ClusterSpec, vm: Vm) -> dict[str, str]:

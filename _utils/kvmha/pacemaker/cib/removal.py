@@ -89,9 +89,10 @@ class Removal(Edits):
         home = self.configuration.find(owner) if option else self.ids.get(owner)
         desired = self.tree.find(owner) if option else self.in_tree(owner)
         key = (tag, name_key(tag, name))
-        if home is None or (desired is not None and key in pairs_by_name(desired.findall(tag))):
+        pairs = () if home is None else pairs_by_name(plain_sets(home, tag, ())).get(key, ())
+        if pairs and desired is not None and key in pairs_by_name(desired.findall(tag)):
             return
-        for pair in pairs_by_name(plain_sets(home, tag, ())).get(key, ()):
+        for pair in pairs:
             if same_pair(pair, pair.get("value") or "", value, self.desired.types):
                 self.delete(pair)
 

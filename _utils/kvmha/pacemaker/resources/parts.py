@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping
 
 from kvmha.pacemaker.schema import Constraint
@@ -19,6 +20,7 @@ def clone(primitive: Resource) -> Resource:
     )
 
 
+@functools.lru_cache(maxsize=256)  # most VMs have the same ones
 def op(name: str, timeout: str, interval: str = "0s", on_fail: str | None = None) -> Op:
     """Return an operation."""
     return Op(name=name, interval=interval, timeout=timeout, on_fail=on_fail)

@@ -59,11 +59,11 @@ REWRITTEN = (
 )
 
 # What libvirt takes for said where it is not: elements that are nothing but this.
-DEFAULTS: tuple[tuple[str, dict[str, str], str], ...] = (
-    ("vcpu", {}, "1"),
-    ("devices", {}, ""),
-    ("source", {"mode": "bind"}, ""),  # of a channel: libvirt makes the path at each start
-)
+DEFAULTS: dict[str, tuple[dict[str, str], str]] = {
+    "vcpu": ({}, "1"),
+    "devices": ({}, ""),
+    "source": ({"mode": "bind"}, ""),  # of a channel: libvirt makes the path at each start
+}
 
 # What is true only of a running domain: path below the domain, attribute, and the values (all).
 OF_A_RUN = (
@@ -114,7 +114,7 @@ def spelt(name: str, value: str | int | bool) -> str:
 
 def is_same(element: Element, name: str, have: str, want: str) -> bool:
     """Tell whether libvirt's ``have`` means ``want``, both of the attribute ``name``."""
-    if normalized(have) == normalized(want):
+    if have == want or normalized(have) == normalized(want):
         return True
     place = f"{element.tag}@{name}"
     return any(
@@ -127,13 +127,15 @@ def is_same(element: Element, name: str, have: str, want: str) -> bool:
 
 def is_default(element: Element) -> bool:
     """Tell whether an element says no more than libvirt would take for said without it."""
-    content = (element.tag, dict(element.attrib), (element.text or "").strip())
-    return not len(element) and content in DEFAULTS
+    default = DEFAULTS.get(element.tag)
+    if default is None or len(element):
+        return False
+    return default == (dict(element.attrib), (element.text or "").strip())
 
 
 def sized(have: Element, want: Element) -> tuple[str, ...]:
     """Return the attributes that are the same size in both elements, perhaps in other units."""
-    for name in SIZED:
+    for name in SIZED if want.get("unit") else ():
         pair = [_bytes(element, name) for element in (have, want)]
         if pair[0] is not None and pair[0] == pair[1]:
             return (name, "unit")

@@ -23,7 +23,6 @@ from kvmha.vms.domain import desired_hardware, pci
 from kvmha.vms.domain import desired_xml as domain_desired_xml
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain.desired_devices import add_watching
 from kvmha.vms.domain.hardware import Hardware, Offers, recorded
 from kvmha.vms.domain.identity import identified
 from kvmha.vms.domain.schema import Domain
@@ -101,25 +100,22 @@ def domain_uuid(cluster: str, vm: str) -> str:
     return str(uuid.uuid5(_NAMESPACE, f"{cluster}/{vm}"))
 
 
-def build(
-    spec: ClusterSpec,
-    vm: Vm,
-    stored: domain.Element | None = None,
-    hardware: Hardware | None = None,
-) -> domain.Element:
-    """Return the domain XML that ``vm`` wants: the shorthand, and ``vm.domain`` laid over it.
-
-    Its devices are named as in ``stored``. Default hardware is added only with ``hardware``.
-    A domain that ends stays ended: only the cluster starts it again, perhaps elsewhere.
-    """
-    root = _build(spec, identified(spec, vm, stored), stored, hardware)
+def build(spec: ClusterSpec, vm: Vm) -> domain.Element:
+    """Return the domain XML that ``vm`` wants, without default hardware."""
+    root = _with_settings(_shorthand(spec, identified(spec, vm, None), None), vm)
     domain_merge.mark_owned(root)
     return root
 
 
-def _build(
-    spec: ClusterSpec, vm: Vm, stored: domain.Element | None, hardware: Hardware | None
-) -> domain.Element:
+def _with_settings(root: domain.Element, vm: Vm) -> domain.Element:
+    """Return a copy of ``root`` with ``vm.domain`` laid over it; without that, ``root`` itself."""
+    if vm.domain is None:
+        return root
+    return domain_merge.merge(root, domain_desired_xml.encode(vm.domain))
+
+
+def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> domain.Element:
+    """Return what the VM's own keys stand for; its media are named as in ``stored``."""
     settings = vm.domain or Domain()
     root = etree.Element("domain", type=vm.type)
     domain.add(root, "name", vm.name)
@@ -134,12 +130,11 @@ def _build(
         domain.add(domain.add(root, "os"), "type", "hvm", machine=vm.machine)
     devices = domain.add(root, "devices")
     domain_disks.add(devices, spec, vm, stored)
-    for add_device in _DEVICES:
-        add_device(devices, spec, vm)
-    if hardware:
-        desired_hardware.add(root, vm, hardware, stored, _console_log(spec, vm))
-    if vm.domain is not None:
-        root = domain_merge.merge(root, domain_desired_xml.encode(settings))
+    _add_interfaces(devices, vm)
+    _add_serial(devices, spec, vm)
+    _add_watching(devices, vm)
+    if not settings.whole:
+        domain.add(devices, "memballoon", model="virtio")
     return root
 
 
@@ -151,16 +146,21 @@ def complete(
     ``offers`` are needed where hardware is to be chosen; without them the choice is described.
     """
     named = identified(spec, vm, stored)
-    desired = _build(spec, named, stored, None)
-    hardware = desired_hardware.choose(spec, vm, desired, stored, offers)
+    root = _shorthand(spec, named, stored)
+    result = _with_settings(root, vm)
+    hardware = desired_hardware.choose(spec, vm, result, stored, offers)
     if hardware:
-        desired = _build(spec, named, stored, hardware)
-    domain_merge.mark_owned(desired)
-    result = desired if stored is None else domain_merge.merge(stored, desired)
+        desired_hardware.add(root, named, hardware, stored, _console_log(spec, vm))
+        result = _with_settings(root, vm)
+    if stored is None:
+        domain_merge.mark_owned(result)
+    else:
+        result = domain_merge.merge(stored, result)
     domain_disks.put_seed_last(result, spec, vm)
     if hardware:
-        before = copy.deepcopy(stored)
-        if before is not None and not recorded(before):
+        before = stored
+        if stored is not None and not recorded(stored):
+            before = copy.deepcopy(stored)
             pci.pin(before)
         pci.pin(result, before)
     domain_merge.ask_memory_at_start(result)
@@ -179,7 +179,10 @@ def chooses_hardware(spec: ClusterSpec, vm: Vm, observed: Observed) -> bool:
 
 
 def _add_defaults(root: domain.Element, vm: Vm, arch: str) -> None:
-    """Add what nearly every guest wants, in the place of libvirt's defaults."""
+    """Add what nearly every guest wants, in the place of libvirt's defaults.
+
+    A domain that ends stays ended: only the cluster starts it again, perhaps elsewhere.
+    """
     machine = {"machine": vm.machine} if vm.machine else {}
     domain.add(domain.add(root, "os"), "type", "hvm", arch=arch, **machine)
     if arch in ("x86_64", "i686", "aarch64"):
@@ -269,6 +272,8 @@ def _xml_changes(spec: ClusterSpec, vm: Vm, observed: Observed, advice: list[str
     if old is None:
         summary = f"{values.size(vm.memory)}, {vm.vcpus} vcpu, {len(vm.disks)} disk(s), {vm.type}"
         return [Change(Action.CREATE, f"domain:{vm.name}", None, summary)]
+    if etree.tostring(old) == etree.tostring(new):
+        return []
     changes = domain.diff(vm.name, old, new)
     if changes:  # only now, when the VM needs a restart anyway
         advice += desired_hardware.advice(vm, new)
@@ -297,7 +302,7 @@ def _describe_disk(disk: Disk) -> str:
     return f"{disk.format} {values.size(disk.size)}{source}"
 
 
-def _add_interfaces(devices: domain.Element, _spec: ClusterSpec, vm: Vm) -> None:
+def _add_interfaces(devices: domain.Element, vm: Vm) -> None:
     for interface in vm.interfaces:
         kind = "network" if interface.network else "bridge"
         element = domain.add(devices, "interface", type=kind)
@@ -321,15 +326,9 @@ def _add_serial(devices: domain.Element, spec: ClusterSpec, vm: Vm) -> None:
     domain.add(element, "target", port="0")
 
 
-def _add_balloon(devices: domain.Element, _spec: ClusterSpec, vm: Vm) -> None:
-    if not (vm.domain and vm.domain.whole):
-        domain.add(devices, "memballoon", model="virtio")
-
-
-# Who puts devices into a domain after its disks, in the order in which they stand there.
-_DEVICES: tuple[Callable[[domain.Element, ClusterSpec, Vm], None], ...] = (
-    _add_interfaces,
-    _add_serial,
-    add_watching,
-    _add_balloon,
-)
+def _add_watching(devices: domain.Element, vm: Vm) -> None:
+    """Add the guest agent's channel, whose socket libvirt chooses, and the watchdog."""
+    if vm.monitor is not None and vm.monitor.guest_agent:
+        desired_hardware.add_agent_channel(devices)
+    if vm.watchdog is not None:
+        domain.add(devices, "watchdog", model=vm.watchdog.model, action=vm.watchdog.action)

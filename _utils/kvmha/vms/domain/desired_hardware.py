@@ -9,7 +9,6 @@ from kvmha.core.errors import Refused
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import hardware as domain_hardware
-from kvmha.vms.domain.desired_devices import AGENT
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.hardware import I440FX, Q35, Hardware, Offers
 from kvmha.vms.domain.merge import owned
@@ -17,6 +16,7 @@ from kvmha.vms.domain.schema import Domain
 from kvmha.vms.schema import Vm
 
 WINDOWS = "windows"
+AGENT = "org.qemu.guest_agent.0"  # the name that the guest's agent looks for
 # What a plan shows in place of a choice: the hosts record their offers later in the deployment.
 _BEST_CPU, _NEWEST = "(the best that all hosts have)", "(the newest that all hosts have)"
 _UNDECIDED = {Q35: f"pc-q35-{_NEWEST}", I440FX: f"pc-i440fx-{_NEWEST}"}
@@ -129,7 +129,7 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
     domain.add(serial, "log", file=log, append="on")
     domain.add(serial, "target", port="0")
     if devices.find("channel") is None:
-        domain.add(domain.add(devices, "channel", type="unix"), "target", type="virtio", name=AGENT)
+        add_agent_channel(devices)
     if _lacks(vm, stored, "rng", "rngs"):
         rng = domain.add(devices, "rng", model="virtio")
         domain.add(rng, "backend", "/dev/urandom", model="random")
@@ -141,6 +141,11 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
     if hardware.os == WINDOWS:
         _add_windows(root, vm, stored)
     domain_hardware.record(root, hardware)
+
+
+def add_agent_channel(devices: Element) -> None:
+    """Add the channel of the guest's agent."""
+    domain.add(domain.add(devices, "channel", type="unix"), "target", type="virtio", name=AGENT)
 
 
 def _add_windows(root: Element, vm: Vm, stored: Element | None) -> None:

@@ -73,8 +73,6 @@ def diff(name: str, old: Element, new: Element) -> list[Change]:
 
     A whole disk or interface that comes or goes is one change.
     """
-    if etree.tostring(old) == etree.tostring(new):
-        return []
     was, now = ({path: value for path, _, _, value in walk(root)} for root in (old, new))
     came, went = _devices(new) - _devices(old), _devices(old) - _devices(new)
     changes = []

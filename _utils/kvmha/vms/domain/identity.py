@@ -10,6 +10,7 @@ import hashlib
 import posixpath
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from itertools import islice
 
 from kvmha.core.errors import Refused
 from kvmha.core.memo import derived
@@ -22,6 +23,7 @@ from kvmha.vms.schema import Interface, Vm
 from kvmha.vms.schema_disks import Disk
 
 _MOST_CARDS = 64  # more than a PCI bus holds
+_NO_DEVICES = Devices()
 
 
 def derived_mac(cluster: str, vm: str, index: int) -> str:
@@ -110,7 +112,9 @@ def _refuse_shifted(vm: Vm, by_position: list[str], kept: list[str]) -> None:
 
 
 def _kept_macs(spec: ClusterSpec, vm: Vm, stored: Element, by_position: list[str]) -> list[str]:
-    own = [derived_mac(spec.cluster.first_name, vm.name, n) for n in range(_MOST_CARDS)]
+    def own() -> Iterator[str]:
+        return (derived_mac(spec.cluster.first_name, vm.name, n) for n in range(_MOST_CARDS))
+
     cards = {
         card.find("mac").get("address").lower(): card
         for card in stored.xpath("devices/interface[mac/@address]")
@@ -118,11 +122,11 @@ def _kept_macs(spec: ClusterSpec, vm: Vm, stored: Element, by_position: list[str
     named = _named_macs(spec)
     recorded = owned(stored)
     # Derived addresses first: any other was in the pillar, and its entry may have left.
-    ours = [mac for mac in own if mac in cards]
+    ours = list(islice((mac for mac in own() if mac in cards), len(cards)))
     once_named = [
         mac
         for mac in cards
-        if f"interface[{mac}]" in recorded and mac not in named and mac not in own
+        if f"interface[{mac}]" in recorded and mac not in named and mac not in ours
     ]
 
     def having(
@@ -142,7 +146,7 @@ def _kept_macs(spec: ClusterSpec, vm: Vm, stored: Element, by_position: list[str
         having(once_named, _same_but_vlan),
         having(ours, _same_source),
         having(ours, lambda _card, _element: True),  # connected to something else now
-        lambda index: [mac for mac in (by_position[index], *own) if mac not in cards],
+        lambda index: [mac for mac in (by_position[index], *own()) if mac not in cards],
     )
 
 
@@ -172,4 +176,4 @@ def _same_but_vlan(card: Interface, element: Element) -> bool:
 
 
 def _devices(vm: Vm) -> Devices:
-    return (vm.domain and vm.domain.devices) or Devices()
+    return (vm.domain and vm.domain.devices) or _NO_DEVICES

@@ -72,11 +72,8 @@ def identity(element: Element) -> str:
     """Return what tells ``element`` from its siblings of the same name, or nothing."""
     if element.tag == "hostdev":
         return _host_device(element.find("source"))
-    paths = IDENTITY.get(element.tag, ())
-    values = [_value(element, path) for path in paths]
-    if element.tag == "controller":
-        return "".join(values) if all(values) else ""
-    return ".".join(values) if all(values) else ""
+    values = [_value(element, path) for path in IDENTITY.get(element.tag, ())]
+    return ("" if element.tag == "controller" else ".").join(values) if all(values) else ""
 
 
 def _host_device(source: Element | None) -> str:

@@ -8,6 +8,7 @@ wanted is removed; what was never recorded stays: it was added by hand, or by li
 from __future__ import annotations
 
 import copy
+import functools
 from collections.abc import Iterable
 from typing import TypeAlias
 
@@ -16,7 +17,7 @@ from lxml import etree
 from kvmha.core import xml_text
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import match as domain_match
-from kvmha.vms.domain.format import NAMESPACE, OWNED, Element, devices_by_name, walk
+from kvmha.vms.domain.format import NAMESPACE, OWNED, Element, Value, devices_by_name, walk
 
 Place: TypeAlias = tuple[Element, str]  # an element and its attribute, or nothing for its text
 
@@ -35,31 +36,40 @@ def merge(observed: Element, desired: Element) -> Element:
     """
     result = copy.deepcopy(observed)
     recorded = owned(observed)
-    devices = [device for name, device in devices_by_name(result).items() if name in recorded]
-    places = [(element, name) for path, element, name, _ in walk(result) if path in recorded]
+    devices, values = devices_by_name(result), walk(result)
     repeated = _repeated(result)
     overlay = _Overlay()
     overlay.lay(result, desired)
-    for device in devices:
-        if device not in overlay.devices and device.getparent() is not None:
+    for name, device in devices.items():
+        if name in recorded and device not in overlay.devices and device.getparent() is not None:
             device.getparent().remove(device)
-    for element, name in places:
-        if (element, name) not in overlay.places:
-            _take_out(element, name, {element for element, _ in overlay.places})
-    _repeat(repeated, overlay.places)
-    _record(result, overlay)
+    for path, element, name, _ in values:
+        if path in recorded and not overlay.wants(element, name):
+            _take_out(element, name, overlay.whole | {element for element, _ in overlay.places})
+    _repeat(repeated, overlay)
+    if etree.tostring(result) != etree.tostring(observed, with_tail=False):
+        devices, values = devices_by_name(result), walk(result)
+    _record(
+        result,
+        [name for name, device in devices.items() if device in overlay.devices],
+        [value for value in values if overlay.wants(value[1], value[2])],
+    )
     return result
 
 
 def mark_owned(root: Element) -> None:
     """Record every value and device of ``root`` as the pillar's."""
-    _write(root, _names(root, None))
+    _record(root, devices_by_name(root), walk(root))
 
 
-def owned(root: Element) -> set[str]:
+def owned(root: Element) -> frozenset[str]:
     """Return the addresses of the values and devices that are recorded as the pillar's."""
-    text = root.findtext(f"metadata/{OWNED}") or ""
-    return {name.replace("%20", " ") for name in text.split()} if "%" in text else set(text.split())
+    return _addresses(root.findtext(f"metadata/{OWNED}") or "")
+
+
+@functools.lru_cache(maxsize=4)
+def _addresses(record: str) -> frozenset[str]:
+    return frozenset(name.replace("%20", " ") for name in record.split())
 
 
 def marker(names: Iterable[str], memory: int, refused: Iterable[str]) -> str:
@@ -94,11 +104,19 @@ def refused(root: Element) -> set[str]:
 
 
 class _Overlay:
-    """Lays one element over another, and remembers the places and devices that were wanted."""
+    """Lays one element over another, and remembers the places and devices that were wanted.
+
+    ``whole`` are the elements of which every place was.
+    """
 
     def __init__(self) -> None:
         self.places: set[Place] = set()
+        self.whole: set[Element] = set()
         self.devices: set[Element] = set()
+
+    def wants(self, element: Element, name: str) -> bool:
+        """Return True if the attribute ``name`` of ``element``, or its text, was wanted."""
+        return element in self.whole or (element, name) in self.places
 
     def lay(self, have: Element, want: Element) -> None:
         """Make ``have`` say all that ``want`` says."""
@@ -117,7 +135,8 @@ class _Overlay:
             self.places.add((have, ""))
             if text != (have.text or "").strip():
                 have.text = want.text
-        self._lay_children(have, want)
+        if len(want):
+            self._lay_children(have, want)
 
     def _lay_children(self, have: Element, want: Element) -> None:
         for existing, child in list(domain_match.pairs(have, want)):
@@ -139,14 +158,13 @@ class _Overlay:
                 self.lay(existing, child)
             if have.tag == "devices":
                 self.devices.add(element)
-        for tag in domain_match.WHOLE:
-            count = len(want.findall(tag))
-            for extra in have.findall(tag)[count:] if count else ():
+        for tag in {child.tag for child in want.iterchildren(*domain_match.WHOLE)}:
+            for extra in have.findall(tag)[len(want.findall(tag)) :]:
                 have.remove(extra)
 
     def _claim(self, element: Element) -> None:
         if element.tag != _KEPT:
-            self.places.update((inner, name) for _, inner, name, _ in walk(element))
+            self.whole.update(element.iter())
 
 
 def _is_type(have: Element, kind: str | None) -> bool:
@@ -161,10 +179,10 @@ def _is_type(have: Element, kind: str | None) -> bool:
 
 def _is_equal(have: Element, want: Element) -> bool:
     """Tell whether ``have`` means just what ``want`` says, though perhaps in another unit."""
-    if etree.tostring(have) == etree.tostring(want):
-        return True
     if len(have) != len(want) and _count(have) != _count(want):
         return False
+    if etree.tostring(have) == etree.tostring(want):
+        return True
     return bool(domain_defaults.canonical(have) == domain_defaults.canonical(want))
 
 
@@ -202,11 +220,11 @@ def _repeated(root: Element) -> list[_Repeated]:
     return duplicates
 
 
-def _repeat(repeated: list[_Repeated], desired: set[Place]) -> None:
+def _repeat(repeated: list[_Repeated], overlay: _Overlay) -> None:
     """Change the second place of a value as the first was, where nobody asked for the second."""
     for element, name, old, child, again in repeated:
         new = element.get(name)
-        if new == old or (child, again) in desired or child.getparent() is None:
+        if new == old or overlay.wants(child, again) or child.getparent() is None:
             continue
         if new is None:
             child.getparent().remove(child)
@@ -214,36 +232,14 @@ def _repeat(repeated: list[_Repeated], desired: set[Place]) -> None:
             child.set(again, new)
 
 
-# --- the record --------------------------------------------------------------------------------
-
-
-def _record(root: Element, overlay: _Overlay) -> None:
-    _write(root, _names(root, overlay))
-
-
-def _names(root: Element, overlay: _Overlay | None) -> list[str]:
-    """Return the addresses in ``root`` of what ``overlay`` laid there; without it, of all."""
-    devices = [
-        name
-        for name, device in devices_by_name(root).items()
-        if overlay is None or device in overlay.devices
-    ]
-    places = [
-        path
-        for path, element, name, _ in walk(root)
-        if element.tag != _KEPT and (overlay is None or (element, name) in overlay.places)
-    ]
-    return [*devices, *places]
-
-
-def _write(root: Element, names: list[str]) -> None:
+def _record(root: Element, devices: Iterable[str], values: Iterable[Value]) -> None:
     metadata = root.find("metadata")
     if metadata is None:
         metadata = etree.SubElement(root, "metadata")
     mark = metadata.find(OWNED)
     if mark is None:
         mark = etree.SubElement(metadata, OWNED, nsmap={"kvmha": NAMESPACE})
-    mark.text = _listed(names)
+    mark.text = _listed([*devices, *(path for path, at, _, _ in values if at.tag != _KEPT)])
 
 
 def _listed(names: Iterable[str]) -> str:

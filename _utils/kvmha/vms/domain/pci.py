@@ -42,7 +42,9 @@ _ONBOARD = (
     "sound[starts-with(@model, 'ich') or @model='ac97' or @model='es1370']",
 )
 _PORTS = "controller[@model='pcie-root-port'][@index]"
-_xpath: Any = functools.cache(etree.XPath)  # to compile one takes longer than to use it
+_BUSES = "controller[@type='pci']/@index"
+# To compile one takes longer than to use it.
+_xpath: Any = functools.cache(functools.partial(etree.XPath, regexp=False, smart_strings=False))
 _SPARE_PORTS = 6  # a running guest takes a device only at a root port that it started with
 _LAST_SLOT = 30  # the first and last slots belong to the chipset
 
@@ -71,7 +73,7 @@ def fits(running: Element, device: Element) -> bool:
     address, devices = _address(device), running.find("devices")
     if address is None:
         return True
-    buses = {0, *map(_number, devices.xpath("controller[@type='pci']/@index"))}
+    buses = {0, *map(_number, _xpath(_BUSES)(devices))}
     return address[0] in buses and address not in _used(devices)
 
 
@@ -112,7 +114,7 @@ def _release_claimed(root: Element) -> None:
 
 def _restore(root: Element, before: Element) -> None:
     devices = root.find("devices")
-    buses = set(devices.xpath("controller[@type='pci']/@index"))
+    buses = set(_xpath(_BUSES)(devices))
     for port in before.xpath(f"devices/{_PORTS}"):
         if port.get("index") not in buses:
             buses.add(port.get("index"))
@@ -129,12 +131,13 @@ def _restore(root: Element, before: Element) -> None:
 
 def _plug_into_ports(devices: Element, waiting: list[Element]) -> None:
     """Put each device behind the last one if possible: guests number devices in this order."""
-    buses = {bus for bus, _, _ in _used(devices)}
-    declared = {0, *map(_number, devices.xpath("controller[@type='pci']/@index"))}
+    placed = _xpath("*/address[@slot][1]")(devices)
+    buses = {_number(address.get("bus", "0")) for address in placed}
+    declared = {0, *map(_number, _xpath(_BUSES)(devices))}
     for index in range(1, max(buses | declared) + 1):
         if index not in declared:
             _add_port(devices, index)
-    free = sorted({*map(_number, devices.xpath(f"{_PORTS}/@index"))} - buses)
+    free = sorted({*map(_number, _xpath(f"{_PORTS}/@index")(devices))} - buses)
     free.sort(key=lambda index: index < max(buses, default=0))
     if len(free) < len(waiting) or declared == {0}:
         first = max(buses | declared) + 1
@@ -187,6 +190,7 @@ def _address(device: Element) -> Address | None:
     return None
 
 
+@functools.lru_cache(maxsize=256)
 def _number(text: str) -> int:
     """Return a decimal or hexadecimal number; libvirt reports what is neither."""
     return int(number) if (number := normalized(text)).isdecimal() else 0
