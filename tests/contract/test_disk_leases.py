@@ -46,18 +46,18 @@ def blocks(example, changed, tmp_path_factory):
 
 
 def test_a_guest_runs_on_after_its_disk_has_moved_and_holds_the_new_lease(blocks, tmp_path):
-    blocks.create(domain("moved", tmp_path / "first", tmp_path / "old"))
+    blocks.run("create", "/dev/stdin", xml=domain("moved", tmp_path / "first", tmp_path / "old"))
     blocks.mirror("moved", "vdb", str(tmp_path / "new"), print)
     blocks.pivot("moved", "vdb", has_leases=True)
     assert blocks.is_paused("moved") and blocks.end_mirror("moved", "vdb") == str(tmp_path / "new")
     blocks.resume("moved")
     (tmp_path / "new").unlink()  # so that QEMU's own lock does not object
     with pytest.raises(KvmhaError, match=r"Lockspace resource .* is locked"):
-        blocks.create(domain("second", tmp_path / "new"))
+        blocks.run("create", "/dev/stdin", xml=domain("second", tmp_path / "new"))
 
 
 @pytest.mark.parametrize("flag", ["readonly", "shareable"])
 def test_guests_still_share_disks_that_are_meant_for_it(flag, blocks, tmp_path):
     for name in (f"{flag}1", f"{flag}2"):
-        blocks.create(domain(name, tmp_path / "disk", flag=f"<{flag}/>"))
+        blocks.run("create", "/dev/stdin", xml=domain(name, tmp_path / "disk", flag=f"<{flag}/>"))
     assert {f"{flag}1", f"{flag}2"} <= set(blocks.listed())

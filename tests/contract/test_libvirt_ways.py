@@ -139,7 +139,6 @@ def test_a_domain_runs_gets_less_memory_and_is_stopped(libvirt):
         assert libvirt.domains()[name].active
         # The guest has no balloon: taken, not waited for.
         libvirt.change(name, "setmem", str(48 << 10))
-        libvirt.shutdown(name)
     finally:
         with contextlib.suppress(CommandFailed):
             libvirt.destroy(name)

@@ -66,7 +66,7 @@ def site(example, changed, tmp_path_factory):
         site.old.write_bytes(guest.boot_sector().ljust(1024**2, b"\0"))
         site.xml.write_text(build.desired_xml(site.spec(), site.spec().vms[0], build.Observed()))
         site.xml.chmod(0o600)
-        site.blocks.create(site.xml.read_text())
+        site.blocks.run("create", str(site.xml))
         eventually(count_reaches(site.old, 1), timeout=60)
         yield site
 

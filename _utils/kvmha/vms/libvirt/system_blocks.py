@@ -26,18 +26,18 @@ class Blocks(Virsh):
 
     def listed(self) -> dict[str, list[Block]]:
         """Return the disks of each active domain."""
-        return format_virsh.blocks(self._run("domstats", "--list-active", "--block", "--raw"))
+        return format_virsh.blocks(self.run("domstats", "--list-active", "--block", "--raw"))
 
     def resize(self, name: str, target: str, size: int) -> None:
         """Give a disk ``size`` bytes, and tell the guest. A smaller size cuts its end off."""
-        self._run("blockresize", name, target, f"{size}B")
+        self.run("blockresize", name, target, f"{size}B")
 
     def mirror(self, name: str, target: str, path: str, on_percent: Callable[[int], None]) -> None:
         """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``."""
-        self._run("blockcopy", name, target, "--dest", path, "--transient-job")
+        self.run("blockcopy", name, target, "--dest", path, "--transient-job")
 
         def missing() -> str:
-            job = self._run("blockjob", name, target, "--raw")
+            job = self.run("blockjob", name, target, "--raw")
             numbers = {key: int(value) for key, value in re.findall(r"(cur|end)=(\d+)", job)}
             if not numbers:
                 hint = (
@@ -46,7 +46,7 @@ class Blocks(Virsh):
                 )
                 raise KvmhaError(f"copying disk {target} of {name} ended early", hint=hint)
             on_percent(100 * numbers["cur"] // max(numbers["end"], 1))
-            root = domain.parse(self.xml("domain", name, False))
+            root = domain.parse(self.run("dumpxml", name))
             is_ready = root.xpath("//disk[target/@dev=$dev]/mirror[@ready='yes']", dev=target)
             return "" if is_ready else f"{target} of {name} is still being copied"
 
@@ -60,10 +60,10 @@ class Blocks(Virsh):
         """
         pause, switch = ("suspend", name), ("blockjob", name, target, "--pivot")
         if not has_leases:
-            self._run(*pause)
-            self._run(*switch)
+            self.run(*pause)
+            self.run(*switch)
             return
-        self._run(f"{shlex.join(switch)}; {shlex.join(pause)}")
+        self.run(f"{shlex.join(switch)}; {shlex.join(pause)}")
         if self._is_mirrored(name, target):  # virsh returns the status of its last command
             hint = f"see: /var/log/libvirt/qemu/{name}.log"
             raise KvmhaError(f"{name} did not switch to the copy of disk {target}", hint=hint)
@@ -71,18 +71,18 @@ class Blocks(Virsh):
     def end_mirror(self, name: str, target: str) -> str:
         """Give up a copy that is under way, if any; return the file that the guest uses."""
         if self._is_mirrored(name, target):
-            self._run("blockjob", name, target, "--abort")
-        return domain.disk_files(domain.parse(self.xml("domain", name, False))).get(target, "")
+            self.run("blockjob", name, target, "--abort")
+        return domain.disk_files(domain.parse(self.run("dumpxml", name))).get(target, "")
 
     def _is_mirrored(self, name: str, target: str) -> bool:
-        root = domain.parse(self.xml("domain", name, False))
+        root = domain.parse(self.run("dumpxml", name))
         return bool(root.xpath("//disk[target/@dev=$dev]/mirror", dev=target))
 
     def resume(self, name: str) -> None:
         """Let a paused guest go on."""
         if self.is_paused(name):
-            self._run("resume", name)
+            self.run("resume", name)
 
     def is_paused(self, name: str) -> bool:
         """Tell whether the guest is paused."""
-        return self._run("domstate", name).strip() == "paused"
+        return self.run("domstate", name).strip() == "paused"

@@ -6,13 +6,15 @@ goes: by libvirt's Python binding where this Python can import it, by ``virsh`` 
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from typing import Any, TypeVar
 
 from kvmha.core.errors import CommandFailed
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
 from kvmha.vms.domain.format import NAMESPACE
+from kvmha.vms.libvirt import format_virsh
 from kvmha.vms.libvirt.system_binding import Binding
 from kvmha.vms.libvirt.system_virsh import Virsh
 
@@ -24,6 +26,23 @@ STATES = {
     6: "crashed", 7: "pmsuspended",
 }  # fmt: skip
 _ACTIVE = ("running", "idle", "paused", "in shutdown", "pmsuspended")
+# Of each kind: what the commands of virsh begin with, and the binding's methods.
+_PREFIX = {"domain": "", "network": "net-", "pool": "pool-"}
+_LIST = {"domain": "listAllDomains", "network": "listAllNetworks", "pool": "listAllStoragePools"}
+_FIND = {
+    "domain": "lookupByName",
+    "network": "networkLookupByName",
+    "pool": "storagePoolLookupByName",
+}
+_DEFINE = {"domain": "defineXML", "network": "networkDefineXML", "pool": "storagePoolDefineXML"}
+# Flags of include/libvirt: STATS_STATE | STATS_CPU_TOTAL; AFFECT_LIVE; XML_INACTIVE
+_STATE_AND_CPU = 1 | 2
+_LIVE = 1
+_INACTIVE = {"domain": 2, "network": 1, "pool": 1}
+_ELEMENT = 2  # VIR_DOMAIN_METADATA_ELEMENT
+_STDIN, _MARK = "/dev/stdin", "==next=="
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -80,7 +99,13 @@ class Libvirt:
 
     def domains(self) -> dict[str, Domain]:
         """Return every domain by name, with one call or program; safe at any time."""
-        return domains_of(self._does.stats())
+
+        def ask(connection: Any) -> dict[str, dict[str, int]]:
+            stats = connection.getAllDomainStats(_STATE_AND_CPU)
+            return {domain.name(): numbers for domain, numbers in stats}
+
+        command = ("domstats", "--state", "--cpu-total", "--raw")
+        return domains_of(self._ask(command, ask, format_virsh.domstats))
 
     def is_active(self, name: str) -> bool:
         """Tell whether domain ``name`` exists as a process now, be it paused."""
@@ -89,7 +114,20 @@ class Libvirt:
 
     def standing(self, kind: str) -> dict[str, Standing]:
         """Return every object of a kind by name, with one program."""
-        there, active, autostart = self._does.names(kind)
+        verb = f"{_PREFIX[kind]}list"
+
+        def ask(connection: Any) -> dict[str, Standing]:
+            # What is transient has no autostart, and libvirt calls the question an error.
+            return {
+                it.name(): Standing(bool(it.isActive()), bool(it.isPersistent() and it.autostart()))
+                for it in getattr(connection, _LIST[kind])()
+            }
+
+        if isinstance(self._does, Binding):
+            return self._does.call((verb, "--all"), ask)
+        commands = (f"{verb} --all --name", f"{verb} --name", f"{verb} --all --name --autostart")
+        output = self._does.run(f"; echo {_MARK}; ".join(commands))
+        there, active, autostart = (part.split() for part in output.split(_MARK))
         return {name: Standing(name in active, name in autostart) for name in there}
 
     def active(self, kind: str) -> set[str]:
@@ -104,59 +142,64 @@ class Libvirt:
 
         With ``inactive`` as it will be when it starts next.
         """
-        return self._does.xml(kind, name, inactive)
+        flags, more = (_INACTIVE[kind], ["--inactive"]) if inactive else (0, [])
+        command = (f"{_PREFIX[kind]}dumpxml", name, *more)
+        return self._ask(command, _on(kind, name, lambda it: str(it.XMLDesc(flags))), str)
 
     def volumes(self, pool: str) -> dict[str, str]:
         """Return name -> path of the volumes of an active pool, read anew."""
-        return self._does.volumes(pool)
+        self._act("pool", pool, "refresh", lambda it: it.refresh(0))
+        paths = _on("pool", pool, lambda it: {v.name(): v.path() for v in it.listAllVolumes()})
+        return self._ask(("vol-list", pool), paths, format_virsh.volumes)
 
     def volume_xml(self, pool: str, name: str) -> str:
         """Return the XML of a volume."""
-        return self._does.volume_xml(pool, name)
+        xml = _on("pool", pool, lambda it: str(it.storageVolLookupByName(name).XMLDesc(0)))
+        return self._ask(("vol-dumpxml", "--pool", pool, name), xml, str)
 
     # -- definitions -----------------------------------------------------------------------------
 
     def define(self, xml: str, kind: str = "domain") -> None:
         """Make libvirt keep an object; one of its name gets the new definition."""
-        self._does.define(kind, xml)
+        command = (f"{_PREFIX[kind]}define", _STDIN)
+        self._ask(command, lambda connection: getattr(connection, _DEFINE[kind])(xml), str, xml)
 
     def undefine(self, name: str, kind: str = "domain") -> None:
         """Make libvirt forget an object; an active domain goes on without a definition."""
-        self._does.undefine(kind, name)
+        self._act(kind, name, "undefine", lambda it: it.undefine())
 
     def set_autostart(self, name: str, on: bool, kind: str = "domain") -> None:
         """Have libvirt start an object on its own when it starts itself, or not."""
-        self._does.set_autostart(kind, name, on)
+        command = (f"{_PREFIX[kind]}autostart", *([] if on else ["--disable"]), name)
+        self._ask(command, _on(kind, name, lambda it: it.setAutostart(int(on))), str)
 
     def build_pool(self, name: str) -> None:
         """Make what a pool stands on, such as its folder; never overwrites."""
-        self._does.build_pool(name)
+        self._act("pool", name, "build", lambda it: it.build(0))
 
     def create_volume(self, pool: str, xml: str) -> None:
         """Make a volume in an active pool."""
-        self._does.create_volume(pool, xml)
+        create = _on("pool", pool, lambda it: it.createXML(xml, 0))
+        self._ask(("vol-create", pool, _STDIN), create, str, xml)
 
     def delete_volume(self, pool: str, name: str) -> None:
         """Destroy a volume and what is on it."""
-        self._does.delete_volume(pool, name)
+        delete = _on("pool", pool, lambda it: it.storageVolLookupByName(name).delete(0))
+        self._ask(("vol-delete", "--pool", pool, name), delete, str)
 
     # -- running ---------------------------------------------------------------------------------
 
     def create(self, xml: str) -> None:
         """Start a domain that libvirt forgets when it ends."""
-        self._does.create(xml)
+        self._ask(("create", _STDIN), lambda connection: connection.createXML(xml, 0), str, xml)
 
     def start(self, name: str, kind: str = "domain") -> None:
         """Start what is defined."""
-        self._does.start(kind, name)
+        self._act(kind, name, "start", lambda it: it.create())
 
     def destroy(self, name: str, kind: str = "domain") -> None:
         """Stop an object at once: of a domain, pull the plug."""
-        self._does.destroy(kind, name)
-
-    def shutdown(self, name: str) -> None:
-        """Ask a domain to shut down; returns before it has."""
-        self._does.shutdown(name)
+        self._act(kind, name, "destroy", lambda it: it.destroy())
 
     def change(self, name: str, verb: str, *arguments: str, xml: str = "") -> None:
         """Change the running domain ``name``; what is configured is not touched.
@@ -164,11 +207,37 @@ class Libvirt:
         ``verb`` is that of virsh: setmem (KiB), setvcpus, attach-device, detach-device, or
         metadata, whose ``xml`` is that of our namespace.
         """
-        does = {
-            "setmem": lambda: self._does.set_memory(name, int(arguments[0])),
-            "setvcpus": lambda: self._does.set_vcpus(name, int(arguments[0])),
-            "attach-device": lambda: self._does.attach(name, xml),
-            "detach-device": lambda: self._does.detach(name, xml),
-            "metadata": lambda: self._does.set_metadata(name, NAMESPACE, xml),
+        calls: dict[str, Callable[[Any], object]] = {
+            "setmem": lambda it: it.setMemoryFlags(int(arguments[0]), _LIVE),
+            "setvcpus": lambda it: it.setVcpusFlags(int(arguments[0]), _LIVE),
+            "attach-device": lambda it: it.attachDeviceFlags(xml, _LIVE),
+            "detach-device": lambda it: it.detachDeviceFlags(xml, _LIVE),
+            "metadata": lambda it: it.setMetadata(_ELEMENT, xml, "kvmha", NAMESPACE, _LIVE),
         }
-        does[verb]()
+        if verb == "metadata":
+            arguments = ("--uri", NAMESPACE, "--key", "kvmha", "--set", xml)
+        command = (verb, name, *(arguments or [_STDIN]), "--live")
+        self._ask(command, _on("domain", name, calls[verb]), str, None if arguments else xml)
+
+    def _act(self, kind: str, name: str, verb: str, call: Callable[[Any], object]) -> None:
+        self._ask((f"{_PREFIX[kind]}{verb}", name), _on(kind, name, call), str)
+
+    def _ask(
+        self,
+        command: tuple[str, ...],
+        call: Callable[[Any], T],
+        read: Callable[[str], T],
+        xml: str | None = None,
+    ) -> T:
+        """Return what ``call`` makes of the binding's connection, or ``read`` of virsh's output.
+
+        ``command`` is that of virsh, and ``xml`` its standard input.
+        """
+        if isinstance(self._does, Binding):
+            return self._does.call(command, call)
+        return read(self._does.run(*command, xml=xml))
+
+
+def _on(kind: str, name: str, call: Callable[[Any], T]) -> Callable[[Any], T]:
+    """Return what looks an object up over a connection, and passes it to ``call``."""
+    return lambda connection: call(getattr(connection, _FIND[kind])(name))
