@@ -19,7 +19,8 @@ from kvmha.pacemaker.resources import lvm, shorthand, tiers
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.fields import class_of, fields_of
+from kvmha.schema.fields import class_of, values_in
+from kvmha.schema.xml_fields import scalar_text
 from kvmha.spec.cluster import ClusterSpec
 
 
@@ -135,9 +136,7 @@ class Objects:
     @functools.cached_property
     def parts(self) -> list[tuple[str, Any]]:
         """Every object below ``cib`` as it is said, with its place."""
-        parts: list[tuple[str, Any]] = []
-        _collect_parts(self.spec.cib, "cib", parts)
-        return parts
+        return [(place, part) for place, part, _ in values_in(self.spec.cib, "cib", class_of)]
 
     def agent(self, resource: Resource) -> str:
         """Return the agent of a primitive or of its template, empty when none is known."""
@@ -161,8 +160,7 @@ def value_of(sets: Iterable[NvSet], name: str) -> str | None:
         if nvset.rule is not None:
             continue
         if name in nvset.values:
-            value = nvset.values[name]
-            return str(value).lower() if isinstance(value, bool) else str(value)
+            return scalar_text(nvset.values[name])
         for pair in nvset.pairs:
             if pair.name == name and pair.value is not None:
                 return pair.value
@@ -213,24 +211,3 @@ def _place_resources(
         placed = Placed(resource, place, holder)
         yield placed
         yield from _place_resources(resource.members, placed, by_object, by_name)
-
-
-@functools.cache
-def _inner_fields(cls: Any) -> tuple[tuple[str, bool], ...]:
-    return tuple((name, meta.many) for name, meta in fields_of(cls) if class_of(meta) is not None)
-
-
-def _collect_parts(item: Any, place: str, parts: list[tuple[str, Any]]) -> None:
-    cls: Any = type(item)
-    for name, many in _inner_fields(cls):
-        value = getattr(item, name)
-        if not value:
-            continue
-        if not many:
-            parts.append((f"{place}.{name}", value))
-            _collect_parts(value, f"{place}.{name}", parts)
-            continue
-        for index, part in enumerate(value):
-            where = f"{place}.{name}[{index}]"
-            parts.append((where, part))
-            _collect_parts(part, where, parts)

@@ -8,8 +8,9 @@ from collections.abc import Iterable, Iterator
 from kvmha.core.values import canonical_name
 from kvmha.pacemaker.agents.virtual_domain import AGENT, STOCK
 from kvmha.pacemaker.schema import Cib, CibNode, FencingLevel
-from kvmha.pacemaker.schema_parts import NvSet, Op, Scalar
+from kvmha.pacemaker.schema_parts import NvSet, Op
 from kvmha.pacemaker.schema_resources import Resource
+from kvmha.schema.fields import Scalar
 
 
 def merge(own: Cib, explicit: Cib, *, whole: bool) -> Cib:

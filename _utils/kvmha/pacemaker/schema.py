@@ -13,7 +13,6 @@ from kvmha.pacemaker.schema_parts import (
     NvSet,
     ResourceSet,
     Rule,
-    Scalar,
     identity,
     more,
     nvsets,
@@ -22,7 +21,7 @@ from kvmha.pacemaker.schema_parts import (
 )
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import Scalar, field, parts
 
 _LOC, _COLO, _ORD, _TICK = ("location",), ("colocation",), ("order",), ("ticket",)
 
@@ -91,25 +90,10 @@ class Constraint:
         "never",
         _LOC,
     )
-    rules: tuple[Rule, ...] = field(
-        "object",
-        "Rules to use instead of `node`.",
-        many=True,
-        of=Rule,
-        xml="rule",
-        default=(),
-        only=_LOC,
-    )
-    sets: tuple[ResourceSet, ...] = field(
-        "object", "Resource sets.", many=True, of=ResourceSet, xml="resource_set", default=()
-    )
-    lifetime: tuple[Rule, ...] = field(
-        "object",
-        "Rules that limit when the constraint applies.",
-        many=True,
-        of=Rule,
-        xml="lifetime/rule",
-        default=(),
+    rules: tuple[Rule, ...] = parts("Rules to use instead of `node`.", Rule, "rule", _LOC)
+    sets: tuple[ResourceSet, ...] = parts("Resource sets.", ResourceSet, "resource_set")
+    lifetime: tuple[Rule, ...] = parts(
+        "Rules that limit when the constraint applies.", Rule, "lifetime/rule"
     )
     order: tuple[str, ...] = order()
     more: Mapping[str, Scalar] = more()
@@ -245,9 +229,7 @@ class Acl:
         "word", "Roles (legacy).", many=True, xml="role_ref@id", default=(), example=["watch"],
         only=("user",),
     )  # fmt: skip
-    permissions: tuple[Permission, ...] = field(
-        "object", "Access permissions.", many=True, of=Permission, xml="<kind>", default=()
-    )
+    permissions: tuple[Permission, ...] = parts("Access permissions.", Permission, "<kind>")
     order: tuple[str, ...] = order()
     more: Mapping[str, Scalar] = more()
 
@@ -303,20 +285,15 @@ class Alert:
         default=False,
         example=True,
     )
-    select_attributes: tuple[SelectedAttribute, ...] = field(
-        "object",
+    select_attributes: tuple[SelectedAttribute, ...] = parts(
         "Send changes of these node attributes. Without any `select_` key, all events except "
         "attribute changes are sent.",
-        many=True,
-        of=SelectedAttribute,
-        xml="select/select_attributes/attribute",
-        default=(),
+        SelectedAttribute,
+        "select/select_attributes/attribute",
     )
     params: tuple[NvSet, ...] = nvsets("Parameters.", "instance_attributes", {"debug": 1})
     meta: tuple[NvSet, ...] = nvsets("Meta attributes.", "meta_attributes", {"timeout": "15s"})
-    recipients: tuple[Recipient, ...] = field(
-        "object", "Alert recipients.", many=True, of=Recipient, xml="recipient", default=()
-    )
+    recipients: tuple[Recipient, ...] = parts("Alert recipients.", Recipient, "recipient")
     order: tuple[str, ...] = order()
     more: Mapping[str, Scalar] = more()
 
@@ -330,30 +307,15 @@ class Cib:
         "crm_config/cluster_property_set",
         {"cluster-recheck-interval": "5min"},
     )
-    nodes: tuple[CibNode, ...] = field(
-        "object", "Nodes.", many=True, of=CibNode, xml="nodes/node", default=()
+    nodes: tuple[CibNode, ...] = parts("Nodes.", CibNode, "nodes/node")
+    resources: tuple[Resource, ...] = parts("Resources.", Resource, "resources/<kind>")
+    constraints: tuple[Constraint, ...] = parts("Constraints.", Constraint, "constraints/<kind>")
+    fencing_levels: tuple[FencingLevel, ...] = parts(
+        "Fencing levels.", FencingLevel, "fencing-topology/fencing-level"
     )
-    resources: tuple[Resource, ...] = field(
-        "object", "Resources.", many=True, of=Resource, xml="resources/<kind>", default=()
-    )
-    constraints: tuple[Constraint, ...] = field(
-        "object", "Constraints.", many=True, of=Constraint, xml="constraints/<kind>", default=()
-    )
-    fencing_levels: tuple[FencingLevel, ...] = field(
-        "object",
-        "Fencing levels.",
-        many=True,
-        of=FencingLevel,
-        xml="fencing-topology/fencing-level",
-        default=(),
-    )
-    acls: tuple[Acl, ...] = field(
-        "object", "Access control lists.", many=True, of=Acl, xml="acls/<kind>", default=()
-    )
-    tags: tuple[Tag, ...] = field("object", "Tags.", many=True, of=Tag, xml="tags/tag", default=())
-    alerts: tuple[Alert, ...] = field(
-        "object", "Alerts.", many=True, of=Alert, xml="alerts/alert", default=()
-    )
+    acls: tuple[Acl, ...] = parts("Access control lists.", Acl, "acls/<kind>")
+    tags: tuple[Tag, ...] = parts("Tags.", Tag, "tags/tag")
+    alerts: tuple[Alert, ...] = parts("Alerts.", Alert, "alerts/alert")
     rsc_defaults: tuple[NvSet, ...] = nvsets(
         "Default meta attributes for resources.",
         "rsc_defaults/meta_attributes",

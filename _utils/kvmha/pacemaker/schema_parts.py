@@ -10,9 +10,7 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import RECURSIVE, field
-
-Scalar = str | int | bool
+from kvmha.schema.fields import RECURSIVE, Scalar, field, part, parts
 
 
 def xml_attribute(
@@ -126,17 +124,10 @@ class Condition:
     )
     start: str | None = xml_attribute("Start date (ISO 8601).", "@start", "2026-01-01", _DATE)
     end: str | None = xml_attribute("End date (ISO 8601).", "@end", "2026-12-31", _DATE)
-    duration: DateParts | None = field(
-        "object",
-        "Length of the period from `start`.",
-        of=DateParts,
-        xml="duration",
-        default=None,
-        only=_DATE,
+    duration: DateParts | None = part(
+        "Length of the period from `start`.", DateParts, "duration", _DATE
     )
-    date_spec: DateParts | None = field(
-        "object", "Recurring date pattern.", of=DateParts, xml="date_spec", default=None, only=_DATE
-    )
+    date_spec: DateParts | None = part("Recurring date pattern.", DateParts, "date_spec", _DATE)
     agent_class: str | None = xml_attribute("Class of the agent.", "@class", "ocf", _RSC)
     provider: str | None = xml_attribute("Provider of the agent.", "@provider", "heartbeat", _RSC)
     agent_type: str | None = xml_attribute("Type of the agent.", "@type", "IPaddr2", _RSC)
@@ -151,14 +142,8 @@ class Condition:
         "Operator that combines the conditions: `and` or `or`.", "@boolean-op", "or", _RULE
     )
     role: str | None = xml_attribute("Role that the rule applies to.", "@role", "Promoted", _RULE)
-    conditions: tuple[Condition, ...] = field(
-        "object",
-        "Conditions of the nested rule.",
-        many=True,
-        of="Condition",
-        xml="<kind>",
-        default=(),
-        only=_RULE,
+    conditions: tuple[Condition, ...] = parts(
+        "Conditions of the nested rule.", "Condition", "<kind>", _RULE
     )
     order: tuple[str, ...] = order()
     more: Mapping[str, Scalar] = more()
@@ -181,9 +166,7 @@ class Rule:
         "Operator that combines the conditions: `and` or `or`.", "@boolean-op", "or"
     )
     role: str | None = xml_attribute("Role that the rule applies to.", "@role", "Promoted")
-    conditions: tuple[Condition, ...] = field(
-        "object", "Conditions of the rule.", many=True, of=Condition, xml="<kind>", default=()
-    )
+    conditions: tuple[Condition, ...] = parts("Conditions of the rule.", Condition, "<kind>")
     more: Mapping[str, Scalar] = more()
 
 
@@ -200,15 +183,11 @@ class NvSet:
     score: str | None = xml_attribute(
         "Precedence: the applicable set with the highest score wins.", "@score", 2
     )
-    rule: Rule | None = field(
-        "object", "Rule that limits when the set applies.", of=Rule, xml="rule", default=None
-    )
+    rule: Rule | None = part("Rule that limits when the set applies.", Rule, "rule")
     values: Mapping[str, Scalar] = field(
         "scalars", "Names and values.", default=dict, example={"ip": "192.168.56.200"}, lines=True
     )
-    pairs: tuple[Pair, ...] = field(
-        "object", "Pairs with explicit ids.", of=Pair, many=True, xml="nvpair", default=()
-    )
+    pairs: tuple[Pair, ...] = parts("Pairs with explicit ids.", Pair, "nvpair")
     secrets: Mapping[str, Scalar] = field(
         "scalars",
         "Secret values: maps each name to a key in `kvmha_secrets`.",

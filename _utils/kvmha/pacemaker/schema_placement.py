@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import field, parts
 
 # What `placement-strategy` of Pacemaker can be (Pacemaker Explained, Utilization).
 STRATEGIES = ("default", "utilization", "minimal", "balanced")
@@ -52,12 +52,8 @@ class Placement:
         choices=("", *STRATEGIES),
         example="balanced",
     )
-    together: tuple[Company, ...] = field(
-        "object", "VMs to keep on the same host.", many=True, of=Company, default=()
-    )
-    apart: tuple[Company, ...] = field(
-        "object", "VMs to keep on different hosts.", many=True, of=Company, default=()
-    )
+    together: tuple[Company, ...] = parts("VMs to keep on the same host.", Company)
+    apart: tuple[Company, ...] = parts("VMs to keep on different hosts.", Company)
 
     @property
     def counts(self) -> bool:

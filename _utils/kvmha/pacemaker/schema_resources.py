@@ -5,18 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
-from kvmha.pacemaker.schema_parts import (
-    NvSet,
-    Op,
-    Scalar,
-    identity,
-    more,
-    nvsets,
-    order,
-    xml_attribute,
-)
+from kvmha.pacemaker.schema_parts import NvSet, Op, identity, more, nvsets, order, xml_attribute
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import RECURSIVE, field
+from kvmha.schema.fields import RECURSIVE, Scalar, field, part, parts
 
 
 @vocabulary(frozen=True)
@@ -71,9 +62,7 @@ class BundleNetwork:
     )
     host_netmask: str | None = xml_attribute("Prefix length of the addresses.", "@host-netmask", 24)
     add_host: str | None = xml_attribute("Add the replicas to /etc/hosts.", "@add-host", True)
-    ports: tuple[PortMapping, ...] = field(
-        "object", "Ports.", many=True, of=PortMapping, xml="port-mapping", default=()
-    )
+    ports: tuple[PortMapping, ...] = parts("Ports.", PortMapping, "port-mapping")
     more: Mapping[str, Scalar] = more()
 
 
@@ -137,9 +126,7 @@ class Resource:
     utilization: tuple[NvSet, ...] = nvsets(
         "Node capacity that the resource uses.", "utilization", {"cpu": 2}, _AGENTS
     )
-    ops: tuple[Op, ...] = field(
-        "object", "Operations.", many=True, of=Op, xml="operations/op", default=(), only=_AGENTS
-    )
+    ops: tuple[Op, ...] = parts("Operations.", Op, "operations/op", _AGENTS)
     ops_id: str | None = xml_attribute(
         "Id of the list of operations.", "operations@id", "web-ops", _AGENTS, blank=False
     )
@@ -150,29 +137,16 @@ class Resource:
         _AGENTS,
         blank=False,
     )
-    container: Container | None = field(
-        "object", "Container of the bundle.", of=Container, xml="<kind>", default=None, only=_BUNDLE
-    )
-    network: BundleNetwork | None = field(
-        "object", "Addresses.", of=BundleNetwork, xml="network", default=None, only=_BUNDLE
-    )
-    storage: tuple[StorageMapping, ...] = field(
-        "object",
+    container: Container | None = part("Container of the bundle.", Container, "<kind>", _BUNDLE)
+    network: BundleNetwork | None = part("Addresses.", BundleNetwork, "network", _BUNDLE)
+    storage: tuple[StorageMapping, ...] = parts(
         "Host directories to mount in the container.",
-        many=True,
-        of=StorageMapping,
-        xml="storage/storage-mapping",
-        default=(),
-        only=_BUNDLE,
+        StorageMapping,
+        "storage/storage-mapping",
+        _BUNDLE,
     )
-    members: tuple[Resource, ...] = field(
-        "object",
-        "Member resources, in order.",
-        many=True,
-        of="Resource",
-        xml="<kind>",
-        default=(),
-        only=_HOLDERS,
+    members: tuple[Resource, ...] = parts(
+        "Member resources, in order.", "Resource", "<kind>", _HOLDERS
     )
     order: tuple[str, ...] = order()
     more: Mapping[str, Scalar] = more()

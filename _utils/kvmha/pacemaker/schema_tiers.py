@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import field, part
 
 
 @vocabulary(frozen=True)
@@ -45,9 +45,7 @@ class Tier:
         default=False,
         example=True,
     )
-    vip: Vip | None = field(
-        "object", "Virtual IP address, placed on a host where a member is up.", of=Vip, default=None
-    )
+    vip: Vip | None = part("Virtual IP address, placed on a host where a member is up.", Vip)
 
 
 def circle(tier: Tier, tiers: Iterable[Tier]) -> list[str]:

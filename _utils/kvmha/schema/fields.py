@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator
 from dataclasses import MISSING, dataclass, fields
 from typing import Any
 
 # Kinds whose values have a form that leaves no room for a password.
 _CLOSED = ("name", "integer", "boolean", "duration", "size", "address", "path", "device")
+
+Scalar = str | int | bool
 
 PRESENT = "present"
 LEVELS = ("none", "reload", "resource_restart", "cluster_stop", "data_loss")
@@ -56,40 +58,31 @@ class Meta:
         return bool(self.choices) or self.kind in _CLOSED
 
 
-def field(
-    kind: str,
-    doc: str,
-    *,
-    example: Any = None,
-    default: Any = MISSING,
-    many: bool = False,
-    of: type | str | None = None,
-    choices: Sequence[str] = (),
-    minimum: int | None = None,
-    maximum: int | None = None,
-    xml: str = "",
-    only: Sequence[str] = (),
-    blank: bool = False,
-    key: str = "",
-    lines: bool = False,
-    reloadable: bool = False,
-) -> Any:
-    """Return a dataclass field with its Meta; without ``default`` it is required.
+def field(kind: str, doc: str, *, example: Any = None, default: Any = MISSING, **rest: Any) -> Any:
+    """Return a dataclass field with its Meta, which takes ``rest``; without ``default``, required.
 
     A callable ``default`` is called for each object. A required ``many`` field needs at least
     one item.
     """
-    required = default is MISSING
-    meta = Meta(
-        kind, doc, example, many, of, tuple(choices), minimum, maximum,
-        required=required, xml=xml, only=tuple(only), blank=blank, key=key,
-        lines=lines, reloadable=reloadable,
-    )  # fmt: skip
-    if required:
-        return dataclasses.field(kw_only=True, metadata={"field": meta})
+    metadata = {"field": Meta(kind, doc, example, required=default is MISSING, **rest)}
     if callable(default):
-        return dataclasses.field(kw_only=True, default_factory=default, metadata={"field": meta})
-    return dataclasses.field(kw_only=True, default=default, metadata={"field": meta})
+        return dataclasses.field(kw_only=True, default_factory=default, metadata=metadata)
+    return dataclasses.field(kw_only=True, default=default, metadata=metadata)
+
+
+def section(doc: str, cls: type) -> Any:
+    """Return a field for an object that has its defaults if the pillar leaves it out."""
+    return field("object", doc, of=cls, default=cls)
+
+
+def part(doc: str, cls: type, xml: str = "", only: tuple[str, ...] = ()) -> Any:
+    """Return a field for an object that may be absent."""
+    return field("object", doc, of=cls, xml=xml, only=only, default=None)
+
+
+def parts(doc: str, cls: type | str, xml: str = "", only: tuple[str, ...] = ()) -> Any:
+    """Return a field for a list of objects, empty by default."""
+    return field("object", doc, of=cls, xml=xml, only=only, many=True, default=())
 
 
 def class_of(meta: Meta) -> type | None:
@@ -125,6 +118,25 @@ def classes_of(cls: type) -> tuple[type, ...]:
 
     walk(cls)
     return tuple(classes)
+
+
+def values_in(
+    item: Any, place: str, is_wanted: Callable[[Meta], object]
+) -> Iterator[tuple[str, Any, Meta]]:
+    """Yield place, value and field of what is set in ``item`` and below it, if ``is_wanted``.
+
+    The items of a list come one by one, and an object before what it holds.
+    """
+    cls: Any = type(item)
+    for name, meta in fields_of(cls):
+        if (value := getattr(item, name)) and ((wanted := is_wanted(meta)) or meta.of):
+            where = f"{place}.{name}" if place else name
+            for index, each in enumerate(value if meta.many else (value,)):
+                at = f"{where}[{index}]" if meta.many else where
+                if wanted:
+                    yield at, each, meta
+                if meta.of:
+                    yield from values_in(each, at, is_wanted)
 
 
 def optional_field(kind: str, doc: str, example: Any = None, **rest: Any) -> Any:

@@ -17,7 +17,7 @@ MASK = "**********"
 UNQUOTED = "UNQUOTED"
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 _ATTRIBUTE = re.compile(r"(\{[^{}\s]+\})?[A-Za-z_][\w.-]*\Z")
-_NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+_NOT_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 _WHOLE = re.compile(r"[+-]?\d{1,15}(\.0*)?\Z")
 _VISIBLE = re.compile(r"[ -~]*\Z")
 # Categories of Unicode that nobody sees, or that some programs take for the end of a line.

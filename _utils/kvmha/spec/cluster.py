@@ -17,7 +17,7 @@ from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_placement import Capacity, Placement
 from kvmha.pacemaker.schema_tiers import Tier
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, permission
+from kvmha.schema.fields import field, part, parts, permission, section
 from kvmha.spec.part import agents, unmanaged
 from kvmha.storage.schema import Filesystem, Storage
 from kvmha.vms.schema import Libvirt, Vm, VmDefaults
@@ -79,11 +79,8 @@ class Node:
         default="",
         example="ha-host1",
     )
-    capacity: Capacity | None = field(
-        "object",
-        "Capacity that the node offers to VMs. Used by `placement.strategy`.",
-        of=Capacity,
-        default=None,
+    capacity: Capacity | None = part(
+        "Capacity that the node offers to VMs. Used by `placement.strategy`.", Capacity
     )
 
     @property
@@ -204,73 +201,40 @@ class ClusterSpec:
         "Fencing: how a failed node is powered off before its VMs start elsewhere.",
         of=Fencing,
     )
-    corosync: Corosync = field(
-        "object",
-        "Cluster membership and all other corosync.conf options.",
-        of=Corosync,
-        default=Corosync,
+    corosync: Corosync = section(
+        "Cluster membership and all other corosync.conf options.", Corosync
     )
-    qdevice: Qdevice = field(
-        "object",
-        "Quorum device: manage its qnetd server, or remove the device.",
-        of=Qdevice,
-        default=Qdevice,
+    qdevice: Qdevice = section(
+        "Quorum device: manage its qnetd server, or remove the device.", Qdevice
     )
-    storage: Storage = field(
-        "object", "Shared storage for the virtual machines.", of=Storage, default=Storage
+    storage: Storage = section("Shared storage for the virtual machines.", Storage)
+    libvirt: Libvirt = section("Settings of libvirt on the nodes.", Libvirt)
+    vm_defaults: VmDefaults = section("Defaults for all virtual machines.", VmDefaults)
+    vms: tuple[Vm, ...] = parts("Virtual machines.", Vm)
+    tiers: tuple[Tier, ...] = parts("Applications that span several VMs.", Tier)
+    placement: Placement = section(
+        "Placement of VMs, relative to each other and according to host properties.", Placement
     )
-    libvirt: Libvirt = field(
-        "object", "Settings of libvirt on the nodes.", of=Libvirt, default=Libvirt
-    )
-    vm_defaults: VmDefaults = field(
-        "object", "Defaults for all virtual machines.", of=VmDefaults, default=VmDefaults
-    )
-    vms: tuple[Vm, ...] = field("object", "Virtual machines.", many=True, of=Vm, default=())
-    tiers: tuple[Tier, ...] = field(
-        "object", "Applications that span several VMs.", many=True, of=Tier, default=()
-    )
-    placement: Placement = field(
-        "object",
-        "Placement of VMs, relative to each other and according to host properties.",
-        of=Placement,
-        default=Placement,
-    )
-    drills: tuple[Drill, ...] = field(
-        "object", "Custom failure drills.", many=True, of=Drill, default=()
-    )
-    time: Time = field("object", "Time synchronisation.", of=Time, default=Time)
+    drills: tuple[Drill, ...] = parts("Custom failure drills.", Drill)
+    time: Time = section("Time synchronisation.", Time)
     firewalld: bool = field(
         "boolean",
         "Open the cluster's ports on hosts that run firewalld.",
         default=True,
         example=True,
     )
-    monitoring: Monitoring = field(
-        "object", "Metrics for Prometheus.", of=Monitoring, default=Monitoring
-    )
-    cib: Cib = field(
-        "object",
-        "Additional Pacemaker configuration that no other key covers.",
-        of=Cib,
-        default=Cib,
-    )
+    monitoring: Monitoring = section("Metrics for Prometheus.", Monitoring)
+    cib: Cib = section("Additional Pacemaker configuration that no other key covers.", Cib)
     unmanaged: str = unmanaged()
     agents: str = agents()
-    consent: Consent = field(
-        "object", "Permission to overwrite or adopt disks with data.", of=Consent, default=Consent
-    )
+    consent: Consent = section("Permission to overwrite or adopt disks with data.", Consent)
     allow: str | Mapping[str, tuple[str, ...]] = permission(
         "Highest disruption level that a run may cause. With `none`, harmless changes are still "
         "applied. To allow a level only for certain VMs or nodes: `{resource_restart: [db1]}`."
     )
-    validate: Validate = field(
-        "object", "Failover test for a new cluster.", of=Validate, default=Validate
-    )
-    deadlines: Deadlines = field(
-        "object",
-        "How long a deployment waits before it reports what is missing.",
-        of=Deadlines,
-        default=Deadlines,
+    validate: Validate = section("Failover test for a new cluster.", Validate)
+    deadlines: Deadlines = section(
+        "How long a deployment waits before it reports what is missing.", Deadlines
     )
     as_found: tuple[str, ...] = field(
         "text",

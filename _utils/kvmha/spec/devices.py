@@ -6,12 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from kvmha.core.memo import derived
-from kvmha.schema.fields import Meta, fields_of
+from kvmha.schema.fields import Meta, values_in
 from kvmha.spec import volumes
 from kvmha.spec.cluster import ClusterSpec
-
-# What stands there names disks that stand elsewhere too.
-_NOT_OURS = ("consent",)
 
 
 def devices(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
@@ -21,9 +18,12 @@ def devices(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
 
 @derived
 def of_kind(spec: ClusterSpec, kind: str) -> tuple[tuple[str, Any, Meta], ...]:
-    """Return place, value and field of everything of ``kind`` that is said, but for consent."""
-    fields = (field for field in fields_of(ClusterSpec) if field[0] not in _NOT_OURS)
-    return tuple(it for name, meta in fields for it in _walk(getattr(spec, name), name, meta, kind))
+    """Return place, value and field of everything of ``kind`` that is said, but for consent.
+
+    That names disks which stand elsewhere too.
+    """
+    found = values_in(spec, "", lambda meta: meta.kind == kind)
+    return tuple(item for item in found if not item[0].startswith("consent."))
 
 
 def paths(spec: ClusterSpec) -> list[str]:
@@ -33,17 +33,3 @@ def paths(spec: ClusterSpec) -> list[str]:
     """
     made = {volumes.path(volume.name) for volume in volumes.volumes(spec)}
     return list(dict.fromkeys(path for _, path in devices(spec) if path not in made))
-
-
-def _walk(value: Any, place: str, meta: Meta, kind: str) -> Iterator[tuple[str, Any, Meta]]:
-    if isinstance(value, tuple):
-        for index, item in enumerate(value):
-            yield from _walk(item, f"{place}[{index}]", meta, kind)
-    elif meta.kind == kind:
-        if value:
-            yield place, value, meta
-    elif meta.kind == "object" and value is not None:
-        cls: type = type(value)
-        for name, below in fields_of(cls):
-            if (below.of or below.kind == kind) and (inner := getattr(value, name)):
-                yield from _walk(inner, f"{place}.{name}", below, kind)

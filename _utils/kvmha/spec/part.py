@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.corosync.schema import CorosyncPart
 from kvmha.pacemaker.schema import Cib
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import field, section
 
 
 def unmanaged() -> Any:
@@ -38,10 +38,8 @@ def agents() -> Any:
 class ClusterPart:
     """Settings for corosync and Pacemaker alone, without nodes, storage or VMs."""
 
-    corosync: CorosyncPart = field(
-        "object", "corosync.conf, without kvmha's defaults.", of=CorosyncPart, default=CorosyncPart
-    )
-    cib: Cib = field("object", "Pacemaker's configuration.", of=Cib, default=Cib)
+    corosync: CorosyncPart = section("corosync.conf, without kvmha's defaults.", CorosyncPart)
+    cib: Cib = section("Pacemaker's configuration.", Cib)
     unmanaged: str = unmanaged()
     agents: str = agents()
 

@@ -7,7 +7,7 @@ from dataclasses import fields
 from typing import Any
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import field, section
 from kvmha.spec.cluster import Cluster, ClusterSpec, Consent, Node
 from kvmha.storage.schema import Storage
 
@@ -18,13 +18,8 @@ class StoragePart:
 
     cluster: Cluster = field("object", "Cluster-wide settings.", of=Cluster)
     nodes: tuple[Node, ...] = field("object", "Nodes of the cluster.", many=True, of=Node)
-    storage: Storage = field("object", "Shared storage.", of=Storage, default=Storage)
-    consent: Consent = field(
-        "object",
-        "Consent to overwrite or adopt disks that contain data.",
-        of=Consent,
-        default=Consent,
-    )
+    storage: Storage = section("Shared storage.", Storage)
+    consent: Consent = section("Consent to overwrite or adopt disks that contain data.", Consent)
 
 
 HasStorage = ClusterSpec | StoragePart

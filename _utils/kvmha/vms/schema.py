@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Removable, allow, field, optional_field, state
+from kvmha.schema.fields import Removable, allow, field, optional_field, part, parts, section, state
 from kvmha.vms.domain.schema import Domain
 from kvmha.vms.libvirt.schema_migration import Migration
 from kvmha.vms.libvirt.schema_networks import Network
@@ -27,9 +27,7 @@ class Libvirt:
         default=dict,
         example={"security_driver": "none"},
     )
-    migration: Migration = field(
-        "object", "Live migration settings.", of=Migration, default=Migration
-    )
+    migration: Migration = section("Live migration settings.", Migration)
     locking: str = field(
         "text",
         "Disk locking, which prevents a VM from being started twice. `virtlockd` keeps its locks "
@@ -46,12 +44,8 @@ class Libvirt:
         default="",
         example="vmstore",
     )
-    networks: tuple[Network, ...] = field(
-        "object", "libvirt networks on all nodes.", many=True, of=Network, default=()
-    )
-    pools: tuple[Pool, ...] = field(
-        "object", "libvirt storage pools on all nodes.", many=True, of=Pool, default=()
-    )
+    networks: tuple[Network, ...] = parts("libvirt networks on all nodes.", Network)
+    pools: tuple[Pool, ...] = parts("libvirt storage pools on all nodes.", Pool)
 
 
 @vocabulary(frozen=True)
@@ -146,15 +140,11 @@ class Vm(Removable):
         default="",
         example="vmstore",
     )
-    disks: tuple[Disk, ...] = field(
-        "object", "Disks of the virtual machine.", many=True, of=Disk, default=()
-    )
-    seed: Seed = field("object", "cloud-init configuration for the guest.", of=Seed, default=Seed)
-    install: Install = field(
-        "object", "Installer that runs once on new disks.", of=Install, default=Install
-    )
-    interfaces: tuple[Interface, ...] = field(
-        "object", "Network interfaces of the virtual machine.", many=True, of=Interface, default=()
+    disks: tuple[Disk, ...] = parts("Disks of the virtual machine.", Disk)
+    seed: Seed = section("cloud-init configuration for the guest.", Seed)
+    install: Install = section("Installer that runs once on new disks.", Install)
+    interfaces: tuple[Interface, ...] = parts(
+        "Network interfaces of the virtual machine.", Interface
     )
     type: str = field(
         "text",
@@ -191,11 +181,8 @@ class Vm(Removable):
         choices=("cpu", "serial"),
         example="cpu",
     )
-    domain: Domain | None = field(
-        "object",
-        "Additional libvirt domain settings, merged over those from the other keys.",
-        of=Domain,
-        default=None,
+    domain: Domain | None = part(
+        "Additional libvirt domain settings, merged over those from the other keys.", Domain
     )
     prefer: tuple[str, ...] = field(
         "name",
@@ -220,12 +207,8 @@ class Vm(Removable):
         maximum=1_000_000,
         example=10,
     )
-    monitor: Monitor | None = field(
-        "object", "Health checks of the guest.", of=Monitor, default=None
-    )
-    watchdog: Watchdog | None = field(
-        "object", "Watchdog device for the guest.", of=Watchdog, default=None
-    )
+    monitor: Monitor | None = part("Health checks of the guest.", Monitor)
+    watchdog: Watchdog | None = part("Watchdog device for the guest.", Watchdog)
     migrate: bool = field(
         "boolean",
         "Migrate the virtual machine live instead of restarting it elsewhere.",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import field, part
 
 _URL = re.compile(r"http://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)?")
 
@@ -49,13 +49,9 @@ class Monitor:
     guest_agent: bool = field(
         "boolean", "Check that the QEMU guest agent responds.", default=False, example=True
     )
-    serial: SerialProbe | None = field(
-        "object", "Check for recent output on the serial console.", of=SerialProbe, default=None
-    )
-    tcp: TcpProbe | None = field(
-        "object", "Check that a TCP port accepts connections.", of=TcpProbe, default=None
-    )
-    http: HttpProbe | None = field("object", "Check an HTTP URL.", of=HttpProbe, default=None)
+    serial: SerialProbe | None = part("Check for recent output on the serial console.", SerialProbe)
+    tcp: TcpProbe | None = part("Check that a TCP port accepts connections.", TcpProbe)
+    http: HttpProbe | None = part("Check an HTTP URL.", HttpProbe)
     timeout: int = field(
         "duration",
         "How long failing checks are retried before the guest is considered hung.",

@@ -5,22 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import Scalar, field, part, parts
 from kvmha.vms.domain.schema_cpu import Cpu, CpuTune, MemoryBacking, MemTune, NumaTune
 from kvmha.vms.domain.schema_devices import Devices
 from kvmha.vms.domain.schema_os import Clock, Features, Os, SecLabel, Sysinfo
 from kvmha.vms.domain.schema_parts import (
     attributes,
     attributes_of_each,
-    part,
-    parts,
     raw,
     size,
     switch,
     xml_value,
 )
-
-Scalar = str | int | bool
 
 
 @vocabulary(frozen=True)
@@ -68,7 +64,7 @@ class Domain:
         default=(),
         example=["<note xmlns='urn:example'>moved</note>"],
     )
-    max_memory: MaxMemory | None = part("Limits for memory hotplug.", "maxMemory", MaxMemory)
+    max_memory: MaxMemory | None = part("Limits for memory hotplug.", MaxMemory, "maxMemory")
     current_memory: int | None = size(
         "Memory that the balloon leaves to the guest. Default: all of `memory`.",
         "currentMemory",
@@ -78,9 +74,9 @@ class Domain:
         "Include guest memory in core dumps of the QEMU process.", "memory@dumpCore", off=True
     )
     memory_backing: MemoryBacking | None = part(
-        "How host memory backs guest memory.", "memoryBacking", MemoryBacking
+        "How host memory backs guest memory.", MemoryBacking, "memoryBacking"
     )
-    memtune: MemTune | None = part("Memory limits of the QEMU process.", "memtune", MemTune)
+    memtune: MemTune | None = part("Memory limits of the QEMU process.", MemTune, "memtune")
     vcpu: Mapping[str, Scalar] = attributes(
         "vCPU options, such as the number enabled at startup and their placement on the host.",
         "vcpu",
@@ -95,20 +91,20 @@ class Domain:
     iothread_ids: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
         "IDs of the I/O threads.", "iothreadids/iothread", {"id": 1}
     )
-    cputune: CpuTune | None = part("CPU pinning and scheduling.", "cputune", CpuTune)
+    cputune: CpuTune | None = part("CPU pinning and scheduling.", CpuTune, "cputune")
     numatune: NumaTune | None = part(
-        "Host NUMA nodes to allocate memory from.", "numatune", NumaTune
+        "Host NUMA nodes to allocate memory from.", NumaTune, "numatune"
     )
     partition: str | None = xml_value(
         "Resource partition (cgroup) on the host.", "resource/partition#", "/machine/production"
     )
     sysinfo: Sysinfo | None = part(
-        "System information that the firmware reports.", "sysinfo", Sysinfo
+        "System information that the firmware reports.", Sysinfo, "sysinfo"
     )
-    os: Os | None = part("Machine type, firmware and boot settings.", "os", Os)
-    features: Features | None = part("Hypervisor features.", "features", Features)
-    cpu: Cpu | None = part("CPU model and topology.", "cpu", Cpu)
-    clock: Clock | None = part("Clock and timers.", "clock", Clock)
+    os: Os | None = part("Machine type, firmware and boot settings.", Os, "os")
+    features: Features | None = part("Hypervisor features.", Features, "features")
+    cpu: Cpu | None = part("CPU model and topology.", Cpu, "cpu")
+    clock: Clock | None = part("Clock and timers.", Clock, "clock")
     on_poweroff: str | None = xml_value(
         "Action when the guest powers off.", "on_poweroff#", "destroy"
     )
@@ -126,6 +122,6 @@ class Domain:
     perf: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
         "Performance monitoring events.", "perf/event", {"name": "cmt", "enabled": "yes"}
     )
-    devices: Devices | None = part("Devices.", "devices", Devices)
-    seclabels: tuple[SecLabel, ...] = parts("Security labels.", "seclabel", SecLabel)
+    devices: Devices | None = part("Devices.", Devices, "devices")
+    seclabels: tuple[SecLabel, ...] = parts("Security labels.", SecLabel, "seclabel")
     raw: tuple[str, ...] = raw()

@@ -5,19 +5,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.schema.classes import vocabulary
+from kvmha.schema.fields import Scalar, parts
 from kvmha.vms.domain.schema_parts import (
     attributes,
     attributes_of_each,
     flag,
     more,
-    parts,
     raw,
     size,
     switch,
     xml_value,
 )
-
-Scalar = str | int | bool
 
 
 @vocabulary(frozen=True)
@@ -152,4 +150,4 @@ class Cpu:
     features: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
         "CPU features to enable or disable.", "feature", {"policy": "require", "name": "vmx"}
     )
-    numa: tuple[NumaCell, ...] = parts("NUMA nodes of the guest.", "numa/cell", NumaCell)
+    numa: tuple[NumaCell, ...] = parts("NUMA nodes of the guest.", NumaCell, "numa/cell")

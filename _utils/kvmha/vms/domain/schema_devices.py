@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.schema.classes import vocabulary
+from kvmha.schema.fields import Scalar, part, parts
 from kvmha.vms.domain.schema_disks import DomainDisk, Lease, SharedFolder
 from kvmha.vms.domain.schema_network import DomainInterface
 from kvmha.vms.domain.schema_parts import (
@@ -16,14 +17,10 @@ from kvmha.vms.domain.schema_parts import (
     consent,
     driver,
     more,
-    part,
-    parts,
     raw,
     xml_value,
     xml_values,
 )
-
-Scalar = str | int | bool
 
 
 @vocabulary(frozen=True)
@@ -207,7 +204,7 @@ class HostDev:
     )
     managed: str | None = consent("Let libvirt detach the device from the host.", "@managed")
     driver: Mapping[str, Scalar] = driver({"name": "vfio"})
-    source: HostDevSource | None = part("Host device to pass through.", "source", HostDevSource)
+    source: HostDevSource | None = part("Host device to pass through.", HostDevSource, "source")
     rom: Mapping[str, Scalar] = attributes("Option ROM.", "rom", {"bar": "off"})
     boot: Mapping[str, Scalar] = boot()
     alias: str | None = alias()
@@ -223,34 +220,34 @@ class Devices:
     emulator: str | None = xml_value(
         "Path of the emulator.", "emulator#", "/usr/bin/qemu-system-x86_64"
     )
-    disks: tuple[DomainDisk, ...] = parts("Disks of the virtual machine.", "disk", DomainDisk)
-    controllers: tuple[Controller, ...] = parts("Bus controllers.", "controller", Controller)
-    leases: tuple[Lease, ...] = parts("Leases.", "lease", Lease)
-    filesystems: tuple[SharedFolder, ...] = parts("Shared directories.", "filesystem", SharedFolder)
+    disks: tuple[DomainDisk, ...] = parts("Disks of the virtual machine.", DomainDisk, "disk")
+    controllers: tuple[Controller, ...] = parts("Bus controllers.", Controller, "controller")
+    leases: tuple[Lease, ...] = parts("Leases.", Lease, "lease")
+    filesystems: tuple[SharedFolder, ...] = parts("Shared directories.", SharedFolder, "filesystem")
     interfaces: tuple[DomainInterface, ...] = parts(
-        "Network interfaces of the virtual machine.", "interface", DomainInterface
+        "Network interfaces of the virtual machine.", DomainInterface, "interface"
     )
-    serials: tuple[CharDevice, ...] = parts("Serial ports.", "serial", CharDevice)
-    parallels: tuple[CharDevice, ...] = parts("Parallel ports.", "parallel", CharDevice)
-    consoles: tuple[CharDevice, ...] = parts("Consoles.", "console", CharDevice)
-    channels: tuple[CharDevice, ...] = parts("Channels.", "channel", CharDevice)
-    inputs: tuple[PlainDevice, ...] = parts("Keyboards, mice and tablets.", "input", PlainDevice)
-    tpms: tuple[Tpm, ...] = parts("TPM.", "tpm", Tpm)
-    graphics: tuple[Graphics, ...] = parts("Graphical consoles.", "graphics", Graphics)
-    sounds: tuple[PlainDevice, ...] = parts("Sound cards.", "sound", PlainDevice)
+    serials: tuple[CharDevice, ...] = parts("Serial ports.", CharDevice, "serial")
+    parallels: tuple[CharDevice, ...] = parts("Parallel ports.", CharDevice, "parallel")
+    consoles: tuple[CharDevice, ...] = parts("Consoles.", CharDevice, "console")
+    channels: tuple[CharDevice, ...] = parts("Channels.", CharDevice, "channel")
+    inputs: tuple[PlainDevice, ...] = parts("Keyboards, mice and tablets.", PlainDevice, "input")
+    tpms: tuple[Tpm, ...] = parts("TPM.", Tpm, "tpm")
+    graphics: tuple[Graphics, ...] = parts("Graphical consoles.", Graphics, "graphics")
+    sounds: tuple[PlainDevice, ...] = parts("Sound cards.", PlainDevice, "sound")
     audios: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
         "Audio backends on the host.", "audio", {"id": 1, "type": "none"}
     )
-    videos: tuple[Video, ...] = parts("Graphics cards.", "video", Video)
-    hostdevs: tuple[HostDev, ...] = parts("Passed-through host devices.", "hostdev", HostDev)
-    hubs: tuple[PlainDevice, ...] = parts("USB hubs.", "hub", PlainDevice)
-    redirdevs: tuple[PlainDevice, ...] = parts("Redirected USB devices.", "redirdev", PlainDevice)
-    watchdogs: tuple[PlainDevice, ...] = parts("Watchdogs.", "watchdog", PlainDevice)
-    memballoon: PlainDevice | None = part("Memory balloon.", "memballoon", PlainDevice)
-    rngs: tuple[Rng, ...] = parts("Random number generators.", "rng", Rng)
+    videos: tuple[Video, ...] = parts("Graphics cards.", Video, "video")
+    hostdevs: tuple[HostDev, ...] = parts("Passed-through host devices.", HostDev, "hostdev")
+    hubs: tuple[PlainDevice, ...] = parts("USB hubs.", PlainDevice, "hub")
+    redirdevs: tuple[PlainDevice, ...] = parts("Redirected USB devices.", PlainDevice, "redirdev")
+    watchdogs: tuple[PlainDevice, ...] = parts("Watchdogs.", PlainDevice, "watchdog")
+    memballoon: PlainDevice | None = part("Memory balloon.", PlainDevice, "memballoon")
+    rngs: tuple[Rng, ...] = parts("Random number generators.", Rng, "rng")
     panics: tuple[PlainDevice, ...] = parts(
-        "Devices that report a guest panic.", "panic", PlainDevice
+        "Devices that report a guest panic.", PlainDevice, "panic"
     )
-    iommus: tuple[PlainDevice, ...] = parts("IOMMU.", "iommu", PlainDevice)
-    vsock: Vsock | None = part("Socket between guest and host.", "vsock", Vsock)
+    iommus: tuple[PlainDevice, ...] = parts("IOMMU.", PlainDevice, "iommu")
+    vsock: Vsock | None = part("Socket between guest and host.", Vsock, "vsock")
     raw: tuple[str, ...] = raw()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import Scalar, field, part
 from kvmha.vms.domain.schema_parts import (
     address,
     alias,
@@ -15,12 +15,9 @@ from kvmha.vms.domain.schema_parts import (
     driver,
     flag,
     more,
-    part,
     raw,
     xml_value,
 )
-
-Scalar = str | int | bool
 
 
 @vocabulary(frozen=True)
@@ -49,7 +46,7 @@ class DiskSource:
     hosts: tuple[Mapping[str, Scalar], ...] = attributes_of_each(
         "Storage servers.", "host", {"name": "mon1", "port": 6789}
     )
-    auth: DiskAuth | None = part("Credentials for the storage server.", "auth", DiskAuth)
+    auth: DiskAuth | None = part("Credentials for the storage server.", DiskAuth, "auth")
     initiator: str | None = xml_value(
         "iSCSI initiator name.", "initiator/iqn@name", "iqn.2026-01.example:host"
     )
@@ -68,11 +65,11 @@ class DomainDisk:
     driver: Mapping[str, Scalar] = driver(
         {"name": "qemu", "type": "raw", "cache": "none", "io": "native", "discard": "unmap"}
     )
-    source: DiskSource | None = part("Storage that backs the disk.", "source", DiskSource)
+    source: DiskSource | None = part("Storage that backs the disk.", DiskSource, "source")
     target: Mapping[str, Scalar] = attributes(
         "Device name and bus in the guest.", "target", {"dev": "vda", "bus": "virtio"}
     )
-    auth: DiskAuth | None = part("Credentials for the storage server.", "auth", DiskAuth)
+    auth: DiskAuth | None = part("Credentials for the storage server.", DiskAuth, "auth")
     serial: str | None = xml_value("Serial number.", "serial#", "WEB1-0")
     wwn: str | None = xml_value("World Wide Name (WWN).", "wwn#", "5000c50015ea71ad")
     vendor: str | None = xml_value("Vendor name that the guest sees.", "vendor#", "SUSE")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.schema.classes import vocabulary
+from kvmha.schema.fields import Scalar, part
 from kvmha.vms.domain.schema_parts import (
     address,
     alias,
@@ -14,12 +15,9 @@ from kvmha.vms.domain.schema_parts import (
     consent,
     driver,
     more,
-    part,
     raw,
     xml_value,
 )
-
-Scalar = str | int | bool
 
 
 @vocabulary(frozen=True)
@@ -68,14 +66,14 @@ class DomainInterface:
     source: Mapping[str, Scalar] = attributes(
         "Bridge, network or device to connect to.", "source", {"dev": "eth1", "mode": "bridge"}
     )
-    virtualport: VirtualPort | None = part("Switch port settings.", "virtualport", VirtualPort)
-    vlan: Vlan | None = part("VLANs.", "vlan", Vlan)
+    virtualport: VirtualPort | None = part("Switch port settings.", VirtualPort, "virtualport")
+    vlan: Vlan | None = part("VLANs.", Vlan, "vlan")
     target: Mapping[str, Scalar] = attributes(
         "Interface name on the host.", "target", {"dev": "web1-0"}
     )
     model: str | None = xml_value("Model.", "model@type", "virtio")
     driver: Mapping[str, Scalar] = driver({"name": "vhost", "queues": 4})
-    filterref: FilterRef | None = part("Network filter.", "filterref", FilterRef)
+    filterref: FilterRef | None = part("Network filter.", FilterRef, "filterref")
     mtu: str | None = xml_value("MTU in bytes.", "mtu@size", 9000)
     link: str | None = xml_value("Link state: up or down.", "link@state", "up")
     isolated: str | None = consent("Block traffic to other isolated ports.", "port@isolated")

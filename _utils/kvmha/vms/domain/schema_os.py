@@ -5,21 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.schema.classes import vocabulary
+from kvmha.schema.fields import Scalar, part, parts
 from kvmha.vms.domain.schema_parts import (
     attributes,
     attributes_of_each,
     consent,
     flag,
     more,
-    part,
-    parts,
     raw,
     switch,
     xml_value,
     xml_values,
 )
-
-Scalar = str | int | bool
 
 
 @vocabulary(frozen=True)
@@ -35,11 +32,11 @@ class Sysinfo:
     """``vms[].domain.sysinfo``: system information that the firmware reports to the guest."""
 
     type: str | None = xml_value("Type: smbios or fwcfg.", "@type", "smbios")
-    bios: tuple[Entry, ...] = parts("BIOS information.", "bios/entry", Entry)
-    system: tuple[Entry, ...] = parts("System information.", "system/entry", Entry)
-    board: tuple[Entry, ...] = parts("Baseboard information.", "baseBoard/entry", Entry)
-    chassis: tuple[Entry, ...] = parts("Chassis information.", "chassis/entry", Entry)
-    oem_strings: tuple[Entry, ...] = parts("OEM strings.", "oemStrings/entry", Entry)
+    bios: tuple[Entry, ...] = parts("BIOS information.", Entry, "bios/entry")
+    system: tuple[Entry, ...] = parts("System information.", Entry, "system/entry")
+    board: tuple[Entry, ...] = parts("Baseboard information.", Entry, "baseBoard/entry")
+    chassis: tuple[Entry, ...] = parts("Chassis information.", Entry, "chassis/entry")
+    oem_strings: tuple[Entry, ...] = parts("OEM strings.", Entry, "oemStrings/entry")
     raw: tuple[str, ...] = raw()
 
 
@@ -145,8 +142,8 @@ class Features:
     acpi: bool = flag("ACPI, which the guest needs for a graceful shutdown.", "acpi")
     apic: bool = flag("APIC.", "apic")
     pae: bool = flag("Physical address extension: more than 4 GiB for 32-bit guests.", "pae")
-    hyperv: HyperV | None = part("Hyper-V enlightenments for Windows guests.", "hyperv", HyperV)
-    kvm: KvmFeatures | None = part("Of KVM.", "kvm", KvmFeatures)
+    hyperv: HyperV | None = part("Hyper-V enlightenments for Windows guests.", HyperV, "hyperv")
+    kvm: KvmFeatures | None = part("Of KVM.", KvmFeatures, "kvm")
     pmu: Mapping[str, Scalar] = attributes("Performance monitoring unit.", "pmu", {"state": "off"})
     vmport: Mapping[str, Scalar] = attributes(
         "VMware I/O port emulation.", "vmport", {"state": "off"}

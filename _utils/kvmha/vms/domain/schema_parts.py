@@ -53,16 +53,6 @@ def attributes_of_each(doc: str, xml: str, example: Any = None) -> Any:
     return field("scalars", doc, xml=f"{xml}@*", example=[example], many=True, default=())
 
 
-def part(doc: str, xml: str, cls: type) -> Any:
-    """Return a field for one element that has a class of its own."""
-    return field("object", doc, xml=xml, of=cls, default=None)
-
-
-def parts(doc: str, xml: str, cls: type) -> Any:
-    """Return a field for several elements that have a class of their own."""
-    return field("object", doc, xml=xml, of=cls, many=True, default=())
-
-
 def more(example: Any = None) -> Any:
     """Return the field ``more``: attributes that have no word of their own."""
     return field(

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 from xml.etree import ElementTree
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
-from kvmha.schema.fields import fields_of
+from kvmha.schema.fields import values_in
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import repeated
 from kvmha.spec.rules import rule
 from kvmha.vms.domain.schema import Domain
 from kvmha.vms.schema import Vm
+
+_RAW = ("*", "metadata/*")
 
 
 @rule("vms[].memory", "vms[].domain.current_memory", "vms[].domain.max_memory.size")
@@ -88,7 +89,7 @@ def uuids_differ(spec: ClusterSpec) -> Iterator[Problem]:
 def raw_words_are_xml(spec: ClusterSpec) -> Iterator[Problem]:
     """Require each ``raw`` or ``metadata`` entry to be one well-formed XML element."""
     for place, _, domain in _domains(spec):
-        for where, text in _raw(domain, place):
+        for where, text, _ in values_in(domain, place, lambda meta: meta.xml in _RAW):
             try:
                 ElementTree.fromstring(text)
             except ElementTree.ParseError as error:
@@ -100,17 +101,3 @@ def _domains(spec: ClusterSpec) -> Iterator[tuple[str, Vm, Domain]]:
     for index, vm in enumerate(spec.vms):
         if vm.domain is not None:
             yield f"vms[{index}].domain", vm, vm.domain
-
-
-def _raw(item: Any, place: str) -> Iterator[tuple[str, str]]:
-    """Yield the raw elements of an object and of all below it, each with its place."""
-    cls: Any = type(item)
-    for name, meta in fields_of(cls):
-        value = getattr(item, name)
-        several = list(enumerate(value)) if meta.many else []
-        if meta.kind == "object" and value is not None:
-            below = [(f"{place}.{name}[{i}]", child) for i, child in several]
-            for where, child in below if meta.many else [(f"{place}.{name}", value)]:
-                yield from _raw(child, where)
-        elif meta.xml in ("*", "metadata/*"):
-            yield from ((f"{place}.{name}[{i}]", text) for i, text in several)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Removable, field, state
+from kvmha.schema.fields import Removable, field, parts, state
 
 DIR, LOGICAL, ISCSI = "dir", "logical", "iscsi"
 
@@ -56,10 +56,9 @@ class Pool(Removable):
         default="",
         example="192.168.56.1",
     )
-    volumes: tuple[PoolVolume, ...] = field(
-        "object", "Volumes of the pool. Unlisted volumes are kept.", many=True, of=PoolVolume,
-        default=(),
-    )  # fmt: skip
+    volumes: tuple[PoolVolume, ...] = parts(
+        "Volumes of the pool. Unlisted volumes are kept.", PoolVolume
+    )
     state: str = state("`absent` removes the pool if it is unused. Its data is kept.")
 
     @property
