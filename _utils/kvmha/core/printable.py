@@ -36,10 +36,10 @@ def data(value: Any, clean: Callable[[str], str] = text) -> Any:
     """Return plain data with ``clean`` done to every text in it, keys included."""
     if isinstance(value, str):
         return clean(value)
-    if isinstance(value, Mapping):
-        return {data(key, clean): data(item, clean) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
         return [data(item, clean) for item in value]
+    if isinstance(value, (dict, Mapping)):  # the first is much faster to tell
+        return {data(key, clean): data(item, clean) for key, item in value.items()}
     return value
 
 

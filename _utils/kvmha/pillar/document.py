@@ -70,8 +70,7 @@ def own_document(
     if "kvmha" not in pillar and pillar.get("_errors"):  # where Salt keeps why it has no more
         # The master could read its own, so the error may be an old one.
         raise KvmhaError("\n".join(map(str, pillar["_errors"])) + f" {DIFFERS}" * bool(spec))
-    document: Mapping[str, Any] = _to_plain_data(pillar.get("kvmha") or {})
-    document = OwnDocument(merge(document)) if isinstance(document, dict) else document
+    document = _as_own(pillar.get("kvmha") or {})
     if spec and digest(document) != spec:
         raise PillarDiffers(is_form=KEY in document)
     if PLANNED in pillar and digest(document) != pillar[PLANNED]["pillar"]:
@@ -80,6 +79,13 @@ def own_document(
             hint="salt-run kvmha.plan, then salt-run kvmha.deploy",
         )
     return document
+
+
+@once_per_look
+def _as_own(data: Any) -> Mapping[str, Any]:
+    """Each of Salt's modules has its own ``__pillar__``, but the same ``data`` in it."""
+    document: Mapping[str, Any] = _to_plain_data(data)
+    return OwnDocument(merge(document)) if isinstance(document, dict) else document
 
 
 def with_locking(document: Mapping[str, Any], locking: str) -> Mapping[str, Any]:
@@ -173,6 +179,7 @@ def _to_plain_data(data: Any) -> Any:
     return [_to_plain_data(item) for item in data] if isinstance(data, list) else data
 
 
+@once_per_look
 def digest(document: Mapping[str, Any]) -> str:
     """Return a name for the content of ``document`` that tells nothing of the secrets in it.
 

@@ -189,7 +189,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
         folder=Path(folder).is_dir(),
         xml=files.read(domain.xml_path(cluster, vm)),
         is_open=files.is_open(domain.xml_path(cluster, vm)),
-        monitor=files.read(desired_monitor.path(cluster, vm)),
+        monitor=files.read(desired_monitor.path(cluster, vm)) if vm.monitor else None,
         images={file: image for file, image in disk_images.items() if image is not None},
         leftovers=tuple(images.leftovers(folder, owner=minion.name, xml=f"{vm.name}.xml")),
         disks=vm_disks.observe(runner, cluster, vm, _seed_texts(minion, vm)),
