@@ -105,13 +105,12 @@ class Runner:
         argv: Sequence[str],
         *,
         ok: Sequence[int] | None = None,
-        stdin: str | None = None,
         timeout: float = 60.0,
         env: Mapping[str, str] | None = None,
     ) -> Result | None:
         """Run ``argv`` as ``run`` does, by default with any exit code; None without the program."""
         try:
-            return self.run(argv, ok=ok, stdin=stdin, timeout=timeout, env=env)
+            return self.run(argv, ok=ok, timeout=timeout, env=env)
         except CommandFailed as error:
             if error.returncode == _NO_PROGRAM:
                 return None

@@ -72,14 +72,11 @@ class Vocabulary:
             return option
         return next((known for shape, known in self.families if shape.fullmatch(name)), None)
 
-    def problems(
-        self, settings: Mapping[str, str], place: str, *, strict: bool = True
-    ) -> list[Problem]:
+    def problems(self, settings: Mapping[str, str], place: str) -> list[Problem]:
         """Return what is wrong with the values in ``settings``, a set that stands at ``place``.
 
         A name that Pacemaker does not know has the code ``UNKNOWN_OPTION``: Pacemaker keeps
-        and ignores it, so the caller may merely warn. With ``strict`` false no name is strange:
-        agents keep what they like in property sets of their own (``SAPHanaSR``).
+        and ignores it, so the caller may merely warn.
         """
         problems = []
         for name, value in settings.items():
@@ -88,7 +85,7 @@ class Vocabulary:
             if option is not None:
                 problem = typed_values.problem(option, value, where)
             else:
-                problem = self._strange(name, where) if strict else None
+                problem = self._strange(name, where)
             if problem:
                 problems.append(problem)
         return problems

@@ -192,16 +192,10 @@ def notes(
     somebody's file, and nothing here tells its ages.
     """
     moment = time.time() if now is None else now
-    root = cib.parse(base)
-    marks = cib_marks.marks(root, desired, moment)
-    if not marks:
-        return []
-    since = ages(root, base, marks, folder or FOLDER) if live else {}
-    remaining = {*cib_marks.marks(cib.parse(new), None, moment)}
-    fates = {
-        mark: "left as it is" if mark in remaining else "this plan undoes it" for mark in marks
-    }
-    return [cib_marks.text(mark, since.get(mark), moment, fates[mark]) for mark in marks]
+    marks = _dated_marks(base, desired, live, folder, moment)
+    remaining = {*cib_marks.marks(cib.parse(new), None, moment)} if marks else set()
+    fates = {True: "left as it is", False: "this plan undoes it"}
+    return [cib_marks.text(mark, since, moment, fates[mark in remaining]) for mark, since in marks]
 
 
 def marks_as_data(
@@ -217,10 +211,17 @@ def marks_as_data(
     ``since`` is in UTC, ISO 8601, None when nobody knows; ``how`` is that of ``Since``.
     """
     moment = time.time() if now is None else now
+    marks = _dated_marks(base, desired, live, folder, moment)
+    return [_mark_as_data(mark, since, moment) for mark, since in marks]
+
+
+def _dated_marks(
+    base: str, desired: Any, live: bool, folder: Path | None, now: float
+) -> list[tuple[Mark, Since | None]]:
     root = cib.parse(base)
-    marks = cib_marks.marks(root, desired, moment)
-    since = ages(root, base, marks, folder or FOLDER) if live else {}
-    return [_mark_as_data(mark, since.get(mark), moment) for mark in marks]
+    marks = cib_marks.marks(root, desired, now)
+    since = ages(root, base, marks, folder or FOLDER) if live and marks else {}
+    return [(mark, since.get(mark)) for mark in marks]
 
 
 def _mark_as_data(mark: Mark, since: Since | None, now: float) -> dict[str, Any]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import functools
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import pairwise
 
 from kvmha.core.errors import Problem
 from kvmha.core.graph import components
@@ -123,7 +124,7 @@ def _together(objects: Objects) -> Together:
     for placed in objects.all:
         if placed.resource.kind == "group" and is_on(value_of(placed.resource.meta, "collocated")):
             members = [member.id for member in placed.resource.members]
-            for follower, leader in zip(members[1:], members, strict=False):
+            for leader, follower in pairwise(members):
                 together.add(follower, leader)
     for place, constraint in objects.constraints:
         if constraint.kind != "colocation" or not is_always(constraint):
@@ -155,9 +156,7 @@ def _pairs(constraint: Constraint) -> Iterator[tuple[str, str, int | None]]:
         ):
             continue
         set_points = points if resource_set.score is None else score(resource_set.score)
-        for follower, leader in zip(
-            resource_set.resources[1:], resource_set.resources, strict=False
-        ):
+        for leader, follower in pairwise(resource_set.resources):
             yield follower, leader, set_points
 
 

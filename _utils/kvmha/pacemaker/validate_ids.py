@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.pacemaker.objects import Objects
+from kvmha.pacemaker.overlay import flatten
 from kvmha.pacemaker.schema import Acl, CibNode
 from kvmha.spec.rules import objects_rule
 
@@ -43,7 +44,7 @@ def shorthands_keep_their_kind(objects: Objects) -> Iterator[Problem]:
     holders = {
         inner.id: outer.id for outer in objects.own.resources for inner in outer.members
     } | dict.fromkeys((resource.id for resource in objects.own.resources), "")
-    kinds = _kinds(objects)
+    kinds = {resource.id: resource.kind for resource in flatten(objects.own.resources)}
     for placed in objects.explicit:
         resource = placed.resource
         if resource.id not in kinds and resource.id not in own:
@@ -115,14 +116,6 @@ def stands(identity: str, known: set[str]) -> bool:
 
 def _is_name(part: object) -> bool:
     return isinstance(part, Acl) and part.kind != "role"
-
-
-def _kinds(objects: Objects) -> dict[str, str]:
-    own = [
-        *objects.own.resources,
-        *(member for resource in objects.own.resources for member in resource.members),
-    ]
-    return {resource.id: resource.kind for resource in own}
 
 
 def _id_taken(objects: Objects, place: str, identity: str, message: str) -> Problem:

@@ -73,7 +73,8 @@ def _orders(objects: Objects) -> _Orders:
             orders.add(last, end, "", placed.place)
     inside: set[str | None] = {*objects.clone_around}
     for place, constraint in objects.constraints:
-        named = (constraint.first, constraint.then, *_members(constraint))
+        members = (name for resource_set in constraint.sets for name in resource_set.resources)
+        named = (constraint.first, constraint.then, *members)
         if constraint.kind != "order" or constraint.lifetime or inside.intersection(named):
             continue
         if constraint.sets:
@@ -87,11 +88,6 @@ def _orders(objects: Objects) -> _Orders:
         if step[1] == "promote":
             orders.add(_end(step[0], holders), step, "", "")
     return orders
-
-
-def _members(constraint: Constraint) -> Iterator[str]:
-    for resource_set in constraint.sets:
-        yield from resource_set.resources
 
 
 def _add_sets(orders: _Orders, place: str, constraint: Constraint, holders: set[str]) -> None:

@@ -14,6 +14,7 @@ from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.schema.fields import class_of, default_of, fields_of
 from kvmha.schema.written import written
+from kvmha.schema.xml_fields import scalar_text
 from kvmha.spec.rules import objects_rule
 
 # Parts of the pillar whose words are about all objects; the rest are those of one object.
@@ -90,8 +91,9 @@ def _add_sets(values: _Values, owner: tuple[str, ...], sets: tuple[NvSet, ...], 
         is_plain = sets == (NvSet(values=nvset.values),)
         where = place if is_plain else f"{place}[{index}].values"
         for name, value in nvset.values.items():
-            text = str(value).lower() if isinstance(value, bool) else str(value)
-            values.setdefault((*owner, canonical_name(name)), (text, f"{where}.{name}"))
+            values.setdefault(
+                (*owner, canonical_name(name)), (scalar_text(value), f"{where}.{name}")
+            )
         for number, pair in enumerate(nvset.pairs):
             if pair.name and pair.value is not None:
                 where = f"{place}[{index}].pairs[{number}].value"

@@ -93,12 +93,6 @@ def test_what_is_right_or_of_others_is_left_alone(vocabulary, name, value):
     assert vocabulary.problems({name: value}, "here") == []
 
 
-def test_sets_of_agents_hold_names_of_their_own_but_no_wrong_values():
-    values = {"hana_ha1_site_srHook": "SOK", "maintenance-mode": "perhaps"}
-    (problem,) = PROPERTIES.problems(values, "SAPHanaSR", strict=False)
-    assert problem.place == "SAPHanaSR.maintenance-mode"
-
-
 def test_renamed_options_are_one():
     assert canonical_name("fencing-timeout") == canonical_name("stonith-timeout")
     assert PROPERTIES.option("fencing-enabled") is PROPERTIES.option("stonith-enabled")

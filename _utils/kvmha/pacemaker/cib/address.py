@@ -8,6 +8,7 @@ from typing import Any
 from kvmha.core import secrets
 from kvmha.pacemaker.cib.document import SECRET
 from kvmha.pacemaker.cib.ids import derived_id
+from kvmha.pacemaker.cib.match import RESOURCES
 
 _SECTION_SETS = {"crm_config": "property", "rsc_defaults": "rsc_defaults",
                  "op_defaults": "op_defaults"}  # fmt: skip
@@ -21,7 +22,6 @@ _SILENT = {"operations", "select", "storage", "configuration", "lifetime"}
 _SECTIONS = {
     *("resources", "constraints", "nodes", "tags", "alerts", "acls", "fencing-topology"),
 }
-_RESOURCES = {"primitive", "group", "clone", "master", "bundle", "template"}
 
 
 def address(element: Any) -> str:
@@ -33,7 +33,7 @@ def _steps(element: Any) -> list[str]:
     parent, tag = element.getparent(), element.tag
     if parent is None or parent.tag in ("configuration", "cib"):
         return [tag]
-    if tag in _RESOURCES or parent.tag in _SECTIONS:
+    if tag in RESOURCES or parent.tag in _SECTIONS:
         kind = "constraint" if parent.tag == "constraints" else tag
         return [kind, element.get("uname") or element.get("id") or "?"]
     if tag in _SILENT:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from itertools import pairwise
+from itertools import pairwise, product
 from typing import Any
 
 from kvmha.core import typed_values
@@ -130,7 +130,7 @@ class Reading:
 
     def _transient_pairs(self, node: str) -> list[Any]:
         path = "node_state[@uname=$node]/transient_attributes/instance_attributes/nvpair"
-        return [] if self.status is None else list(self.status.xpath(path, node=node))
+        return list(self.root.xpath(f"status/{path}", node=node))
 
     def failcount(self, name: str, node: str) -> int:
         """Return how often a primitive has failed on a node since it was last cleaned up."""
@@ -144,10 +144,8 @@ class Reading:
 
     def failure(self, name: str, node: str) -> str:
         """Return the last failed operation of a primitive on a node in its own words, or ""."""
-        if self.status is None:
-            return ""
-        operations = self.status.xpath(
-            "node_state[@uname=$node]/lrm/lrm_resources/lrm_resource[@id=$name]/lrm_rsc_op",
+        operations = self.root.xpath(
+            "status/node_state[@uname=$node]/lrm/lrm_resources/lrm_resource[@id=$name]/lrm_rsc_op",
             node=node, name=name,
         )  # fmt: skip
         failed = [
@@ -165,7 +163,7 @@ class Reading:
     def wishes(self, name: str, node: str) -> Iterator[Wish]:
         """Yield the location constraints of a resource, and of what it is in, for a node."""
         ids = [element.get("id") for element in self.chain(name)]
-        for constraint in self._constraints("rsc_location"):
+        for constraint in self.configuration.iterfind("constraints/rsc_location"):
             if not any(_is_about(constraint, identity) for identity in ids):
                 continue
             if constraint.get("node") == node:
@@ -176,24 +174,21 @@ class Reading:
 
     def colocations(self) -> Iterator[Pair]:
         """Yield every colocation, those of sets one by one."""
-        for constraint in self._constraints("rsc_colocation"):
+        for constraint in self.configuration.iterfind("constraints/rsc_colocation"):
             score = number(constraint.get("score") or "INFINITY")
             if constraint.get("rsc"):
                 yield Pair(
                     constraint.get("id"), constraint.get("rsc"), constraint.get("with-rsc"), score
                 )
-            sets = [_members(resource_set) for resource_set in constraint.iterfind("resource_set")]
-            for resource_set, names in zip(constraint.iterfind("resource_set"), sets, strict=True):
-                if resource_set.get("sequential") != "false":
-                    for before, name in pairwise(names):
-                        yield Pair(constraint.get("id"), name, before, score)
+            sets = constraint.findall("resource_set")
+            yield from _in_sequence(constraint, sets, score)
             for dependents, bases in pairwise(sets):
-                for name in dependents:
-                    yield from (Pair(constraint.get("id"), name, base, score) for base in bases)
+                for name, base in product(_members(dependents), _members(bases)):
+                    yield Pair(constraint.get("id"), name, base, score)
 
     def orders(self) -> Iterator[Pair]:
         """Yield every order of starts, those of sets one by one."""
-        for constraint in self._constraints("rsc_order"):
+        for constraint in self.configuration.iterfind("constraints/rsc_order"):
             kind = constraint.get("kind") or (
                 "Mandatory" if number(constraint.get("score", "1")) else "Optional"
             )
@@ -204,20 +199,18 @@ class Reading:
                 )
             sets = [resource_set for resource_set in constraint.iterfind("resource_set")
                     if (resource_set.get("action") or "start") == "start"]  # fmt: skip
-            for resource_set in sets:
-                names = _members(resource_set)
-                if resource_set.get("sequential") != "false":
-                    for before, name in pairwise(names):
-                        yield Pair(constraint.get("id"), name, before, score)
+            yield from _in_sequence(constraint, sets, score)
             for first, then in pairwise(sets):
                 group = constraint.get("id") if first.get("require-all") == "false" else ""
-                for name in _members(then):
-                    for base in _members(first):
-                        yield Pair(constraint.get("id"), name, base, score, group)
+                for name, base in product(_members(then), _members(first)):
+                    yield Pair(constraint.get("id"), name, base, score, group)
 
-    def _constraints(self, tag: str) -> Iterator[Any]:
-        home = self.configuration.find("constraints")
-        return iter(()) if home is None else home.iterfind(tag)
+
+def _in_sequence(constraint: Any, sets: list[Any], score: int) -> Iterator[Pair]:
+    for resource_set in sets:
+        if resource_set.get("sequential") != "false":
+            for before, name in pairwise(_members(resource_set)):
+                yield Pair(constraint.get("id"), name, before, score)
 
 
 def holds(rule: Any, attributes: Mapping[str, str]) -> bool:
@@ -261,11 +254,7 @@ def _is_about(constraint: Any, identity: str) -> bool:
     pattern = constraint.get("rsc-pattern")
     if pattern and re.search(pattern, identity):
         return True
-    named = [
-        name
-        for resource_set in constraint.iterfind("resource_set")
-        for name in _members(resource_set)
-    ]
+    named = constraint.xpath("resource_set/resource_ref/@id")
     return identity in (constraint.get("rsc"), *named)
 
 

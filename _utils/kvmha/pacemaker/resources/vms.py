@@ -10,6 +10,7 @@ from kvmha.pacemaker.resources import lvm, migration_time, placement, storage_wa
 from kvmha.pacemaker.resources.parts import after, op, values
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
+from kvmha.schema.xml_fields import scalar_text
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.schema import Vm
@@ -49,7 +50,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
                 "autoset_utilization_cpu": "false",
                 "autoset_utilization_host_memory": "false",
                 "autoset_utilization_hv_memory": "false",
-                **{name: _text(value) for name, value in vm.params.items()},
+                **{name: scalar_text(value) for name, value in vm.params.items()},
             }
         ),
         meta=values(
@@ -119,7 +120,3 @@ def _migration(spec: ClusterSpec) -> dict[str, str]:
         "migrate_options": migration.options,
     }
     return {name: str(value) for name, value in params.items() if value}
-
-
-def _text(value: str | int | bool) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import copy
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from lxml import etree
@@ -23,7 +23,7 @@ from kvmha.vms.domain import desired_hardware, pci
 from kvmha.vms.domain import desired_xml as domain_desired_xml
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain.hardware import Hardware, Offers, recorded
+from kvmha.vms.domain.hardware import Offers, recorded
 from kvmha.vms.domain.identity import identified
 from kvmha.vms.domain.schema import Domain
 from kvmha.vms.firmware.desired_xml import in_folder

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
@@ -145,7 +145,9 @@ def _conf_changes(spec: ClusterSpec, minion: str, observed: Observed) -> list[Ch
     changes = format_conf.diff(text, _with_locking_off(spec, minion, text))
     changes += format_conf.diff(observed.lockd_conf or "", lockd_settings(spec), "qemu-lockd.conf")
     return [
-        _priced(change) if _is_locking(change) and observed.running else change
+        replace(change, disruption=Disruption.RESOURCE_RESTART)
+        if _is_locking(change) and observed.running
+        else change
         for change in changes
     ]
 
@@ -166,12 +168,6 @@ def uses_virtlockd(text: str) -> bool:
 def _is_locking(change: Change) -> bool:
     return change.address == "qemu.conf:lock_manager" or change.address.startswith(
         "qemu-lockd.conf:"
-    )
-
-
-def _priced(change: Change) -> Change:
-    return Change(
-        change.action, change.address, change.old, change.new, Disruption.RESOURCE_RESTART
     )
 
 
