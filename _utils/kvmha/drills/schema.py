@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from kvmha.pacemaker.schema_parts import Scalar
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import Scalar, field
 
 # What each fault does, for the reference page and for people; who makes them is kvmha_fault.
 FAULTS = {

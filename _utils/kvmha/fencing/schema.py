@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.pacemaker.schema_parts import Scalar
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.schema.fields import Scalar, field
 
 SBD = "sbd"  # what the levels call SBD's disks
 OK, DEGRADED, LOST = "ok", "degraded", "lost"
