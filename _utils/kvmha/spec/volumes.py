@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvmha.core.memo import derived
 from collections.abc import Iterator
 
 from kvmha.spec.cluster import ClusterSpec
@@ -21,7 +22,12 @@ def lookup(spec: ClusterSpec, name: str) -> LogicalVolume | None:
 
     One with ``state: absent`` is none.
     """
-    return next((lv for lv in volumes(spec) if lv.name == name and lv.present), None)
+    return _present(spec).get(name)
+
+
+@derived
+def _present(spec: ClusterSpec) -> dict[str, LogicalVolume]:
+    return {lv.name: lv for lv in reversed([*volumes(spec)]) if lv.present}  # the first counts
 
 
 def path(name: str) -> str:
