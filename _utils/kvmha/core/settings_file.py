@@ -42,10 +42,12 @@ def edit(
     desired: Mapping[str, Any],
     read: Reader,
     write: Callable[[str, Any], str],
+    place: Callable[[Sequence[str], str], int] = below_default,
 ) -> list[str]:
     """Return ``lines`` with the settings of ``desired``; None takes one out.
 
     Of equal keys the last counts. One that has its value already is left as it is written.
+    ``place`` returns the number of the line that a missing one gets.
     """
     edited = list(lines)
     for key, value in desired.items():
@@ -54,7 +56,7 @@ def edit(
             for statement in reversed(statements):
                 del edited[statement.first : statement.last]
         elif not statements:
-            edited.insert(below_default(edited, key), write(key, value))
+            edited.insert(place(edited, key), write(key, value))
         elif statements[-1].value != value:
             edited[statements[-1].first : statements[-1].last] = [write(key, value)]
     return edited
