@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.core.memo import derived
 from collections.abc import Iterator
 
+from kvmha.core.memo import derived
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm.schema import LogicalVolume
 from kvmha.vms.libvirt.schema_pools import Pool, PoolVolume
