@@ -8,8 +8,9 @@ from collections.abc import Iterable, Iterator
 from kvmha.core.values import canonical_name
 from kvmha.pacemaker.agents.virtual_domain import AGENT, STOCK
 from kvmha.pacemaker.schema import Cib, CibNode, FencingLevel
-from kvmha.pacemaker.schema_parts import NvSet, Op, Scalar
+from kvmha.pacemaker.schema_parts import NvSet, Op
 from kvmha.pacemaker.schema_resources import Resource
+from kvmha.schema.fields import Scalar
 
 
 def merge(own: Cib, explicit: Cib, *, whole: bool) -> Cib:
@@ -84,7 +85,7 @@ def _merge_resource(own: Resource, overrides: dict[str, Resource]) -> Resource:
     members = tuple(_merge_resource(member, overrides) for member in own.members)
     override = overrides.get(own.id)
     if override is None:
-        return dataclasses.replace(own, members=members)
+        return dataclasses.replace(own, members=members) if members else own
     by_id = {member.id: member for member in members}
     blank = Resource(id=own.id)
     chosen = {
