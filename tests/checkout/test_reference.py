@@ -77,6 +77,8 @@ def test_every_code_of_the_status_is_on_its_page():
         "pacemaker/cib/marks.py",
         "status/system_master.py",
         "jobs/system_silence.py",
+        *("health/answers.py", "health/preflight.py", "health/capacity.py", "health/joining.py"),
+        *("deployment/cluster_plan.py", "deployment/system_plan.py", "deployment/running_vms.py"),
     )
     used = {
         node.value
@@ -86,12 +88,12 @@ def test_every_code_of_the_status_is_on_its_page():
     }
     page = (ROOT / "docs/reference/status-codes.md").read_text()
     rows = re.findall(r"^\| (`.+?`) \| \S.+ \| \S.+ \|$", page, re.MULTILINE)  # with a next step
-    assert sorted(re.findall(r"`([A-Z_]+)`", " ".join(rows))) == sorted(used)
+    assert sorted(re.findall(r"`([A-Z_]+)`", " ".join(rows))) == sorted(used - NO_CODES)
 
 
 # Constants in capitals, in files that make problems, which no user meets as a code.
 NO_CODES = {
-    *("REFUSED", "LATER", "VM_BROKEN"),  # they sort the lines of a plan
+    "LATER",  # it sorts the lines of a plan
     *("ADDRESS", "CLUSTER", "DISK", "FILE", "NODE", "SERVER"),  # placeholders
     *("INFINITY", "OCF_CHECK_LEVEL", "OCF_ROOT", "ONE_OF", "OPTIONAL_IF_ABSENT"),
 }

@@ -11,11 +11,13 @@ import pytest
 from kvmha.core.consent import Note
 from kvmha.core.errors import Refused, texts
 from kvmha.core.runner import Runner
+from kvmha.core.serialize import from_dict
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_owners as disk_owners
 from kvmha.fencing import system_sbd as sbd
 from kvmha.health import system_host as host_facts
 from kvmha.health.disks import check_disks
+from kvmha.health.facts import HostDisks
 from kvmha.pillar import load
 from kvmha.storage.local import system as filesystem
 from tests.contract import disks
@@ -142,5 +144,5 @@ def test_one_disk_for_sbd_and_a_filesystem_is_refused_whatever_the_consent(
     assert "consent" not in str(refused.value)
     with pytest.raises(Refused, match=r"is the disk of a filesystem in storage\.filesystems"):
         sbd.plan_devices(Runner(), spec)
-    facts = {spec.nodes[0].name: host_facts.disks(spec)}
+    facts = {spec.nodes[0].name: from_dict(HostDisks, host_facts.disks(spec))}
     assert f"{device} and {other} are the same disk" in " ".join(texts(check_disks(spec, facts)))

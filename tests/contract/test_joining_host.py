@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from kvmha.core import printable
+from kvmha.core.errors import texts
 from kvmha.core.runner import Runner
 from kvmha.deployment import system_joining as master_joining
 from kvmha.health import system_joining
@@ -23,7 +24,6 @@ __all__ = ["loaded_states", "no_log_kept_for_later"]
 pytestmark = pytest.mark.timeout(900)
 OLD, NEW = ("ha-host1", "ha-host2"), "ha-host3"
 UP = Snapshot(0, tuple(ObservedNode(n, members=OLD, pacemaker=True, quorate=True) for n in OLD))
-PLANNED = {name: {"was_node": name != NEW} for name in (*OLD, NEW)}
 DOMAIN = """<domain type='qemu'><name>web1</name><memory unit='MiB'>32</memory>
 <os firmware='efi'><type machine='{machine}'>hvm</type><loader secure='yes'/></os>
 <cpu mode='custom' check='partial'><model>{cpu}</model></cpu><devices>{device}
@@ -56,8 +56,9 @@ class Cluster:
         facts = system_joining.of_new_host(libvirt, spec, kwarg["vms"], is_bare=self.is_off)
         return {NEW: {"ret": {"host": facts}}}
 
-    def plan(self, snapshot=UP, planned=PLANNED):
-        return master_joining.plan(self.master, None, snapshot, planned)
+    def plan(self, snapshot=UP, fresh=(NEW,)):
+        problems, notes = master_joining.plan(self.master, None, snapshot, fresh)
+        return texts(problems), notes
 
 
 @pytest.fixture(scope="module")
@@ -144,8 +145,7 @@ def test_another_user_id_matters_only_to_a_vm_that_migrates(cluster, tmp_path_fa
 def test_nobody_is_asked_for_a_new_cluster_or_a_node_that_returns(cluster):
     down = Snapshot(0, tuple(replace(node, pacemaker=False) for node in UP.nodes))
     assert cluster.plan(snapshot=down) == ([], [])
-    assert cluster.plan(planned=PLANNED | {NEW: PLANNED["ha-host1"]}) == ([], [])
-    assert cluster.plan(planned=PLANNED | {NEW: None}) == ([], [])
+    assert cluster.plan(fresh=()) == ([], [])
     assert cluster.asked == []
 
 

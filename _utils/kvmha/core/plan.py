@@ -15,6 +15,7 @@ from kvmha.core.allowance import DEPLOY as DEPLOY  # noqa: PLC0414 - a word of e
 from kvmha.core.allowance import Allowance, AllowanceLike, permission
 from kvmha.core.disruption import Disruption as Disruption  # noqa: PLC0414
 from kvmha.core.errors import Refused, StalePlan, shown_urls
+from kvmha.core.serialize import load
 
 
 class Action(str, Enum):
@@ -235,11 +236,14 @@ class Plan:
             for item in data["changes"]
         )
         placement = {
-            name: (tuple(nodes["before"]), tuple(nodes["after"]))
+            str(name): load(Placement, (nodes["before"], nodes["after"]))
             for name, nodes in data.get("placement", {}).items()
         }
-        consequences = (tuple(data.get(name, ())) for name in ("impact", "pending", "advice"))
-        return cls(tuple(changes), data["base"], tuple(data["notes"]), placement, *consequences)
+        notes, *consequences = (
+            load(tuple[str, ...], data.get(name, ()))
+            for name in ("notes", "impact", "pending", "advice")
+        )
+        return cls(tuple(changes), load(str, data["base"]), notes, placement, *consequences)
 
     @classmethod
     def joined(cls, plans: Iterable[Plan]) -> Plan:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import functools
 import json
 import types
 import typing
@@ -43,26 +44,38 @@ def from_json(text: str | None) -> dict[str, Any]:
     return data if isinstance(data, dict) else {}
 
 
-def from_dict(cls: type[T], data: Any) -> T:
+def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
     """Return ``data``, from ``to_dict``, as a ``cls``; keys it does not know are left out.
 
-    Raises TypeError when a key without a default is missing, and for a value of another type.
+    ``parsed`` are fields that the caller has read itself. Raises TypeError when a key without a
+    default is missing, and for a value of another type.
     """
+    hints = _hints(typing.cast(Any, cls))
+    known = hints.keys() - parsed.keys()
+    return cls(
+        **{key: load(hints[key], item) for key, item in data.items() if key in known}, **parsed
+    )
+
+
+@functools.cache
+def _hints(cls: Any) -> dict[str, Any]:
     hints = typing.get_type_hints(cls)
-    known = {field.name for field in dataclasses.fields(cls)}  # type: ignore[arg-type]
-    return cls(**{key: _load(hints[key], value) for key, value in data.items() if key in known})
+    return {field.name: hints[field.name] for field in dataclasses.fields(cls)}
 
 
-def _load(hint: Any, value: Any) -> Any:
+def load(hint: Any, value: Any) -> Any:
+    """Return plain data as the type ``hint``; raise TypeError if it has another."""
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if origin in (typing.Union, types.UnionType):
-        return None if value is None else _load(args[0], value)
+        return None if value is None else load(args[0], value)
+    if origin is tuple and isinstance(value, (str, Mapping)):
+        raise TypeError(f"{value!r} is not a list")
     if origin is tuple and args[-1] is Ellipsis:
-        return tuple(_load(args[0], item) for item in value)
+        return tuple(load(args[0], item) for item in value)
     if origin is tuple:
-        return tuple(_load(item_hint, item) for item_hint, item in zip(args, value, strict=True))
+        return tuple(load(item_hint, item) for item_hint, item in zip(args, value, strict=True))
     if origin is Mapping or origin is dict or hint is Mapping:
-        return {key: _load(args[1], item) for key, item in value.items()} if args else dict(value)
+        return {key: load(args[1], item) for key, item in value.items()} if args else dict(value)
     if isinstance(hint, type) and dataclasses.is_dataclass(hint):
         return from_dict(hint, value)
     if hint in _SCALARS and not isinstance(value, _SCALARS[hint]):

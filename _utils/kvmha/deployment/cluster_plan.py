@@ -4,26 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.deployment.node_steps import DOMAIN, PACEMAKER
 from kvmha.deployment.running_vms import is_live
-from kvmha.deployment.stages import RESTART
 from kvmha.deployment.steps import Step
+from kvmha.deployment.survey import Answers
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pacemaker import desired as pacemaker
 from kvmha.spec.cluster import ClusterSpec
 
 KEY = "corosync:authkey"
 CLUSTER = "cluster"  # who has what is done once
-REFUSED, LATER, VM_BROKEN = "REFUSED", "LATER", "VM_BROKEN"  # see ``unplanned``
+REFUSED, LATER, VM_BROKEN = "STEP_REFUSED", "LATER", "VM_BROKEN"  # see ``unplanned``
 
 _LONG = 160  # characters of a line
-
-Answers = Mapping[str, Mapping[str, Any]]
 
 
 @dataclass(frozen=True)
@@ -37,6 +34,11 @@ class Part:
     def pending(self) -> list[str]:
         """Who has changes."""
         return [who for who, plan in self.plans.items() if plan]
+
+    @property
+    def changes(self) -> tuple[Change, ...]:
+        """The changes of all plans."""
+        return tuple(change for plan in self.plans.values() for change in plan.changes)
 
     @property
     def notes(self) -> tuple[str, ...]:
@@ -140,60 +142,43 @@ def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
     return set(observed.failing_mounts) | (shared & set(observed.mounts))
 
 
-def planned(observed: Mapping[str, Mapping[str, Any] | None]) -> Answers:
-    """Return the answers of the nodes that have planned."""
-    return {node: answer for node, answer in observed.items() if answer and "plans" in answer}
-
-
 def chosen(answers: Answers) -> str:
     """Return the node whose word counts of those that take themselves for able; empty for none."""
-    able = [node for node, answer in answers.items() if answer["is_able"]]
-    able.sort(key=lambda node: not answers[node]["node"]["quorate"])
-    return next(iter(able), "")
+    able = (node for node, answer in answers.items() if answer.is_able)
+    return max(able, key=lambda node: answers[node].is_quorate, default="")
 
 
-def parts(steps: Sequence[Step], answers: Answers) -> list[Part]:
-    """Return the plans of ``steps``, as nodes answered ``kvmha_observe.plan``."""
+def parts(steps: Sequence[Step], answers: Answers) -> dict[str, Part]:
+    """Return the nodes' plans of ``steps``, by ID."""
     able = chosen(answers)
-    return [
-        Part(
+    return {
+        step.id: Part(
             {
-                CLUSTER if step.is_once else node: Plan.from_dict(answer["plans"][number])
+                CLUSTER if step.is_once else node: answer.plans[step.id].plan
                 for node, answer in answers.items()
-                if (node == able or not step.is_once) and "changes" in answer["plans"][number]
+                if node == able or not step.is_once
             },
             step.allow,
         )
-        for number, step in enumerate(steps)
-    ]
+        for step in steps
+    }
 
 
-def in_order(spec: ClusterSpec, steps: Sequence[Step], listed: Sequence[Part]) -> list[Part]:
+def in_order(
+    spec: ClusterSpec, steps: Sequence[Step], listed: Mapping[str, Part]
+) -> dict[str, Part]:
     """Return the plans of ``steps``, each change of Pacemaker's where it is made.
 
     One step plans all of them, since only the whole tells what the cluster would do.
     """
-    ordered = list(listed)
-    places = {
-        step.arguments["part"]: number
-        for number, step in enumerate(steps)
-        if step.function == PACEMAKER
-    }
-    *_, last = places.values()
+    ordered = dict(listed)
+    ids = {step.arguments["part"]: step.id for step in steps if step.function == PACEMAKER}
+    *_, last = ids.values()
     whole = ordered[last].plans.get(CLUSTER, Plan())
-    for part, changes in pacemaker.by_part(spec, whole.changes, tuple(places)).items():
-        number = places[part]
-        plan = replace(whole, changes=changes) if number == last else Plan(changes)
-        ordered[number] = replace(ordered[number], plans={CLUSTER: plan})
+    for part, changes in pacemaker.by_part(spec, whole.changes, tuple(ids)).items():
+        plan = replace(whole, changes=changes) if ids[part] == last else Plan(changes)
+        ordered[ids[part]] = replace(ordered[ids[part]], plans={CLUSTER: plan})
     return ordered
-
-
-def disruptions(steps: Sequence[Step], answers: Answers) -> Iterator[Change]:
-    """Yield the changes for which the nodes' states need permission from the run or the pillar."""
-    for step, part in zip(steps, parts(steps, answers), strict=True):
-        own = Allowance.from_pillar(part.allow)
-        changes = Plan.joined(part.plans.values()).changes if step.function != RESTART else ()
-        yield from (change for change in changes if not own.covers(change))
 
 
 def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[Problem]:
@@ -204,29 +189,27 @@ def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[Problem]:
     """
     able = chosen(answers)
     is_touched = dict.fromkeys(answers, False)
-    for number, step in enumerate(steps):
+    for step in steps:
         for node, answer in answers.items():
-            plan = answer["plans"][number]
-            is_touched[node] |= bool(plan.get("changes")) and step.function != DOMAIN
+            own = answer.plans[step.id]
+            is_touched[node] |= bool(own.plan) and step.function != DOMAIN
             if step.is_once and node != able:
                 continue
-            if "later" in plan:
-                yield Problem(node, str(plan["later"]), code=LATER)
-            if "error" in plan:
+            if own.later is not None:
+                yield Problem(node, own.later, code=LATER)
+            if own.error is not None:
                 before = any(is_touched.values()) if step.is_once else is_touched[node]
                 code = LATER if before else VM_BROKEN if step.function == DOMAIN else REFUSED
-                yield Problem(
-                    node, str(plan["error"]), code=REFUSED if plan["is_refused"] else code
-                )
+                yield Problem(node, own.error, code=REFUSED if own.is_refused else code)
 
 
 def unplanned_vms(steps: Sequence[Step], answers: Answers) -> set[str]:
     """Return the VMs whose disks or domain XML could not be planned."""
     return {
         step.arguments["vm"]
+        for step in steps
         for answer in answers.values()
-        for step, plan in zip(steps, answer["plans"], strict=False)
-        if step.function == DOMAIN and "error" in plan
+        if step.function == DOMAIN and answer.plans[step.id].error is not None
     }
 
 

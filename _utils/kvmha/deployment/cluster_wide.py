@@ -6,14 +6,15 @@ docs/adr/0035-cluster-wide-changes.md has the ways, and why.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.corosync.diff import diff
 from kvmha.corosync.format_conf import Section, flatten
-from kvmha.deployment.cluster_plan import Answers
 from kvmha.deployment.stages import RESTART, before_start
 from kvmha.deployment.steps import Step
+from kvmha.deployment.survey import Answers, StepPlan
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
@@ -37,8 +38,7 @@ def to_come(written: Section, running: Section, desired: Section) -> list[Change
 
 def of_answers(answers: Answers) -> tuple[Change, ...]:
     """Return the changes that any node has found, each address once and at its highest price."""
-    plans = (answer["cluster_wide"] for answer in answers.values() if "cluster_wide" in answer)
-    changes = Plan.joined(Plan.from_dict(plan) for plan in plans if "changes" in plan).changes
+    changes = Plan.joined(answer.cluster_wide.plan for answer in answers.values()).changes
     by_price = sorted(changes, key=lambda change: change.disruption)
     return tuple({change.address: change for change in by_price}.values())
 
@@ -69,23 +69,21 @@ def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
         change.address for change in todo.changes
     )
     early = {step.id for step in before_start(steps)}
+    restarts = {step.id for step in steps if step.function == RESTART}
 
-    def rest(step: Step, plan: Mapping[str, Any]) -> Mapping[str, Any]:
-        if "changes" not in plan:
-            return plan
-        if is_cold and step.function == RESTART:
-            return Plan().to_dict()
-        is_free = is_cold and step.id in early
-        changes = [
-            item | {"disruption": "none"}
-            if is_free and item["disruption"] == "cluster_stop"
-            else item
-            for item in plan["changes"]
-            if item["address"] not in done
-        ]
-        return {**plan, "changes": changes}
+    def rest(step: str, own: StepPlan) -> StepPlan:
+        if is_cold and step in restarts:
+            return replace(own, plan=Plan())
+        changes = tuple(
+            replace(change, disruption=Disruption.NONE)
+            if is_cold and step in early and change.disruption is Disruption.CLUSTER_STOP
+            else change
+            for change in own.plan.changes
+            if change.address not in done
+        )
+        return replace(own, plan=replace(own.plan, changes=changes)) if own.plan else own
 
     return {
-        node: {**answer, "plans": list(map(rest, steps, answer["plans"]))}
+        node: replace(answer, plans={step: rest(step, own) for step, own in answer.plans.items()})
         for node, answer in answers.items()
     }

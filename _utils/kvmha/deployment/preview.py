@@ -9,6 +9,7 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.allowance import permission
+from kvmha.core.errors import Problem, texts
 from kvmha.core.plan import at_next_start, change_to_dict
 from kvmha.deployment import failover_time, outline
 from kvmha.deployment.cluster_plan import CLUSTER, ClusterPlan
@@ -22,12 +23,12 @@ def of_plan(
     plan: ClusterPlan,
     nodes: Sequence[str],
     *,
-    problems: Sequence[str] = (),
+    problems: Sequence[Problem] = (),
     later: Sequence[str] = (),
     notes: Sequence[str] = (),
     kept: Sequence[str] = (),
     pending: Sequence[str] = (),
-    health: Sequence[str] = (),
+    health: Sequence[Problem] = (),
     running: Sequence[str] = (),
     unsure: Collection[str] = (),
     cluster: ClusterSpec | None = None,
@@ -41,7 +42,8 @@ def of_plan(
     that is away), ``starts`` ({VM: host} of new ones), ``pending`` ([VMs] that take a change when
     they next start), ``later`` (what is known only when something before it was done), and what is
     handed over: ``problems`` (why it is refused), ``health`` (what is wrong with the cluster now),
-    ``notes``, ``kept``, ``running`` (values in use that only a restart changes).
+    their ``problem_codes`` and ``health_codes`` in the same order, ``notes``, ``kept``, ``running``
+    (values in use that only a restart changes).
     No start is promised for the VMs that are ``unsure``. ``failover_time`` is the ``FailoverTime``
     of ``cluster``. ``outline`` is for ``text``, and may change in any release.
     """
@@ -70,8 +72,10 @@ def of_plan(
         "pending": list(dict.fromkeys(map(printable.line, [*pending, *plan.whole.pending]))),
         "running": list(map(printable.line, running)),
         "later": list(map(printable.line, later)),
-        "problems": list(problems),
-        "health": list(map(printable.line, health)),
+        "problems": texts(problems),
+        "problem_codes": [problem.code for problem in problems],
+        "health": list(map(printable.line, texts(health))),
+        "health_codes": [problem.code for problem in health],
         "notes": list(map(printable.line, notes)),
         "kept": list(map(printable.line, kept)),
     }

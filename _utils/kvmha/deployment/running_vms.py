@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from kvmha.core.errors import Problem
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.health.snapshot import Snapshot
 
@@ -25,7 +26,7 @@ def waiting(snapshot: Snapshot, plan: Plan) -> dict[str, list[str]]:
     return {vm: lines for vm, lines in left.items() if lines}
 
 
-def disks_in_use(snapshot: Snapshot, plan: Plan) -> Iterator[str]:
+def disks_in_use(snapshot: Snapshot, plan: Plan) -> Iterator[Problem]:
     """Yield why ``plan`` would delete a volume, or plug a disk, that a guest has not released."""
     gained = Plan(tuple(change for change in plan.changes if change.action is Action.CREATE))
     named = {
@@ -40,4 +41,4 @@ def disks_in_use(snapshot: Snapshot, plan: Plan) -> Iterator[str]:
             continue
         for vm in (vm for vm, words in named.items() if path in words):
             hint = f"first deploy only its removal from {vm}, and restart {vm} if that is pending"
-            yield f"cannot {verb} {path}: {vm} still uses it (hint: {hint})"
+            yield Problem("", f"cannot {verb} {path}: {vm} still uses it", hint, "DISK_IN_USE")

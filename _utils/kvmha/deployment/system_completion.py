@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from functools import partial
+from collections.abc import Iterator
 
 from kvmha.core import printable
 from kvmha.core.allowance import Allowance
+from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
 from kvmha.deployment import cluster_plan
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
-from kvmha.deployment.system_plan import rehearse
+from kvmha.deployment.survey import Survey
+from kvmha.deployment.system_plan import EXPECTED
 from kvmha.health import gates
+from kvmha.health.answers import grouped
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_health import remember
 from kvmha.jobs.system_states import UNREPORTED
@@ -18,37 +21,61 @@ from kvmha.salt_adapter.states import IDLE
 from kvmha.salt_adapter.system_salt_master import Master
 
 _IS_PARTIAL = "kvmha_partial"  # in the context: the second plan lacks a node or a step
-_MOST = 3  # addresses that a note names
+_MOST = 3  # addresses that a line names
 
 
 def left(master: Master) -> list[str]:
-    """Plan the nodes' steps again at the end of a run; return the changes that are still due.
+    """Plan the nodes' steps again at the end of a run; return what is left, or unconfirmed.
 
     Validation becomes due if the cluster has problems by now.
     """
     pillar, cluster = master.cluster(None)
     listed = steps(cluster)
-    observed = preflight.observe_again(master, cluster, pillar, partial(rehearse, cluster))
-    snapshot = preflight.snapshot_of(master, cluster, observed)
+    seen = preflight.observe_again(master, cluster, pillar)
+    snapshot, names = seen.snapshot, master.in_service(cluster)
     remember(master, snapshot)
-    if gates.gate("validated").problems_among(cluster, snapshot, master.in_service(cluster)):
+    if gates.gate("validated").problems_among(cluster, snapshot, names):
         master.context.get(IDLE, {}).pop(VALIDATED, None)
-    planned = cluster_plan.planned(observed)
-    unknown = list(cluster_plan.unplanned(listed, planned))
-    master.context[_IS_PARTIAL] = bool(unknown) or len(planned) < len(observed)
-    parts = cluster_plan.parts(listed, planned)
+    master.context[_IS_PARTIAL] = any(
+        [*seen.failures, *cluster_plan.unplanned(listed, seen.answers)]
+    )
     # A restart without permission is a note of its own step.
-    parts = [part for step, part in zip(listed, parts, strict=True) if step.function != RESTART]
-    lines = [line.text(observed) for line in cluster_plan.joined(parts, Allowance()).lines]
+    parts = cluster_plan.parts([step for step in listed if step.function != RESTART], seen.answers)
+    lines = [line.text(names) for line in cluster_plan.joined(parts.values(), Allowance()).lines]
+    if lines:
+        lines.insert(0, "These changes were not made, or were undone meanwhile:")
+    if reasons := grouped(_unconfirmed(master, seen), names):
+        lines += ["These changes were not reported, and cannot be checked:", *reasons]
     hint = f"(hint: {DEPLOY} again; if they remain, send salt-run kvmha.support with a bug report)"
-    return ["These changes were not made, or were undone meanwhile:", *lines, hint] if lines else []
+    return [*lines, hint] if lines else []
+
+
+def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
+    """Yield why a step cannot be planned any more, if no step reported a change that it planned.
+
+    A silent node is left to the validation.
+    """
+    errors = {it.place: it.message for it in seen.failures if seen.snapshot.node(it.place).answered}
+    leader, unreported = cluster_plan.chosen(seen.answers), master.context.get(UNREPORTED, ())
+    for step, planner, plan in master.context.get(EXPECTED, ()):
+        node = leader if step.is_once and leader else planner
+        reason = errors.get(node)
+        if node in seen.answers:
+            now = seen.answers[node].plans[step.id]
+            reason = now.error if now.later is None else f"cannot read {now.later}"
+        addresses = [change.address for change in plan.changes if change.address in unreported]
+        if addresses and reason is not None:
+            yield Problem(node, printable.line(f"{_named(addresses)}: {reason}"))
+
+
+def _named(addresses: list[str]) -> str:
+    more = f" and {len(addresses) - _MOST} more" if len(addresses) > _MOST else ""
+    return printable.line(", ".join(addresses[:_MOST]) + more)
 
 
 def side_effects(master: Master) -> list[str]:
     """Return a note on the planned changes that no step has reported."""
-    addresses = sorted(master.context.get(UNREPORTED, ()))
-    more = f" and {len(addresses) - _MOST} more" if len(addresses) > _MOST else ""
-    named = printable.line(", ".join(addresses[:_MOST]))
-    if addresses and master.context.get(_IS_PARTIAL):
-        return [f"planned, but not confirmed: {named}{more} (hint: salt-run kvmha.plan)"]
-    return [f"planned, and in effect through other changes: {named}{more}"] if addresses else []
+    named = _named(sorted(master.context.get(UNREPORTED, ())))
+    if named and master.context.get(_IS_PARTIAL):
+        return [f"planned, but not confirmed: {named} (hint: salt-run kvmha.plan)"]
+    return [f"planned, and in effect through other changes: {named}"] if named else []

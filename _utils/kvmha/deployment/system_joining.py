@@ -6,7 +6,7 @@ from collections.abc import Collection
 from functools import partial
 from typing import Any
 
-from kvmha.core.errors import texts
+from kvmha.core.errors import Problem, texts
 from kvmha.health import answers, joining
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.call_minions import Answers, call_minions, patient
@@ -16,14 +16,16 @@ _AWAITED = "kvmha_joining"  # in the context: the members, and the new hosts tha
 
 
 def plan(
-    master: Master, spec: dict[str, Any] | None, snapshot: Snapshot, planned: answers.Observations
-) -> tuple[list[str], list[str]]:
+    master: Master, spec: dict[str, Any] | None, snapshot: Snapshot, fresh: Collection[str]
+) -> tuple[list[Problem], list[str]]:
     """Return problems and notes for the plan of a deployment. Asks nobody unless a host joins.
 
-    A host that lacks packages, or whose libvirt is off, is left to ``check`` for the most part.
+    ``fresh`` are the hosts, new or reinstalled, where Pacemaker has never run. One that lacks
+    packages, or whose libvirt is off, is left to ``check`` for the most part.
     """
     master.context.pop(_AWAITED, None)
-    new, members = joining.new_hosts(snapshot, planned), joining.members(snapshot)
+    members = joining.members(snapshot)
+    new = [node for node in fresh if members and not snapshot.is_member(node)]
     problems, bare = _judge(master, spec, members, new, start=False)
     master.context[_AWAITED] = (members, bare)
     notes = [
@@ -35,7 +37,7 @@ def plan(
 def check(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
     """Return why a host that was bare in the plan of this run may not join."""
     members, bare = master.context.get(_AWAITED, ((), ()))
-    return _judge(master, spec, members, bare, start=True)[0]
+    return texts(_judge(master, spec, members, bare, start=True)[0])
 
 
 def _judge(
@@ -45,7 +47,7 @@ def _judge(
     new: Collection[str],
     *,
     start: bool,
-) -> tuple[list[str], list[str]]:
+) -> tuple[list[Problem], list[str]]:
     """Return the problems of the hosts ``new``, and those of them that are bare."""
     if not new:
         return [], []
@@ -59,11 +61,11 @@ def _judge(
     of_members = answers.readable(ask(members), joining.domains)
     if not any(answers.values(of_members, "vms")):
         why = "; ".join(texts([*answers.silent(of_members), *answers.broken(of_members)]))
-        hint = "see salt-run kvmha.status"
-        return [f"cannot check {', '.join(new)} against the VMs: {why} (hint: {hint})"], []
+        text = f"cannot check {', '.join(new)} against the VMs: {why}"
+        return [Problem("", text, "see salt-run kvmha.status", joining.UNFIT)], []
     if not (vms := joining.domains(of_members)):
         return [], []
     judge = partial(joining.check, cluster, of_members)
     of_new = answers.readable(ask(new, vms=vms, start=start), judge)
     bare = [node for node, facts in answers.values(of_new, "host") if facts.get("is_bare")]
-    return texts(judge(of_new)), bare
+    return judge(of_new), bare

@@ -6,14 +6,18 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from kvmha.core.errors import Problem
+from kvmha.core.errors import Problem, texts
 from kvmha.pacemaker.retries import ACTION_FAILED, GIVEN_UP
 
 Observations = Mapping[str, Mapping[str, Any] | None]
 
+# What is raised on reading an answer that has another form.
+NONSENSE = (AttributeError, LookupError, TypeError, ValueError)
 
-# What a check raises for an answer that is not of the form that it reads.
-_NONSENSE = (AttributeError, LookupError, TypeError, ValueError)
+
+def invalid(error: Exception) -> dict[str, str]:
+    """Return what stands for an answer whose reading raised ``error``."""
+    return {"error": f"invalid response: {type(error).__name__}: {error}"}
 
 
 def readable(observations: Observations, check: Callable[[Observations], Any]) -> dict[str, Any]:
@@ -22,21 +26,17 @@ def readable(observations: Observations, check: Callable[[Observations], Any]) -
     A node that was taken over, or has another release, must not hide what the others say.
     """
 
-    def nonsense(views: Observations) -> str:
+    def nonsense(views: Observations) -> dict[str, str]:
         try:
             check(views)
-        except _NONSENSE as error:
-            return f"invalid response: {type(error).__name__}: {error}"
-        return ""
+        except NONSENSE as error:
+            return invalid(error)
+        return {}
 
-    known: dict[str, Any] = {}
-    for node, answer in observations.items():
-        text = nonsense({node: answer})
-        known[node] = {"error": text} if text else answer
+    known = {node: nonsense({node: answer}) or answer for node, answer in observations.items()}
     for node in known:  # what shows only beside the answers of others
-        text = nonsense(known)
-        if text and not nonsense({**known, node: None}):
-            known[node] = {"error": text}
+        if (error := nonsense(known)) and not nonsense({**known, node: None}):
+            known[node] = error
     return known
 
 
@@ -44,7 +44,7 @@ def silent(observations: Observations) -> list[Problem]:
     """Return a problem for every node that did not answer."""
     hint = "check that the host is up and salt-minion is running"
     return [
-        Problem(node, "its minion does not respond", hint)
+        Problem(node, "its minion does not respond", hint, "NODE_SILENT")
         for node, answer in observations.items()
         if answer is None
     ]
@@ -52,18 +52,12 @@ def silent(observations: Observations) -> list[Problem]:
 
 def broken(observations: Observations, *aspects: str) -> list[Problem]:
     """Return a problem for every node whose answer, or one of its ``aspects``, is an error."""
-    errors = []
-    for node, answer in observations.items():
-        if answer is None:
-            continue
-        if "error" in answer:
-            errors.append(Problem(node, answer["error"]))
-            continue
-        for aspect in aspects:
-            value = answer.get(aspect)
-            if isinstance(value, Mapping) and "error" in value:
-                errors.append(Problem(node, value["error"]))
-    return errors
+    return [
+        Problem(node, str(part["error"]), code="UNOBSERVED")
+        for node, answer in observations.items()
+        for part in (answer, *map((answer or {}).get, aspects))
+        if isinstance(part, Mapping) and "error" in part
+    ]
 
 
 def values(observations: Observations, aspect: str) -> Iterator[tuple[str, Any]]:
@@ -77,7 +71,12 @@ def values(observations: Observations, aspect: str) -> Iterator[tuple[str, Any]]
 
 
 def grouped(problems: Iterable[Problem], nodes: Collection[str]) -> list[str]:
-    """Return lines such as ``ha-host1: has no KVM`` by node; what several have is said once.
+    """Return the lines of ``by_node``."""
+    return texts(by_node(problems, nodes))
+
+
+def by_node(problems: Iterable[Problem], nodes: Collection[str]) -> list[Problem]:
+    """Return ``problems`` in groups by node; what several have is said once.
 
     That then begins with all their names. What is of no single node comes as it is. Actions that
     failed come first, above all those not tried again: the rest may only follow from them.
@@ -94,4 +93,4 @@ def grouped(problems: Iterable[Problem], nodes: Collection[str]) -> list[str]:
     for problem, names in nodes_with.items():
         place = ", ".join(names)
         groups.setdefault(place, []).append(replace(problem, place=place or problem.place))
-    return [problem.text() for group in groups.values() for problem in group]
+    return [problem for group in groups.values() for problem in group]

@@ -32,7 +32,7 @@ def check(spec: ClusterSpec, memory: Mapping[str, int]) -> list[Problem]:
                     f"needs {size(vm.memory)} of memory, but the largest host it may run on, "
                     f"{largest}, has {rounded_size(memory[largest])}"
                 )
-                problems.append(Problem(vm.name, text, "vms[].memory"))
+                problems.append(Problem(vm.name, text, "vms[].memory", "MEMORY_SHORT"))
     return problems
 
 
@@ -86,7 +86,7 @@ def _overstated(spec: ClusterSpec, memory: Mapping[str, int]) -> Iterator[Proble
                 f"capacity.memory is {size(node.capacity.memory)}, but the host has "
                 f"{rounded_size(memory[node.name])}"
             )
-            yield Problem(node.name, text, "nodes[].capacity")
+            yield Problem(node.name, text, "nodes[].capacity", "MEMORY_SHORT")
 
 
 def _allowed(vm: Vm, hosts: Iterable[str]) -> list[str]:

@@ -22,21 +22,13 @@ from kvmha.vms.libvirt.schema_networks import DIRECT, OWN_BRIDGE
 
 # What no package brings, so that a bare host can be judged by it.
 OF_BARE_HOST = ("bridges", "interfaces", "addresses", "devices", "usb")
+UNFIT = "HOST_CANNOT_JOIN"
 _USERS = {"qemu": "QEMU's user", "swtpm": "swtpm's user"}
 
 
 def members(snapshot: Snapshot) -> list[str]:
     """Return the nodes that can read the files of VMs."""
     return [node.name for node in snapshot.nodes if node.pacemaker and node.quorate]
-
-
-def new_hosts(snapshot: Snapshot, planned: Observations) -> list[str]:
-    """Return the hosts, new or reinstalled, that a deployment would add to a running cluster."""
-    return [
-        node
-        for node, was_node in answers.values(planned, "was_node")
-        if members(snapshot) and not snapshot.is_member(node) and not was_node
-    ]
 
 
 def domains(of_members: Observations) -> dict[str, Any]:
@@ -62,12 +54,12 @@ def check(spec: ClusterSpec, of_members: Observations, of_new: Observations) -> 
             for reason in reasons:
                 vms_with.setdefault(reason, []).append(vm.name)
         problems += [
-            Problem(node, f"cannot run {', '.join(names)}: {reason}")
+            Problem(node, f"cannot run {', '.join(names)}: {reason}", code=UNFIT)
             for reason, names in vms_with.items()
         ]
         if vms_with:
             hint = f"correct this, or add {node} to avoid of these VMs; then deploy again"
-            problems.append(Problem(node, "it may not join the cluster yet", hint))
+            problems.append(Problem(node, "it may not join the cluster yet", hint, UNFIT))
     return problems
 
 

@@ -11,6 +11,7 @@ from kvmha.core.plan import DEPLOY
 from kvmha.core.printable import short
 from kvmha.core.values import age
 from kvmha.health.disks import check_disks, check_initiators
+from kvmha.health.facts import HostDisks
 from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.resources.lvm import base
 from kvmha.spec.cluster import ClusterSpec
@@ -30,13 +31,7 @@ def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """
     known = set(paths(spec))  # a node whose pillar is another one may have looked at others
     nodes = [node for node in status.snapshot.nodes if known <= node.disks.keys()]
-    facts = {
-        node.name: {
-            "devices": {path: vars(disk) for path, disk in node.disks.items()},
-            "initiator": node.initiator,
-        }
-        for node in nodes
-    }
+    facts = {node.name: HostDisks(node.disks, node.initiator) for node in nodes}
     told = {(node.name, path) for node in nodes if node.sbd for path in spec.fencing.disks}
     yield from check_disks(spec, facts, without=told)
     yield from check_initiators(spec, facts)

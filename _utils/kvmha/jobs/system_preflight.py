@@ -8,14 +8,15 @@ from typing import Any
 
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
-from kvmha.deployment import kept
-from kvmha.health import answers, preflight, system_gather
+from kvmha.deployment import survey
+from kvmha.deployment.survey import Survey
+from kvmha.health import system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_silence import still_silent
 from kvmha.pillar import load_own
 from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.call_minions import Answers, call_minions, doubtful
+from kvmha.salt_adapter.call_minions import Answers, call_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_world import Replies
 from kvmha.spec.cluster import ClusterSpec
@@ -33,26 +34,18 @@ def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[
     return []
 
 
-def observe(
-    master: Master,
-    cluster: ClusterSpec,
-    pillar: str,
-    read: Callable[[answers.Observations], Any],
-    needed: str = "",
-) -> tuple[Answers, float]:
-    """Return the nodes' answers to ``kvmha_observe.plan``, and within which seconds they came.
+def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "") -> Survey:
+    """Return the nodes' answers to ``kvmha_observe.plan``.
 
     New nodes, and those with other code than the master's, get its modules first. A run that was
     killed leaves its state runs at work on the nodes: they are waited for, ``deadlines.resources``
-    long. Changes nothing else. An answer that ``read`` raises for is an error. Hosts that are
-    fenced or out of service are not waited for, except ``needed``.
+    long. Changes nothing else. Hosts that are fenced or out of service are not waited for, except
+    ``needed``. Only ``code`` and ``busy`` are read before parsing: older code answers otherwise.
     """
-    facts = partial(_facts, master, cluster, {"spec": pillar}, read, needed)
+    facts = partial(_facts, master, cluster, {"spec": pillar}, needed)
     # The nodes of a new cluster cannot resolve ``auto`` yet: the master records it after the plan.
     is_new = members.starts_with_leases(master.config_folder, cluster)
-    leased = partial(
-        _facts, master, cluster, {"spec": pillar, "locking": "virtlockd"}, read, needed
-    )
+    leased = partial(_facts, master, cluster, {"spec": pillar, "locking": "virtlockd"}, needed)
     ask = leased if is_new else facts
     known = members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
@@ -65,49 +58,28 @@ def observe(
     if stale:
         master.sync(cluster, stale)
         observed, window = _idle(master, cluster, ask)
-    if is_new and any(answer and answer.get("in_use") for answer in observed.values()):
-        observed, window = _idle(master, cluster, facts)
-    master.context[IN_USE] = preflight.in_use(observed)
-    master.context[IS_NEW] = all(
-        answer and answer.get("was_node") is False for answer in observed.values()
-    )
-    return observed, window
+    seen = _parsed(master, cluster, observed, window)
+    if is_new and any(answer.in_use for answer in seen.answers.values()):
+        seen = _parsed(master, cluster, *_idle(master, cluster, facts))
+    master.context[IN_USE] = seen.in_use
+    master.context[IS_NEW] = not (seen.failures or any(it.was_node for it in seen.answers.values()))
+    return seen
 
 
-def observe_again(
-    master: Master, cluster: ClusterSpec, pillar: str, read: Callable[[answers.Observations], Any]
-) -> Answers:
+def observe_again(master: Master, cluster: ClusterSpec, pillar: str) -> Survey:
     """Return the same answers at the end of a run, when all nodes have the master's modules."""
-    return _facts(master, cluster, {"spec": pillar}, read, "")[0]
+    return _parsed(master, cluster, *_facts(master, cluster, {"spec": pillar}, ""))
 
 
-def snapshot_of(master: Master, cluster: ClusterSpec, observed: Mapping[str, Any]) -> Snapshot:
+def _parsed(master: Master, cluster: ClusterSpec, observed: Answers, window: float) -> Survey:
+    return survey.parse(cluster, observed, _snapshot(master, cluster, observed), window)
+
+
+def _snapshot(master: Master, cluster: ClusterSpec, observed: Mapping[str, Any]) -> Snapshot:
     """Return the state of the cluster that answers to ``kvmha_observe.plan`` contain."""
     seen = {node: it.get("node", it) for node, it in observed.items() if isinstance(it, Mapping)}
     nodes = {node: answer for node, answer in seen.items() if isinstance(answer, Mapping)}
     return system_gather.snapshot(cluster, nodes, master.world.now())
-
-
-def check(
-    master: Master, spec: dict[str, Any] | None, observed: Answers, window: float
-) -> dict[str, list[str]]:
-    """Return ``problems`` that speak against starting, and ``notes``; by what ``observe`` returned.
-
-    ``kept`` are lines about what is in the cluster, not in the pillar, and stays.
-    """
-    cluster = master.cluster(spec)[1]
-    problems = preflight.check(cluster, observed, window=window)
-    unmanaged = [
-        address for facts in observed.values() if facts for address in facts.get("kept", ())
-    ]
-    return {
-        "problems": answers.grouped(problems, observed),
-        "notes": [
-            *map(str, doubtful(master.pillar, spec)),
-            *preflight.notes(cluster, observed),
-        ],
-        "kept": kept.lines(unmanaged),
-    }
 
 
 def _idle(
@@ -129,11 +101,7 @@ def _idle(
 
 
 def _facts(
-    master: Master,
-    cluster: ClusterSpec,
-    arguments: dict[str, Any],
-    read: Callable[[answers.Observations], Any],
-    needed: str,
+    master: Master, cluster: ClusterSpec, arguments: dict[str, Any], needed: str
 ) -> tuple[Answers, float]:
     """Return the nodes' facts, and the seconds within which they were given."""
     began, seconds = master.world.clock(), cluster.deadlines.answer / 1000
@@ -141,15 +109,7 @@ def _facts(
     facts = call_minions(
         cmd, cluster, "kvmha_observe.plan", arguments, timeout=seconds, nodes=nodes
     )
-    window = master.world.clock() - began
-
-    def read_all(known: answers.Observations) -> None:
-        preflight.check(cluster, known, window=window)
-        preflight.notes(cluster, known)
-        preflight.in_use(known)
-        read(known)
-
-    return answers.readable(facts, read_all), window
+    return facts, master.world.clock() - began
 
 
 def _without_absent(
@@ -168,7 +128,7 @@ def _without_absent(
 
     def is_enough(replies: Replies) -> bool:
         told = {cluster.name_of_minion(name): reply.get("ret") for name, reply in replies.items()}
-        snapshot = snapshot_of(master, cluster, told)
+        snapshot = _snapshot(master, cluster, told)
         names = {minion: cluster.name_of_minion(minion) for minion in {*minions} - {*replies}}
         out = snapshot.out_of_service
         others = {minion for minion, name in names.items() if name not in out}

@@ -13,6 +13,7 @@ from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.core.plan import Change, Plan
 from kvmha.core.serialize import from_dict, from_json, to_dict
 from kvmha.corosync import system_authkey as authkey
+from kvmha.deployment import survey
 from kvmha.health import answers, migration
 from kvmha.health.migration import Move
 from kvmha.jobs.system_health import latest
@@ -33,10 +34,9 @@ def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, 
     return _plan(master, *master.cluster(spec))[0].to_dict()
 
 
-def of_answers(master: Master, spec: str, planned: answers.Observations) -> dict[str, Any]:
+def of_answers(master: Master, cluster: ClusterSpec, planned: survey.Answers) -> Plan:
     """Return the same by the answers to ``kvmha_observe.plan``, without another question."""
-    observed = {node: answer and answer.get("ssh", {}) for node, answer in planned.items()}
-    return _compare(master, master.cluster(spec)[1], observed)[0].to_dict()
+    return _compare(master, cluster, {node: answer.ssh for node, answer in planned.items()})[0]
 
 
 def apply(
@@ -168,9 +168,10 @@ def _needs(observed: answers.Observations) -> dict[str, Any]:
 
 def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict[str, Any]]:
     """Return the plan, and node -> what it shows of itself; former nodes are left out."""
-    return _compare(
-        master, cluster, _call_nodes(master, pillar, cluster, "libvirt_migration.identity")
-    )
+    nodes, seconds = master.in_service(cluster), cluster.deadlines.answer / 1000
+    function, kwargs = "libvirt_migration.identity", {"spec": pillar}
+    observed = call_minions(master.cmd, cluster, function, kwargs, timeout=seconds, nodes=nodes)
+    return _compare(master, cluster, observed)
 
 
 def _compare(
@@ -203,15 +204,3 @@ def _fingerprints(identity: Mapping[str, Any] | None) -> str | None:
 
 def _path(master: Master, cluster: ClusterSpec) -> Path:
     return authkey.path_of(master.config_folder, cluster.cluster.name).with_name("ssh.json")
-
-
-def _call_nodes(master: Master, pillar: str, cluster: ClusterSpec, function: str) -> Answers:
-    seconds = cluster.deadlines.answer / 1000
-    return call_minions(
-        master.cmd,
-        cluster,
-        function,
-        {"spec": pillar},
-        timeout=seconds,
-        nodes=master.in_service(cluster),
-    )

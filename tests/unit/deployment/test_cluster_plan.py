@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 import yaml
@@ -15,6 +16,7 @@ from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
+from kvmha.deployment.survey import StepPlan
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pillar import load
@@ -82,19 +84,21 @@ def test_one_node_that_may_run_resources_does_what_is_done_once(online, flags, a
     assert seen_by(load(example("lab")), observed) == able
 
 
-def answer(*plans: dict, is_able: bool = False, quorate: bool = True) -> dict:
-    return {"plans": list(plans), "is_able": is_able, "node": {"quorate": quorate}}
+def answer(*plans: StepPlan, is_able: bool = False, quorate: bool = True) -> SimpleNamespace:
+    return SimpleNamespace(
+        plans=dict(zip("ab", plans, strict=False)), is_able=is_able, is_quorate=quorate
+    )
 
 
 def test_an_error_stops_a_deployment_unless_something_comes_before_it():
     steps = [
-        Step("id", "state", "kvmha.packages_plan"),
-        Step("id", "state", "libvirt_network.plan"),
+        Step("a", "state", "kvmha.packages_plan"),
+        Step("b", "state", "libvirt_network.plan"),
     ]
-    error = {"error": "libvirt does not run", "is_refused": False}
-    new = answer(Plan((HOSTS,)).to_dict(), error)
-    old = answer(Plan().to_dict(), error)
-    refusing = answer(Plan((HOSTS,)).to_dict(), error | {"is_refused": True})
+    error = StepPlan(Plan(), error="libvirt does not run")
+    new = answer(StepPlan(Plan((HOSTS,))), error)
+    old = answer(StepPlan(Plan()), error)
+    refusing = answer(StepPlan(Plan((HOSTS,))), replace(error, is_refused=True))
     answers = {"ha-host1": new, "ha-host2": old, "ha-host3": refusing}
     finality = {
         problem.place: problem.code == cluster_plan.REFUSED
@@ -104,10 +108,10 @@ def test_an_error_stops_a_deployment_unless_something_comes_before_it():
 
 
 def test_of_two_nodes_that_plan_for_the_cluster_the_quorate_one_counts():
-    steps = [Step("id", "state", "pacemaker.plan", is_once=True)]
-    alone = answer(Plan((VM, TOKEN)).to_dict(), is_able=True, quorate=False)
-    answers = {"ha-host1": alone, "ha-host2": answer(Plan((VM,)).to_dict(), is_able=True)}
-    (part,) = cluster_plan.parts(steps, answers)
+    steps = [Step("a", "state", "pacemaker.plan", is_once=True)]
+    alone = answer(StepPlan(Plan((VM, TOKEN))), is_able=True, quorate=False)
+    answers = {"ha-host1": alone, "ha-host2": answer(StepPlan(Plan((VM,))), is_able=True)}
+    (part,) = cluster_plan.parts(steps, answers).values()
     assert part.plans == {CLUSTER: Plan((VM,))}
 
 
@@ -119,9 +123,12 @@ def test_each_change_of_pacemaker_stands_where_it_is_made(example):
     changes = [Change(Action.CREATE, f"cib:primitive/{name}", None, "x") for name in addresses]
     gone = Change(Action.DELETE, "cib:primitive/other", "x")
     whole = Plan((*changes, gone), notes=("it starts",))
-    parts = [Part({CLUSTER: whole} if step.arguments == {"part": "vms"} else {}) for step in listed]
+    parts = {
+        step.id: Part({CLUSTER: whole} if step.arguments == {"part": "vms"} else {})
+        for step in listed
+    }
     ordered = cluster_plan.in_order(spec, listed, parts)
-    plan = cluster_plan.joined(ordered, Allowance())
+    plan = cluster_plan.joined(ordered.values(), Allowance())
     names = [line.change.address.removeprefix("cib:primitive/") for line in plan.lines]
     assert names == ["fencing-sbd", "fs-vmstore", "dlm", "vm-web1", "other"]
     assert plan.whole.notes == ("it starts",)

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from kvmha.core.errors import texts
+from kvmha.core.serialize import from_dict
 from kvmha.health import gates, system_gather
+from kvmha.health.facts import HostFacts
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]
 SBD = "/dev/disk/by-id/scsi-lab-sbd"
@@ -16,6 +18,11 @@ def change(answers, node, path, value):
     for step in above:
         inner = inner[step]
     inner[last] = value
+
+
+def hosts(facts, cls=HostFacts):
+    """Return the ``facts`` of the nodes that answer, parsed."""
+    return {node: from_dict(cls, data) for node, data in facts.items() if data}
 
 
 def problems(spec, answers, gate="validated"):

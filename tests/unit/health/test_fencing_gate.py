@@ -8,7 +8,7 @@ from kvmha.core.errors import texts
 from kvmha.health import preflight, system_gather
 from kvmha.health.status import status
 from kvmha.pillar import load
-from tests.unit.health.seen import NAMES, STORE, lines
+from tests.unit.health.seen import NAMES, STORE, hosts, lines
 
 DISKS = [f"/dev/disk/by-id/sbd{number}" for number in range(3)]
 
@@ -61,13 +61,13 @@ def test_a_new_cluster_begins_with_all_disks_of_sbd(three, facts):
     for answer in facts.values():
         answer["devices"] = {path: dict(disk) for path in (*DISKS, STORE)}
     facts["ha-host2"]["devices"][DISKS[1]]["kind"] = "missing"
-    (problem,) = texts(preflight.check(three, facts, window=1.0))
+    (problem,) = texts(preflight.check(three, hosts(facts), window=1.0))
     assert problem.startswith(f"ha-host2: has no {DISKS[1]}")
     facts["ha-host2"]["sbd_runs"] = True
-    assert preflight.check(three, facts, window=1.0) == []
-    assert preflight.notes(three, facts)[0].startswith(f"ha-host2: has no {DISKS[1]}")
+    assert preflight.check(three, hosts(facts), window=1.0) == []
+    assert preflight.notes(three, hosts(facts))[0].startswith(f"ha-host2: has no {DISKS[1]}")
     facts["ha-host2"]["devices"][DISKS[2]]["kind"] = "missing"
-    (problem,) = texts(preflight.check(three, facts, window=1.0))
+    (problem,) = texts(preflight.check(three, hosts(facts), window=1.0))
     assert problem.startswith(f"ha-host2: has no {DISKS[1]}, {DISKS[2]} (hint")
 
 
@@ -80,7 +80,7 @@ def test_a_new_cluster_begins_with_all_disks_of_sbd(three, facts):
 )
 def test_preflight_wants_the_watchdog_for_sbd_alone(spec, facts, key, value, text):
     facts["ha-host3"][key] = value
-    (problem,) = texts(preflight.check(spec, facts, window=1.0))
+    (problem,) = texts(preflight.check(spec, hosts(facts), window=1.0))
     assert problem.startswith("ha-host3: ") and text in problem
 
 
@@ -90,7 +90,7 @@ def test_no_watchdog_is_asked_for_without_sbd(example, changed, facts):
     spec = load(changed(example("lab"), {"fencing": {"devices": [strip]}}))
     for answer in facts.values():
         del answer["watchdog"], answer["watchdog_module"]
-    assert preflight.check(spec, facts, window=1.0) == []
+    assert preflight.check(spec, hosts(facts), window=1.0) == []
 
 
 def test_a_qdevice_has_to_vote(example, changed, healthy):

@@ -9,6 +9,7 @@ import pytest
 from kvmha.core import fingerprint as code
 from kvmha.core.errors import InvalidInput
 from kvmha.corosync import system_authkey
+from kvmha.deployment.stages import steps
 from kvmha.jobs import system_preflight as preflight
 from kvmha.operations.cluster_key import system_master as authkey
 from kvmha.pacemaker import desired as cib
@@ -31,7 +32,8 @@ class Nodes:
 
     def cmd(self, minions, _function, kwarg, **_options):
         self.locking.append(kwarg.get("locking", ""))
-        known = {"code": code.fingerprint(), "in_use": self.in_use}
+        known = {"code": code.fingerprint(), "in_use": self.in_use, "is_able": False}
+        known["plans"] = [{}] * len(steps(self.cluster))
         return {name: {"ret": self.facts[name] | known, "retcode": 0} for name in minions}
 
 
@@ -51,7 +53,8 @@ def deploy(nodes, make_master, monkeypatch):
     def run(document):
         master = make_master(nodes, {"kvmha": document})
         digest, cluster = master.cluster(None)
-        preflight.observe(master, cluster, digest, lambda _: None)
+        nodes.cluster = cluster
+        preflight.observe(master, cluster, digest)
         authkey.apply(master)
         external.__opts__ = master.opts
         pillar = {"kvmha": document} | external.ext_pillar("ha-host3", {"kvmha": document})

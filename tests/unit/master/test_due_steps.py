@@ -160,11 +160,61 @@ def test_a_planned_change_that_no_step_reported_is_named(run):
     assert notes() == []
 
 
-def test_a_change_is_not_called_effective_if_its_step_cannot_be_planned_again(run):
-    def break_plan(name, asked):
-        run.nodes.plans = {"corosync.plan": {"error": "unreadable", "is_refused": False}}
-        return run.apply(name, asked)
+BROKEN = {"error": "unreadable", "is_refused": False}
 
-    run.nodes.sls = break_plan
-    (note,) = run([("corosync.plan", TOKEN)])["Nothing is left to do"]["plan"]["notes"]
+
+def end_of(run, harm, plans=(("corosync.plan", TOKEN),), reported=()):
+    """Return the result of the last plan, after steps that report ``reported`` and do ``harm``."""
+
+    def apply(_name, _asked):
+        harm()
+        done = {"result": True, "changes": {"x": "y"}, "plan": Plan(reported).to_dict()}
+        return {"a_|-b_|-c_|-d": done}
+
+    run.nodes.sls = apply
+    return run(plans)["Nothing is left to do"]
+
+
+@pytest.mark.parametrize(
+    ("function", "change", "now", "line"),
+    [
+        ("corosync.plan", TOKEN, BROKEN, f"{', '.join(ALL)}: {TOKEN.address}: unreadable"),
+        ("libvirt_domain.plan", XML, {"later": "/a"}, f"ha-host1: {XML.address}: cannot read /a"),
+    ],
+)
+def test_an_unreported_change_whose_step_cannot_be_planned_again_fails(
+    run, function, change, now, line
+):
+    def harm():
+        run.nodes.plans[function] = now
+
+    result = end_of(run, harm, [(function, change)])
+    assert result["result"] is False and line in result["comment"]
+    assert end_of(run, harm, [(function, change)], (change,))["result"] is True
+
+
+def test_so_does_one_of_a_node_that_answers_with_an_error(run):
+    result = end_of(run, lambda: run.nodes.facts["ha-host2"].update(error="disk full"))
+    assert result["result"] is False
+    assert f"ha-host2: {TOKEN.address}: disk full" in result["comment"]
+
+
+def test_a_silent_node_leaves_a_change_unconfirmed(run):
+    answer = run.nodes.cmd
+
+    def cmd(minions, function, *args, **more):
+        run.nodes.away = (
+            {"ha-host2"} if function == PLAN and "state.sls" in run.nodes.asked else set()
+        )
+        return answer(minions, function, *args, **more)
+
+    run.nodes.cmd = cmd
+    (note,) = end_of(run, list)["plan"]["notes"]
     assert note == f"planned, but not confirmed: {TOKEN.address} (hint: salt-run kvmha.plan)"
+
+
+def test_a_vm_that_was_broken_before_does_not_fail_the_last_plan(run):
+    run.nodes.plans = {"libvirt_domain.plan": Plan((XML,)).to_dict() | BROKEN}
+    run.module.planned("planned")
+    run.nodes.plans = {"libvirt_domain.plan": BROKEN}
+    assert run.module.completed("completed")["result"] is True

@@ -262,7 +262,7 @@ def test_a_stopped_cluster_starts_without_delay(master, nodes):
 
 def observe(master, **more):
     pillar, cluster = master.cluster(None)
-    return system_preflight.observe(master, cluster, pillar, lambda _: None, **more)[0]
+    return system_preflight.observe(master, cluster, pillar, **more).answers
 
 
 @pytest.mark.parametrize("was_node", [False, True])
@@ -282,7 +282,7 @@ def test_nodes_are_told_if_the_cluster_has_never_run(master, nodes, monkeypatch,
 )
 def test_a_plan_waits_only_for_a_host_whose_fate_is_open(master, nodes, seen, reason, seconds):
     nodes.dead, nodes.seen, nodes.reasons = {HOST}, seen, {HOST: reason}
-    assert observe(master())[HOST] is None and nodes.waited == seconds
+    assert HOST not in observe(master()) and nodes.waited == seconds
 
 
 def test_a_fenced_host_that_is_up_again_is_planned(master, nodes):

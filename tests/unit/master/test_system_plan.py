@@ -67,14 +67,39 @@ def test_nodes_are_asked_once_and_the_masters_part_has_its_place(plan, nodes):
 def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
     nodes.away.add("ha-host3")
     nodes.planned["ocfs2.plan"] = {"error": "refused: it carries ext4", "is_refused": True}
-    problems = plan()["problems"]
-    assert any("ha-host3: its minion does not respond" in line for line in problems)
-    assert "ha-host1: refused: it carries ext4" in problems
+    data = plan()
+    silent, refused = data["problems"]
+    assert silent.startswith("ha-host3: its minion does not respond")
+    assert refused == "ha-host1: refused: it carries ext4"
+    assert data["problem_codes"] == ["NODE_SILENT", "STEP_REFUSED"]
 
 
 def test_an_answer_that_makes_no_sense_is_named(plan, nodes):
     nodes.planned["corosync.plan"] = {"changes": [{"action": "explode"}]}
     assert "invalid response" in plan()["problems"][0]
+
+
+@pytest.mark.parametrize(
+    "wrong", [{"plans": []}, {"devices": {}}, {"in_use": "no"}, {"was_node": None}, {"time": "1"}]
+)
+def test_an_invalid_answer_is_the_only_problem_and_of_its_node(plan, nodes, wrong):
+    nodes.running["ha-host2"] = wrong
+    data = plan()
+    assert data["problem_codes"] == ["UNOBSERVED"]
+    assert data["problems"][0].startswith("ha-host2: invalid response")
+
+
+def test_older_code_is_synced_whatever_it_answers(plan, nodes, monkeypatch):
+    old, new = {"ha-host2": {"code": "older", "plans": 5, "gone": True}}, nodes.plan
+    nodes.plan = lambda name: old.get(name) or new(name) | {"added": 1}
+
+    def sync(_master, _cluster, names):
+        if nodes.asked:
+            assert list(names) == list(old)
+            old.clear()
+
+    monkeypatch.setattr(Master, "sync", sync)
+    assert plan()["problems"] == [] and not old
 
 
 @pytest.mark.parametrize("junk", [5, [[1]], ["x\nFORGED"], "x\nFORGED", {"a": 1}])
@@ -95,6 +120,7 @@ def test_a_vm_that_cannot_be_planned_blocks_nothing_and_is_promised_no_start(pla
     data = plan()
     assert data["result"] and not data["starts"]
     assert data["health"] == ["ha-host1: web1.xml is not valid XML"]
+    assert data["health_codes"] == ["VM_BROKEN"]
 
 
 UNPLUG = Change(

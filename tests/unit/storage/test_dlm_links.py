@@ -7,6 +7,7 @@ import pytest
 from kvmha.health import preflight
 from kvmha.health.system_host import facts as host_facts
 from kvmha.pillar import load
+from tests.unit.health.seen import hosts
 
 
 @pytest.mark.parametrize(
@@ -24,11 +25,11 @@ from kvmha.pillar import load
 def test_tcp_needs_a_kernel_that_can(protocol, running, sctp, is_refused, example):
     pillar = example("three_node")
     spec = load(pillar | {"storage": pillar["storage"] | {"dlm_protocol": protocol}})
-    common = host_facts(spec) | {"version": "", "sctp": sctp}
+    common = host_facts(spec) | {"version": "", "corosync": 3, "sctp": sctp}
     facts = {
         "ha-host1": common | {"locks_over": running, "tcp_over_links": True},
         "ha-host2": common | {"locks_over": "", "tcp_over_links": False},
     }
-    lines = [str(problem) for problem in preflight.check(spec, facts, window=0)]
+    lines = [str(problem) for problem in preflight.check(spec, hosts(facts), window=0)]
     refused = [line.partition(":")[0] for line in lines if "DLM over TCP" in line]
     assert refused == (["ha-host2"] if is_refused else [])

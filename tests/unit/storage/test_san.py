@@ -25,6 +25,8 @@ from kvmha.storage.multipath import format as multipath_conf
 from kvmha.storage.multipath.blacklist import DiskPath
 from kvmha.storage.multipath.desired import FILE, desired_conf, unhidden
 from tests.conftest import ROOT
+from tests.unit.health.conftest import facts  # noqa: F401 - fixture
+from tests.unit.health.seen import hosts
 
 CASES = ROOT / "tests/cases"
 SECRETS = {"san": "in-the-lab-only", "san.back": "said-back-by-the-lab"}
@@ -201,10 +203,11 @@ def spec(example):
 
 
 @pytest.fixture
-def seen(spec):
+def seen(spec, facts):  # noqa: F811
     """Return what the ``disks`` of three nodes are, all logged in."""
     return {
-        node.name: {
+        node.name: facts[node.name]
+        | {
             "devices": {
                 SBD: {"kind": "block", "size": 16 << 20, "serial": "", "wwid": ""},
                 STORE: {"kind": "block", "size": 256 << 20, "serial": "s1", "wwid": "36000"},
@@ -220,12 +223,12 @@ def test_a_disk_that_comes_with_the_login_is_a_note_and_after_it_an_error(spec, 
     two = seen["ha-host2"]
     two["devices"][STORE]["kind"] = "missing"
     two["pending"] = [f"iscsi:{IQN}@192.168.56.1:3260"]
-    assert list(disks.check_disks(spec, seen)) == []
-    (note,) = (line for line in preflight.notes(spec, seen) if "not found yet" in line)
+    assert list(disks.check_disks(spec, hosts(seen))) == []
+    (note,) = (line for line in preflight.notes(spec, hosts(seen)) if "not found yet" in line)
     assert note.startswith(f"ha-host2: {STORE}: not found yet")
     assert f"iscsi:{IQN}@192.168.56.1:3260" in note
     two["pending"] = []
-    assert texts(disks.check_disks(spec, seen)) == [
+    assert texts(disks.check_disks(spec, hosts(seen))) == [
         f"ha-host2: has no {STORE} (hint: check that the LUN is mapped to this host)"
     ]
 
@@ -242,7 +245,7 @@ def test_a_disk_that_is_another_on_one_node_is_told_once_with_all_values(
     spec, seen, key, value, text
 ):
     seen["ha-host3"]["devices"][STORE][key] = value
-    (problem,) = texts(disks.check_disks(spec, seen))
+    (problem,) = texts(disks.check_disks(spec, hosts(seen)))
     assert problem.startswith(f"{STORE} is not the same disk on all nodes: ha-host1: ")
     assert text in problem
 
@@ -250,7 +253,7 @@ def test_a_disk_that_is_another_on_one_node_is_told_once_with_all_values(
 def test_one_disk_under_two_names_is_told(spec, seen):
     for answer in seen.values():
         answer["devices"][SBD] |= {"wwid": "36000", "size": 256 << 20}
-    assert texts(disks.check_disks(spec, seen)) == [
+    assert texts(disks.check_disks(spec, hosts(seen))) == [
         f"ha-host1, ha-host2, ha-host3: {SBD} and {STORE} are the same disk, 36000"
         " (hint: specify a different disk for one of them)"
     ]
@@ -258,12 +261,12 @@ def test_one_disk_under_two_names_is_told(spec, seen):
 
 def test_one_initiator_name_on_two_nodes_is_told(example, changed, seen):
     spec = load(changed(example("iscsi"), {"storage.iscsi.initiator_prefix": None}))
-    assert list(disks.check_initiators(spec, seen)) == []
+    assert list(disks.check_initiators(spec, hosts(seen))) == []
     seen["ha-host1"]["initiator"] = seen["ha-host3"]["initiator"]
-    (problem,) = texts(disks.check_initiators(spec, seen))
+    (problem,) = texts(disks.check_initiators(spec, hosts(seen)))
     assert problem.startswith("ha-host1, ha-host3: use the same iSCSI initiator name")
     seen["ha-host3"]["initiator"] = None  # open-iscsi is not installed yet
-    assert list(disks.check_initiators(spec, seen)) == []
+    assert list(disks.check_initiators(spec, hosts(seen))) == []
 
 
 @pytest.mark.parametrize(
