@@ -12,7 +12,6 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
 from kvmha.deployment.stages import before_start, steps
-from kvmha.health import answers
 from kvmha.health.migration import moves
 from kvmha.health.problems import problems as problems_of
 from kvmha.health.snapshot import Snapshot
@@ -208,15 +207,9 @@ def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
 
     Raises Refused where the others lack them, too: the node would join with other settings.
     """
-    listed = before_start(steps(job.cluster))
-
-    def read(known: answers.Observations) -> list[cluster_plan.Part]:
-        return cluster_plan.parts(listed, cluster_plan.planned(known))
-
-    observed, _ = preflight.observe(job.master, job.cluster, job.pillar, read, needed=node)
-    own = {node: observed[node]}
-    if problems := texts([*answers.silent(own), *answers.broken(own)]):
+    seen = preflight.observe(job.master, job.cluster, job.pillar, needed=node)
+    if problems := texts(problem for problem in seen.failures if problem.place == node):
         raise Refused("\n".join(problems))
-    whole = cluster_plan.joined(read(observed), Allowance())
-    missed = whole.missed_by(node, job.snapshot.out_of_service)
-    return missed, preflight.snapshot_of(job.master, job.cluster, observed)
+    parts = cluster_plan.parts(before_start(steps(job.cluster)), seen.answers)
+    whole = cluster_plan.joined(parts.values(), Allowance())
+    return whole.missed_by(node, job.snapshot.out_of_service), seen.snapshot
