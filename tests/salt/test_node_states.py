@@ -13,10 +13,13 @@ import pytest
 import salt.loader
 
 from kvmha.core.plan import Plan
+from kvmha.deployment import survey
+from kvmha.health.snapshot import Snapshot
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_packages
 from kvmha.pacemaker.cib.document import EMPTY
+from kvmha.pillar import load
 from tests.salt.conftest import MASTER
 
 
@@ -143,6 +146,8 @@ def test_the_plan_of_a_node_has_the_facts_of_this_host(pillar, modules):
     assert facts["hostname"] == os.uname().nodename
     assert facts["devices"]["/dev/disk/by-id/scsi-lab-sbd"]["kind"] == "missing"
     assert facts["addresses"] == []
+    seen = survey.parse(load(pillar["kvmha"]), {"ha-host1": facts}, Snapshot(0, ()), 0)
+    assert not seen.failures and seen.answers["ha-host1"].is_able
 
 
 def test_a_thorough_look_at_a_bare_host_is_data_and_no_failure(pillar, modules):

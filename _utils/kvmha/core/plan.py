@@ -11,6 +11,7 @@ from dataclasses import asdict, dataclass, field, replace
 from enum import Enum
 from typing import Any
 
+from kvmha.core.address import LIVE, NODE, Address
 from kvmha.core.allowance import DEPLOY as DEPLOY  # noqa: PLC0414 - a word of every plan
 from kvmha.core.allowance import Allowance, AllowanceLike, permission
 from kvmha.core.disruption import Disruption as Disruption  # noqa: PLC0414
@@ -32,10 +33,15 @@ class Action(str, Enum):
         return cls.CREATE if old is None else cls.DELETE if new is None else cls.UPDATE
 
 
-# Addresses whose change disturbs nobody but the VM or the node that they name.
-_OF_ONE = re.compile(
-    r"(?:domain|adopt|failover):(?P<vm>[^:@]+)|corosync\.conf:nodelist\.node\[(?P<node>[^]]+)\]"
-)
+# Kinds whose change disturbs nobody but the VM or the node that they name.
+_OF_ONE = ("domain", LIVE, "adopt", "failover", NODE)
+_LINES = {  # what ``Change.text`` writes before the cost
+    Action.CREATE: r"\+ (?P<address>.+?) = (?P<new>.*?)",
+    Action.DELETE: r"- (?P<address>.+?) \(was (?P<old>.*)\)",
+    Action.RUN: r"! (?P<address>.+?): (?P<new>.*?)",
+    Action.UPDATE: r"~ (?P<address>.+?): (?P<old>.*?) -> (?P<new>.*?)",
+}
+_COST = f"(?:  \\[(?P<cost>{'|'.join(level.pillar_name for level in Disruption)})\\])?"
 
 
 @dataclass(frozen=True)
@@ -68,8 +74,13 @@ class Change:
             value = getattr(self, name)
             if isinstance(value, str) and "://" in value:
                 object.__setattr__(self, name, shown_urls(value))
-        if not self.hits and (named := _OF_ONE.match(self.address)):
-            object.__setattr__(self, "hits", (named["vm"] or named["node"],))
+        if not self.hits and (at := self.at).kind in _OF_ONE and at.name:
+            object.__setattr__(self, "hits", (at.name,))
+
+    @property
+    def at(self) -> Address:
+        """The parts of ``address``."""
+        return Address.parse(self.address)
 
     def hitting(self, name: str, disruption: Disruption) -> Change:
         """Return this change when it does ``disruption`` to ``name``, too; the worst counts."""
@@ -88,6 +99,15 @@ class Change:
         if self.action is Action.RUN:
             return f"! {self.address}: {self.new}{cost}"
         return f"~ {self.address}: {self.old} -> {self.new}{cost}"
+
+    @classmethod
+    def from_text(cls, line: str) -> Change:
+        """Return the change whose ``text`` is ``line``; nodes report pending changes that way."""
+        for action, form in _LINES.items():
+            if match := re.fullmatch(form + _COST, line):
+                parts, cost = match.groupdict(), Disruption.from_name(match["cost"] or "none")
+                return cls(action, parts["address"], parts.get("old"), parts.get("new"), cost)
+        return cls(Action.RUN, "", None, line)
 
 
 def differences(

@@ -8,7 +8,7 @@ escapes (``\\x1b``). What a format needs beyond that (HTML, XML, Prometheus) its
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 _LAYOUT = "\n\t"
@@ -30,6 +30,12 @@ def short(raw: str, most: int = 100) -> str:
     """Return the first line of ``raw``, cut where it is longer than ``most`` characters."""
     first = raw.splitlines()[0] if raw else ""
     return first if len(first) <= most else f"{first[: most - 3]}..."
+
+
+def some(names: Sequence[str], most: int) -> str:
+    """Return the first ``most`` of ``names``, and how many more there are."""
+    more = f" and {len(names) - most} more" if len(names) > most else ""
+    return line(", ".join(names[:most]) + more)
 
 
 def data(value: Any, clean: Callable[[str], str] = text) -> Any:

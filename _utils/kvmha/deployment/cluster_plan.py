@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from kvmha.core.address import LIVE
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.deployment.node_steps import DOMAIN, PACEMAKER
-from kvmha.deployment.running_vms import is_live
 from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import Answers
 from kvmha.health.snapshot import ObservedNode
@@ -91,7 +91,7 @@ class ClusterPlan:
         planned = {
             line.change.address: line.change
             for line in self.lines
-            if node in line.who or CLUSTER in line.who or is_live(line.change)
+            if node in line.who or CLUSTER in line.who or line.change.at.kind == LIVE
         }
         return [
             Line((node,), change).text()

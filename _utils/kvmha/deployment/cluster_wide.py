@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from kvmha.core.address import Address
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.corosync.diff import diff
 from kvmha.corosync.format_conf import Section, flatten
@@ -46,16 +47,15 @@ def of_answers(answers: Answers) -> tuple[Change, ...]:
 def needs_restart(addresses: Iterable[str]) -> bool:
     """Tell whether corosync and SBD have to stop, and not only storage and VMs."""
     return any(
-        address not in (PROTOCOL, STOP) and not address.endswith((":slots", JOURNALS))
+        address not in (PROTOCOL, STOP) and Address.parse(address).key not in ("slots", "journals")
         for address in addresses
     )
 
 
 def disks(plan: Mapping[str, Any]) -> set[str]:
     """Return the disks that a node's plan rewrites: until then they look like another cluster's."""
-    addresses = (change["address"] for change in plan.get("changes", ()))
-    stamped = (address for address in addresses if address.endswith((":header", ":cluster")))
-    return {address.partition(":")[2].rpartition(":")[0] for address in stamped}
+    addresses = (Address.parse(change["address"]) for change in plan.get("changes", ()))
+    return {at.name for at in addresses if at.key in ("header", "cluster")}
 
 
 def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:

@@ -2,26 +2,27 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+from kvmha.core.address import NODE, PRIMITIVE, Address
 from kvmha.core.plan import Change
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import whole_seconds
 from kvmha.fencing.schema import SBD, FencingDevice
+from kvmha.pacemaker.cib import watchdog_wait
 from kvmha.pacemaker.resources.fencing import delays_of
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3000, 4000
-_DECIDING = re.compile(
-    r"corosync\.conf:(totem\.(token|consensus|token_coefficient)|nodelist\.node\[[^]]*\])$"
-    r"|sbd:.*:header$|.*:SBD_WATCHDOG_TIMEOUT$|cib:fencing-level/"
-    r"|cib:primitive/fencing-[^/@]*(/param/pcmk_delay_\w+)?$"
-    r"|cib:property/(\w+-watchdog-timeout|priority-fencing-delay)$"
-)
+_KEYS = {  # that the time depends on, by kind
+    "corosync.conf": ("totem.token", "totem.consensus", "totem.token_coefficient"),
+    NODE: ("",),
+    "sbd": ("header",),
+    "sysconfig": ("SBD_WATCHDOG_TIMEOUT",),
+}
 
 
 @dataclass(frozen=True)
@@ -59,7 +60,15 @@ def expected(spec: ClusterSpec) -> FailoverTime | None:
 
 def is_affected(changes: Iterable[Change]) -> bool:
     """Return True if one of ``changes`` sets something that the time depends on."""
-    return any(_DECIDING.match(change.address) for change in changes)
+    return any(_decides(change.at) for change in changes)
+
+
+def _decides(at: Address) -> bool:
+    if at.kind == PRIMITIVE and at.name.startswith("fencing-"):
+        return at.key in ("", "param/pcmk_delay_base", "param/pcmk_delay_max")
+    if at.kind == "cib:property":
+        return at.name in (*watchdog_wait.NAMES, "priority-fencing-delay")
+    return at.kind == "cib:fencing-level" or at.key in _KEYS.get(at.kind, ())
 
 
 def _delay(spec: ClusterSpec, device: FencingDevice) -> int:

@@ -2,40 +2,44 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 
+from kvmha.core import printable
+from kvmha.core.address import CONSTRAINT, PRIMITIVE, Address
+
 _MOST = 8  # names in a line
-_DELETE = "add them to the pillar, or set unmanaged: remove to delete everything that is not in it"
-_KINDS = (
-    (r"cib:primitive/vm-([^/@]+)", "VMs", "to remove one: vms: [{{name: {name}, state: absent}}]"),
-    (r"folder:(.+)", "folders without a VM", "a VM of the same name reuses the disks; to delete"
-     " them: salt-run kvmha.delete_disks {last} test=True"),
-    (r"cib:(?:primitive|group|clone|master|bundle)/([^/@]+)", "resources", _DELETE),
-    (r"cib:constraint/([^/@]+)", "constraints", _DELETE),
-    (r"cib:(.+)", "Pacemaker settings", _DELETE),
-    (r"corosync\.conf:(.+)", "corosync.conf settings", _DELETE),
-)  # fmt: skip
+_RESOURCES = (PRIMITIVE, "cib:group", "cib:clone", "cib:master", "cib:bundle")
+_HINTS = {
+    "VMs": "to remove one: vms: [{{name: {name}, state: absent}}]",
+    "folders without a VM": "a VM of the same name reuses the disks; to delete them: salt-run"
+    " kvmha.delete_disks {last} test=True",
+    **dict.fromkeys(
+        ("resources", "constraints", "Pacemaker settings", "corosync.conf settings"),
+        "add them to the pillar, or set unmanaged: remove to delete everything that is not in it",
+    ),
+}
 
 
 def lines(addresses: Iterable[str]) -> list[str]:
     """Return a line for each kind of what is at ``addresses``: its names, and what to do."""
-    kinds: dict[int, dict[str, None]] = {}
-    listed = dict.fromkeys(addresses)
-    for address in listed:
-        if address.replace("/up-", "/vm-") in listed.keys() - {address}:
+    kinds: dict[str, list[str]] = {kind: [] for kind in _HINTS}
+    listed = {Address.parse(address): address.partition(":")[2] for address in addresses}
+    for at, path in listed.items():
+        if at.name.startswith("up-") and at._replace(name=f"vm-{at.name[3:]}") in listed:
             continue  # what shows that a VM is up goes with it
-        if re.match(r"cib:constraint/(order|colocation)-disk-", address):
+        if at.kind == CONSTRAINT and at.name.startswith(("order-disk-", "colocation-disk-")):
             continue  # goes when the disk has moved
-        for number, (pattern, _, _) in enumerate(_KINDS):
-            if match := re.fullmatch(pattern, address):
-                kinds.setdefault(number, {})[match[1]] = None
-                break
-    return [_line(number, list(names)) for number, names in sorted(kinds.items())]
+        if at.kind == "folder":
+            kinds["folders without a VM"].append(at.name)
+        elif at.key or at.kind not in (*_RESOURCES, CONSTRAINT):
+            kinds[f"{'Pacemaker' if at.system == 'cib' else 'corosync.conf'} settings"].append(path)
+        elif at.kind == PRIMITIVE and at.name.startswith("vm-"):
+            kinds["VMs"].append(at.name.removeprefix("vm-"))
+        else:
+            kinds["constraints" if at.kind == CONSTRAINT else "resources"].append(at.name)
+    return [_line(kind, names) for kind, names in kinds.items() if names]
 
 
-def _line(number: int, names: list[str]) -> str:
-    _, kind, hint = _KINDS[number]
-    more = f" and {len(names) - _MOST} more" if len(names) > _MOST else ""
-    hint = hint.format(name=names[0], last=names[0].rpartition("/")[2])
-    return f"{kind}: {', '.join(names[:_MOST])}{more} (hint: {hint})"
+def _line(kind: str, names: list[str]) -> str:
+    hint = _HINTS[kind].format(name=names[0], last=names[0].rpartition("/")[2])
+    return f"{kind}: {printable.some(names, _MOST)} (hint: {hint})"

@@ -12,23 +12,17 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from kvmha.core import printable
+from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.deployment.cluster_plan import CLUSTER, Line, brief
 
 _MOST_NAMES = 6
-_NODE = re.compile(r"corosync\.conf:nodelist\.node\[([^]]+)\]")
-_RESOURCE = re.compile(r"cib:(?:primitive/([^/@]+)|clone/([^/@]+)-clone)")
-_OBJECT = re.compile(r"((?:network|pool):[^:]+)(?::(?:autostart|build|start|stop))?")
-_OF_VM = re.compile(r"(?:domain:([^:@]+):|cib:primitive/vm-([^/@]+)/)(.+)")
-_OF_NEW_VM = re.compile(r"domain:([^:@]+)(?::(?:folder|file\[.*|install|monitor|seed|tpm|uefi))?")
-_OF_MIGRATION = re.compile(r"op/migrate_(?:to|from)|param/migrat\w+")
-_OF_FORMER_HOST = re.compile(r"cluster:(.+)\.leave|cib:node/([^/@]+)|sbd:.+:slot\[(.+)\]")
-_SSH = ("ssh:", "mine:kvmha_migration", "master:ssh[")
-_HOST_LISTS = ("hosts:", "master:members[", "firewalld:", *_SSH)
-_FOUNDATION = re.compile(
-    r"master:|cib:(?:property|rsc_defaults)/|folder:.*/\.virtlockd"
-    r"|cib:\S*[/-](?:dlm|lvmlockd|clvmd|storage-watch)(?:-clone)?$"
-)
+_OF_NEW_OBJECT = ("", "autostart", "build", "start", "stop")
+_OF_NEW_VM = ("folder", "file", "install", "monitor", "seed", "tpm", "uefi")
+_OF_MIGRATION = ("op/migrate_", "param/migrat")
+_SSH = ("ssh", "mine", "master:ssh")
+_HOST_LISTS = ("hosts", "master:members", "firewalld", *_SSH)
+_BASES = ("-dlm", "-lvmlockd", "-clvmd", "-storage-watch")
 
 
 def lines(changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, str]) -> list[str]:
@@ -61,19 +55,19 @@ class _Things:
         self, changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, str]
     ) -> None:
         self._nodes, self._starts = nodes, starts
-        self._changes = {line.change.address: line.change for line in changes}
+        self._changes = {line.change.at: line.change for line in changes}
         self._packages: dict[tuple[str, ...], list[str]] = {}
         self._former_hosts: set[str] = set()
         listing, named = set[str](), dict[str, str]()
         for line in changes:
-            change = line.change
+            change, at = line.change, line.change.at
             if _is_package(change):
-                self._packages.setdefault(line.who, []).append(change.address.partition(":")[2])
-            elif change.address == "corosync.conf:totem.cluster_name":
+                self._packages.setdefault(line.who, []).append(at.name)
+            elif at == ("corosync.conf", "", "totem.cluster_name"):
                 named |= dict.fromkeys(line.who, str(change.new))
-            elif node := _NODE.fullmatch(change.address):
+            elif at.kind == NODE and not at.key:
                 listing.update(line.who if change.action is Action.CREATE else ())
-                self._former_hosts.update([node[1]] if change.action is Action.DELETE else ())
+                self._former_hosts.update([at.name] if change.action is Action.DELETE else ())
         # A host is new if its corosync.conf gets both the cluster's name and other nodes.
         self._new_hosts = [host for host in named if host in listing]
         self._is_new = bool(nodes) and set(self._new_hosts) >= set(nodes)
@@ -82,7 +76,7 @@ class _Things:
         if self._is_new:
             self._joining = f"cluster {named[self._new_hosts[0]]}: set up on {hosts}"
         self._filesystems = {
-            f"{_word(change.new, 'fstype')}:{_word(change.new, 'device')}": resource
+            Address(_word(change.new, "fstype"), _word(change.new, "device")): resource
             for change in self._changes.values()
             if (resource := _resource(change)).startswith("fs-") and change.action is Action.CREATE
         }
@@ -99,8 +93,9 @@ class _Things:
             or plain.text(self._nodes)
         )
 
-    def _has(self, address: str, action: Action) -> bool:
-        return address in self._changes and self._changes[address].action is action
+    def _has(self, kind: str, name: str, action: Action = Action.CREATE) -> bool:
+        change = self._changes.get(Address(kind, name))
+        return change is not None and change.action is action
 
     def _removal(self, change: Change) -> str:
         for name, title in self._removed(change):
@@ -112,93 +107,103 @@ class _Things:
 
     def _removed(self, change: Change) -> Iterator[tuple[str, str]]:
         """Yield the name and the line of each removal that ``change`` is a part of."""
-        named = _NODE.fullmatch(change.address) or _OF_FORMER_HOST.fullmatch(change.address)
-        host = next(filter(None, named.groups())) if named else ""
-        if change.address.startswith("master:retired_id["):
+        at, host = change.at, ""
+        if (at.kind, at.key) in ((NODE, ""), ("cib:node", ""), ("cluster", "leave")):
+            host = at.name
+        elif (at.kind, at.element) == ("sbd", "slot"):
+            host = at.label
+        elif at.kind == "master:retired_id":
             host = str(change.new)
-        elif change.address.startswith(_HOST_LISTS) and not self._new_hosts:
+        elif at.kind in _HOST_LISTS and not self._new_hosts:
             host = min(self._former_hosts, default="")
         if host in self._former_hosts:
             yield host, f"host {host}: removed from the cluster"
         if change.action is not Action.DELETE:
             return
         for resource in _resources(change, change.old, ("rsc", "then", "first", "with-rsc")):
-            if self._has(f"cib:primitive/{resource}", Action.DELETE):
+            if self._has(PRIMITIVE, resource, Action.DELETE):
                 kind, name = _kind(resource)
                 rest = "; its disks stay" if kind == "VM" else ""
                 yield name, f"{kind} {name}: removed from the cluster{rest}"
 
     def _addition(self, line: Line) -> str:
-        change, address = line.change, line.change.address
+        change, at = line.change, line.change.at
         if _is_package(change):
-            return f"{self._who(line)}: packages installed: {_names(self._packages[line.who])}"
-        if self._is_new and change.action is Action.CREATE and _FOUNDATION.match(address):
+            names = printable.some(self._packages[line.who], _MOST_NAMES)
+            return f"{self._who(line)}: packages installed: {names}"
+        if self._is_new and change.action is Action.CREATE and _is_foundation(at):
             return self._joining
-        if (vm := _OF_NEW_VM.fullmatch(address)) and self._has(f"domain:{vm[1]}", Action.CREATE):
-            return self._new_resource(f"vm-{vm[1]}")
-        if (named := _OBJECT.fullmatch(address)) and self._has(named[1], Action.CREATE):
-            return f"{named[1].replace(':', ' ')}: created, {self._changes[named[1]].new}"
+        is_new = self._has(at.kind, at.name)
+        if is_new and at.kind == "domain" and (not at.key or at.element in _OF_NEW_VM):
+            return self._new_resource(f"vm-{at.name}")
+        if is_new and at.kind in ("network", "pool") and at.key in _OF_NEW_OBJECT:
+            return f"{at.kind} {at.name}: created, {self._changes[at._replace(key='')].new}"
         return self._of_new_resource(change) or self._of_hosts(line)
 
     def _of_new_resource(self, change: Change) -> str:
         if change.action is not Action.CREATE:
             return ""
-        if change.address in self._filesystems:
-            return self._new_resource(self._filesystems[change.address])
+        if change.at in self._filesystems:
+            return self._new_resource(self._filesystems[change.at])
         for resource in _resources(change, change.new, ("rsc", "then")):
-            if self._has(f"cib:primitive/{resource}", Action.CREATE):
+            if self._has(PRIMITIVE, resource):
                 return self._new_resource(resource)
         return ""
 
     def _new_resource(self, resource: str) -> str:
         kind, name = _kind(resource)
-        added = self._changes.get(f"cib:primitive/{resource}")
+        added = self._changes.get(Address(PRIMITIVE, resource))
         definition = str(added.new) if added else ""
         facts = ["added to the cluster", definition.partition(" ")[0]]
         if kind == "VM":
             facts = ["added to the cluster"]
-            if domain := self._changes.get(f"domain:{name}"):
+            if domain := self._changes.get(Address("domain", name)):
                 summary = str(domain.new).replace(" 1 disk(s)", " 1 disk").replace("(s)", "s")
                 facts = ["created" if added else "domain XML created", summary]
             facts += [f"starts on {self._starts[name]}"] if name in self._starts else []
         elif kind == "filesystem" and _word(definition, "fstype"):
             form, device = _word(definition, "fstype"), _word(definition, "device")
-            is_made = self._has(f"{form}:{device}", Action.CREATE)
+            is_made = self._has(form, device)
             disk = f"{device} formatted with {form}" if is_made else f"{form} on {device}"
             facts = [disk, f"mounted at {_word(definition, 'directory')}"]
         return f"{kind} {name}: {', '.join(facts)}"
 
     def _of_hosts(self, line: Line) -> str:
         """Return the line for what sets up a new host, or tells the others about it."""
-        change, address = line.change, line.change.address
-        node = _NODE.fullmatch(address)
+        change, at = line.change, line.change.at
         is_own = all(who in self._new_hosts for who in line.who) and (
-            change.action is not Action.DELETE or address.startswith("corosync.conf:")
+            change.action is not Action.DELETE or at.system == "corosync.conf"
         )
-        is_listed = address.startswith(_HOST_LISTS) or (node and node[1] in self._new_hosts)
+        is_listed = at.kind in _HOST_LISTS or (
+            at == (NODE, at.name, "") and at.name in self._new_hosts
+        )
         if self._new_hosts and (is_own or is_listed):
             return self._joining
-        is_key = address.startswith(_SSH) and change.action is Action.CREATE
+        is_key = at.kind in _SSH and change.action is Action.CREATE
         return "live migration: SSH keys set up" if is_key else ""
 
     def _of_vm(self, line: Line) -> str:
         """Return the line for a setting of a VM; that of its XML covers the running VM, too."""
-        change = line.change
-        if change.address.startswith("failover:"):
-            vm = change.address.partition(":")[2]
-            return f"VM {vm}: failover test, which fences its host"
-        if not (named := _OF_VM.fullmatch(change.address)):
+        change, at = line.change, line.change.at
+        if at.kind == "failover":
+            return f"VM {at.name}: failover test, which fences its host"
+        is_resource = at.kind == PRIMITIVE and at.name.startswith("vm-")
+        if not at.element or not (is_resource or at.system == "domain"):
             return ""
-        vm, setting = named[1] or named[2], named[3]
-        key = setting.removeprefix("live:")
-        stored, live = (self._changes.get(f"domain:{vm}:{part}{key}") for part in ("", "live:"))
+        vm, key = at.name.removeprefix("vm-") if is_resource else at.name, at.key
+        stored, live = (self._changes.get(Address(kind, vm, key)) for kind in ("domain", LIVE))
         if stored and live and (stored.action, stored.new) == (live.action, live.new):
             return f"VM {vm}: {_setting(stored, key)}, also in the running VM"
-        switch = self._changes.get(f"cib:primitive/vm-{vm}/meta/allow-migrate")
-        if switch and change.action is not Action.UPDATE and _OF_MIGRATION.fullmatch(setting):
+        switch = self._changes.get(Address(PRIMITIVE, f"vm-{vm}", "meta/allow-migrate"))
+        if (
+            switch
+            and change.action is not Action.UPDATE
+            and key.startswith(_OF_MIGRATION)
+            and "@" not in key
+        ):
             return f"VM {vm}: {_setting(switch, 'meta/allow-migrate')}"
         where = "" if line.who == (CLUSTER,) else f" on {self._who(line)}"
-        return f"VM {vm}{where}: {_setting(change, setting)}"
+        return f"VM {vm}{where}: {_setting(change, f'live:{key}' if at.kind == LIVE else key)}"
 
     def _who(self, line: Line) -> str:
         is_all = len(self._nodes) > 1 and set(line.who) == set(self._nodes)
@@ -210,19 +215,29 @@ def _setting(change: Change, name: str) -> str:
 
 
 def _is_package(change: Change) -> bool:
-    return change.address.startswith("package:") and change.action is Action.CREATE
+    return change.at.kind == "package" and change.action is Action.CREATE
 
 
 def _resource(change: Change) -> str:
     """Return the id of the primitive if ``change`` is about all of it, or about its clone."""
-    named = _RESOURCE.fullmatch(change.address)
-    return (named[1] or named[2]) if named else ""
+    kind, name, key = change.at
+    if not key and kind == "cib:clone" and name.endswith("-clone"):
+        return name.removesuffix("-clone")
+    return name if not key and kind == PRIMITIVE else ""
+
+
+def _is_foundation(at: Address) -> bool:
+    """Return True for what every new cluster gets, whatever runs on it."""
+    if at.system == "cib" and not at.key and f"-{at.name}".removesuffix("-clone").endswith(_BASES):
+        return True
+    is_lockspace = at.kind == "folder" and at.name.endswith("/.virtlockd")
+    return is_lockspace or at.system == "master" or at.kind in ("cib:property", "cib:rsc_defaults")
 
 
 def _resources(change: Change, definition: object, roles: Sequence[str]) -> Iterator[str]:
     """Yield the primitives that ``change`` is about; for a constraint, those in ``roles``."""
     names = [_resource(change)]
-    if change.address.startswith("cib:constraint/"):
+    if change.at.kind == CONSTRAINT:
         names = [_word(definition, role).removesuffix("-clone") for role in roles]
     for name in filter(None, names):
         if name.startswith("up-"):  # what shows that a VM of a tier is up
@@ -241,8 +256,3 @@ def _word(definition: object, key: str) -> str:
     """Return the value of ``key=value`` in the definition of a resource or constraint."""
     found = re.search(rf"(?:^| ){key}=(\S+)", str(definition))
     return found[1] if found else ""
-
-
-def _names(names: Sequence[str]) -> str:
-    more = len(names) - _MOST_NAMES
-    return ", ".join(names[:_MOST_NAMES]) + (f" and {more} more" if more > 0 else "")

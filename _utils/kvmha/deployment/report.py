@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from kvmha.core import printable
+from kvmha.core.address import Address
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Change, Disruption, Plan, at_next_start
 from kvmha.deployment import cluster_plan, outline, preview
@@ -31,10 +32,9 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
     sentence) and ``failures`` ([lines]). Texts of nodes are ``printable``. ``results`` that are a
     list are Salt's own words for what it could not compile.
     """
-    results = printable.data(results)
-    if not isinstance(results, Mapping):
-        errors = [str(line) for line in results] if isinstance(results, list) else [str(results)]
-        return _empty(seconds) | {"result": False, "failures": errors}
+    results, errors = printable.data(results), []
+    if not (is_compiled := isinstance(results, Mapping)):
+        results, errors = {}, list(map(str, results if isinstance(results, list) else [results]))
     ordered = sorted(results.items(), key=lambda item: int(item[1].get("__run_num__", 0)))
     planned: Mapping[str, Any] = next(
         (state["for_report"] for _, state in ordered if "for_report" in state), {}
@@ -45,7 +45,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
     documents = [result.get("plan") for _, state in ordered for _, result in _results(state)]
     plans = [Plan.from_dict(plan) for plan in documents if plan]
     return {
-        "result": all(state["result"] is not False for _, state in ordered),
+        "result": is_compiled and all(state["result"] is not False for _, state in ordered),
         "seconds": round(seconds, 1),
         "stages": _stages(ordered),
         "changes": len(changed),
@@ -59,7 +59,7 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
         "kept": [printable.line(line) for _, state in ordered for line in state.get("kept", ())],
         "failover": _failover(ordered),
         "vms": _vms(ordered),
-        "failures": [line for _, state in ordered for line in failures(state)],
+        "failures": errors + [line for _, state in ordered for line in failures(state)],
     }
 
 
@@ -103,7 +103,7 @@ def _pending(plans: list[Plan]) -> list[str]:
         name
         for plan in plans
         for change in plan.changes
-        if change.address.startswith("cib:") and change.disruption >= Disruption.RESOURCE_RESTART
+        if change.at.system == "cib" and change.disruption >= Disruption.RESOURCE_RESTART
         for name in change.hits
     }
     pending = dict.fromkeys(name for plan in plans for name in plan.pending)
@@ -120,23 +120,6 @@ def _notes(state: Mapping[str, Any]) -> Iterator[str]:
                 yield from (printable.line(str(note)) for note in result["plan"]["notes"])
             advice = (result.get("plan") or {}).get("advice", ())
             yield from (printable.line(str(line)) for line in advice)
-
-
-def _empty(seconds: float) -> dict[str, Any]:
-    return {
-        "result": True,
-        "seconds": round(seconds, 1),
-        "stages": [],
-        "changes": 0,
-        "changed": [],
-        "outline": {"changed": [], "refusal": ""},
-        "pending": [],
-        "notes": [],
-        "kept": [],
-        "failover": None,
-        "vms": "",
-        "failures": [],
-    }
 
 
 def _stages(ordered: list[tuple[str, Any]]) -> list[dict[str, Any]]:
@@ -163,8 +146,8 @@ def _parts(
     """
     for minion, result in _results(state):
         for change in _changes(result):
-            by_master = result is state and not change.address.startswith("master:")
-            is_once = by_master or change.address in once or change.address.startswith("cib:")
+            by_master = result is state and change.at.system != "master"
+            is_once = by_master or change.address in once or change.at.system == "cib"
             yield Part({CLUSTER if is_once else nodes.get(minion, minion): Plan((change,))})
 
 
@@ -207,7 +190,7 @@ def failures(state: Mapping[str, Any]) -> Iterator[str]:
 def _failover(ordered: list[tuple[str, Any]]) -> Any:
     for _, state in ordered:
         for address, change in (state.get("changes") or {}).items():
-            if address.startswith("failover:") and isinstance(change.get("new"), Mapping):
+            if Address.parse(address).kind == "failover" and isinstance(change.get("new"), Mapping):
                 return change["new"]
     return None
 

@@ -111,9 +111,7 @@ def of_cluster(spec: ClusterSpec, nodes: Mapping[str, Plan], allow: Allowance) -
 
 def node_of(change: Change) -> str:
     """Return the node that a change of ``of_cluster`` restarts; nothing for any other change."""
-    if change.action is not Action.RUN:
-        return ""
-    return change.address.removeprefix("cluster:").removesuffix(".restart")
+    return change.at.name if (change.at.kind, change.at.key) == ("cluster", "restart") else ""
 
 
 def keeps_quorum(spec: ClusterSpec, *away: str) -> bool:
@@ -128,10 +126,9 @@ def keeps_quorum(spec: ClusterSpec, *away: str) -> bool:
 def shortens(plan: Plan) -> bool:
     """Tell whether a plan for the CIB lets the cluster wait less for a lost node's watchdog."""
     return any(
-        watchdog_wait.is_cut(name, change.old, str(change.new))
+        watchdog_wait.is_cut(change.at.name, change.old, str(change.new))
         for change in plan.changes
-        for name in watchdog_wait.NAMES
-        if name in change.address
+        if change.at.name in watchdog_wait.NAMES
     )
 
 

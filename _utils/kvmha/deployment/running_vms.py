@@ -2,43 +2,43 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
+from kvmha.core.address import LIVE
 from kvmha.core.errors import Problem
-from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.plan import Action, Change
 from kvmha.health.snapshot import Snapshot
 
 
-def is_live(change: Change) -> bool:
-    """Return True if ``change`` is made to a running VM, on whichever node it runs by then."""
-    return bool(re.match(r"domain:[^:]+:live:", change.address))
-
-
-def waiting(snapshot: Snapshot, plan: Plan) -> dict[str, list[str]]:
-    """Return, for each running VM, the changes that still wait for its start after ``plan``."""
-    planned = {change.text() for change in plan.changes if is_live(change)}
-    left = {
-        vm: [line for line in lines if line not in planned]
+def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Change]]:
+    """Return each running VM with each change that still waits for its start after ``planned``."""
+    live = {(change.action, change.address) for change in planned if change.at.kind == LIVE}
+    return [
+        (vm, change)
         for node in snapshot.nodes
         for vm, lines in node.pending.items()
-    }
-    return {vm: lines for vm, lines in left.items() if lines}
+        for change in map(Change.from_text, lines)
+        if (change.action, change.address) not in live
+    ]
 
 
-def disks_in_use(snapshot: Snapshot, plan: Plan) -> Iterator[Problem]:
-    """Yield why ``plan`` would delete a volume, or plug a disk, that a guest has not released."""
-    gained = Plan(tuple(change for change in plan.changes if change.action is Action.CREATE))
-    named = {
-        vm: re.split(r"[ ,()]", " ".join(lines)) for vm, lines in waiting(snapshot, gained).items()
-    }
-    for change in plan.changes:
-        if change.action is Action.DELETE and change.address.startswith("lv:"):
-            verb, path = "remove", f"/dev/{change.address.removeprefix('lv:')}"
-        elif change.action is Action.CREATE and is_live(change) and ":disk[" in change.address:
+def disks_in_use(snapshot: Snapshot, planned: Sequence[Change]) -> Iterator[Problem]:
+    """Yield why a volume cannot be deleted, or a disk plugged: a guest has not released it."""
+    gained = (change for change in planned if change.action is Action.CREATE)
+    used = dict.fromkeys(
+        (vm, source)
+        for vm, change in waiting(snapshot, gained)
+        for value in (change.old, change.new)
+        for source in str(value).split(", ")  # the attributes of a disk's source
+    )
+    for change in planned:
+        at = change.at
+        if change.action is Action.DELETE and at.kind == "lv":
+            verb, path = "remove", f"/dev/{at.name}"
+        elif change.action is Action.CREATE and (at.kind, at.element) == (LIVE, "disk"):
             verb, path = "plug", str(change.new)
         else:
             continue
-        for vm in (vm for vm, words in named.items() if path in words):
+        for vm in (vm for vm, source in used if source == path):
             hint = f"first deploy only its removal from {vm}, and restart {vm} if that is pending"
             yield Problem("", f"cannot {verb} {path}: {vm} still uses it", hint, "DISK_IN_USE")

@@ -65,17 +65,12 @@ def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
             reason = now.error if now.later is None else f"cannot read {now.later}"
         addresses = [change.address for change in plan.changes if change.address in unreported]
         if addresses and reason is not None:
-            yield Problem(node, printable.line(f"{_named(addresses)}: {reason}"))
-
-
-def _named(addresses: list[str]) -> str:
-    more = f" and {len(addresses) - _MOST} more" if len(addresses) > _MOST else ""
-    return printable.line(", ".join(addresses[:_MOST]) + more)
+            yield Problem(node, printable.line(f"{printable.some(addresses, _MOST)}: {reason}"))
 
 
 def side_effects(master: Master) -> list[str]:
     """Return a note on the planned changes that no step has reported."""
-    named = _named(sorted(master.context.get(UNREPORTED, ())))
+    named = printable.some(sorted(master.context.get(UNREPORTED, ())), _MOST)
     if named and master.context.get(_IS_PARTIAL):
         return [f"planned, but not confirmed: {named} (hint: salt-run kvmha.plan)"]
     return [f"planned, and in effect through other changes: {named}"] if named else []

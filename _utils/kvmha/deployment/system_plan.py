@@ -108,7 +108,7 @@ def plan(
     is_known = is_up and leader and not (later or own.later or broken)
     if is_known and (todo := due(cluster, parts, snapshot, leader)):
         master.context.update({DUE: todo.steps, IDLE: todo.idle})
-    waiting = running_vms.waiting(snapshot, whole.whole)
+    waiting = running_vms.waiting(snapshot, whole.whole.changes)
     return preview.of_plan(
         whole,
         [node.name for node in cluster.nodes],
@@ -119,7 +119,7 @@ def plan(
             *problems(cluster, status, ["held", "erased"]),
             *_not_without(out, needed),
             *refused,
-            *running_vms.disks_in_use(snapshot, whole.whole),
+            *running_vms.disks_in_use(snapshot, whole.whole.changes),
             *own.problems,
         ],
         later=[*texts(later), *own.later],
@@ -129,10 +129,10 @@ def plan(
             *(*awaited, *status.marks, *_waiting(out), *own.notes),
         ],
         kept=kept.lines(address for answer in planned.values() for address in answer.kept),
-        pending=list(waiting),
+        pending=[vm for vm, _ in waiting],
         running=[
             *(line.text(planned) for line in cluster_plan.joined([restarts], Allowance()).lines),
-            *(f"running VM: {line}" for lines in waiting.values() for line in lines),
+            *(f"running VM: {change.text()}" for _, change in waiting),
         ],
         unsure=cluster_plan.unplanned_vms(listed, planned),
         health=[*broken, *(_health(cluster, seen, names) if is_up else ())],

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from kvmha.core.errors import Problem
+from kvmha.core.plan import Change
 from kvmha.core.values import utc
 from kvmha.health.snapshot import Snapshot
 from kvmha.spec.cluster import ClusterSpec
@@ -29,12 +30,12 @@ def passes_monitor(snapshot: Snapshot, vm: str) -> bool:
     """
     resource = snapshot.resource_of(vm)
     hosts = map(snapshot.node, snapshot.active_on(resource))
-    pending = [change for node in snapshot.nodes for change in node.pending.get(vm, ())]
+    pending = (line for node in snapshot.nodes for line in node.pending.get(vm, ()))
     return (
         any(vm in host.monitored and host.domains.get(vm) == "running" for host in hosts)
         and not snapshot.transition(resource)
         and not any(resource in node.troubles or node.unreachable for node in snapshot.nodes)
-        and not any("channel" in change or "serial" in change for change in pending)
+        and not any(Change.from_text(line).at.element in ("channel", "serial") for line in pending)
     )
 
 

@@ -20,8 +20,15 @@ MONITOR = {"vms[0].heartbeat": "cpu", "vms[0].monitor": {"guest_agent": True}}
         ({"troubles": {"vm-web1": ["unmanaged"]}}, "running, guest not checked"),
         ({"troubles": {"vm-web1": ["failed"]}}, "running, guest not checked"),
         ({"transitions": {"vm-web1": {"state": "starting", "since": 10}}}, "starting for 20 s"),
+        (
+            {"pending": {"web1": ["+ domain:web1:disk[vdb] = /srv/serial"]}},
+            "running, guest answers",
+        ),
         ({"domains": {"web1": "paused"}}, "paused"),
-        ({"pending": {"web1": ["devices.channel[agent]"]}}, "running, guest not checked"),
+        (
+            {"pending": {"web1": ["+ domain:web1:channel[org.qemu.guest_agent.0] = unix"]}},
+            "running, guest not checked",
+        ),
         (
             {"unreachable": {"fs-vmstore": {"state": "stalled", "seconds": 5}}},
             "running, guest not checked",
