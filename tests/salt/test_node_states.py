@@ -14,7 +14,7 @@ import salt.loader
 
 from kvmha.core.plan import Plan
 from kvmha.deployment import survey
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.system_gather import snapshot
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_packages
@@ -146,7 +146,10 @@ def test_the_plan_of_a_node_has_the_facts_of_this_host(pillar, modules):
     assert facts["hostname"] == os.uname().nodename
     assert facts["devices"]["/dev/disk/by-id/scsi-lab-sbd"]["kind"] == "missing"
     assert facts["addresses"] == []
-    seen = survey.parse(load(pillar["kvmha"]), {"ha-host1": facts}, Snapshot(0, ()), 0)
+    spec = load(pillar["kvmha"])
+    seen = survey.parse(
+        spec, {"ha-host1": facts}, snapshot(spec, {"ha-host1": facts["node"]}, 0), 0
+    )
     assert not seen.failures and seen.answers["ha-host1"].is_able
 
 

@@ -9,7 +9,7 @@ NODE = "corosync.conf:nodelist.node"
 PRIMITIVE, CONSTRAINT = "cib:primitive", "cib:constraint"
 LIVE = "domain:live"  # a change to the running VM
 
-_OBJECT = r"(?P<name>[^:@]*)(?::(?P<type>live))?:?(?P<key>.*)"
+_OBJECT = r"(?P<name>[^:@]*)(?::(?P<type>live)(?=:))?:?(?P<key>.*)"
 # Names of disks may contain colons, so their keys are listed.
 _DISK = r"(?P<name>.*?)(?::(?P<key>header|cluster|slots|journals|stack|slot\[.*\]))?"
 _FORMS = {

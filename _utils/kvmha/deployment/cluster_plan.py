@@ -41,6 +41,12 @@ class Part:
         return tuple(change for plan in self.plans.values() for change in plan.changes)
 
     @property
+    def disruptions(self) -> list[Change]:
+        """The changes that need permission from the run or the pillar."""
+        own = Allowance.from_pillar(self.allow)
+        return [change for change in self.changes if not own.covers(change)]
+
+    @property
     def notes(self) -> tuple[str, ...]:
         """The notes of all plans."""
         return Plan.joined(self.plans.values()).notes
@@ -53,10 +59,13 @@ class Line:
     who: tuple[str, ...]
     change: Change
 
+    def owners(self, nodes: Collection[str]) -> str:
+        """Return who has it; ``nodes`` are those of the cluster."""
+        return "all nodes" if len(nodes) > 1 and {*self.who} == {*nodes} else ", ".join(self.who)
+
     def text(self, nodes: Collection[str] = ()) -> str:
-        """Return it for a person; ``nodes`` are those of the cluster."""
-        everybody = len(nodes) > 1 and set(self.who) == set(nodes)
-        return f"{'all nodes' if everybody else ', '.join(self.who)}: {brief(self.change)}"
+        """Return it for a person."""
+        return f"{self.owners(nodes)}: {brief(self.change)}"
 
 
 def brief(change: Change) -> str:

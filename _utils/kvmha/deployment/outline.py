@@ -130,7 +130,7 @@ class _Things:
         change, at = line.change, line.change.at
         if _is_package(change):
             names = printable.some(self._packages[line.who], _MOST_NAMES)
-            return f"{self._who(line)}: packages installed: {names}"
+            return f"{line.owners(self._nodes)}: packages installed: {names}"
         if self._is_new and change.action is Action.CREATE and _is_foundation(at):
             return self._joining
         is_new = self._has(at.kind, at.name)
@@ -202,12 +202,8 @@ class _Things:
             and "@" not in key
         ):
             return f"VM {vm}: {_setting(switch, 'meta/allow-migrate')}"
-        where = "" if line.who == (CLUSTER,) else f" on {self._who(line)}"
+        where = "" if line.who == (CLUSTER,) else f" on {line.owners(self._nodes)}"
         return f"VM {vm}{where}: {_setting(change, f'live:{key}' if at.kind == LIVE else key)}"
-
-    def _who(self, line: Line) -> str:
-        is_all = len(self._nodes) > 1 and set(line.who) == set(self._nodes)
-        return "all nodes" if is_all else ", ".join(line.who)
 
 
 def _setting(change: Change, name: str) -> str:

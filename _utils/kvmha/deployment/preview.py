@@ -47,19 +47,22 @@ def of_plan(
     No start is promised for the VMs that are ``unsure``. ``failover_time`` is the ``FailoverTime``
     of ``cluster``. ``outline`` is for ``text``, and may change in any release.
     """
-    hosts = {vm: host for vm, host in starts(plan.whole.placement).items() if vm not in unsure}
+    hosts = {
+        printable.line(vm): printable.line(", ".join(after))
+        for name, (before, after) in plan.whole.placement.items()
+        if (vm := name.removeprefix("vm-")) != name and vm not in unsure and after and not before
+    }
     failover = failover_time.expected(cluster) if cluster else None
     is_news = failover_time.is_affected(plan.whole.changes)
     refused = [printable.line(line.text(nodes)) for line in plan.refused]
+    above = [line.change for line in plan.refused]
     return {
         "result": not (problems or refused),
         "changes": len(plan.lines),
         "changed": [printable.line(line.text(nodes)) for line in plan.lines],
         "plan": [{"nodes": list(line.who), **change_to_dict(line.change)} for line in plan.lines],
         "refused": refused,
-        "permission": printable.line(permission([line.change for line in plan.refused]))
-        if refused
-        else "",
+        "permission": printable.line(permission(above)) if above else "",
         "impact": list(dict.fromkeys(map(printable.line, plan.whole.impact))),
         "starts": hosts,
         "failover_time": asdict(failover) if failover else None,
@@ -78,15 +81,6 @@ def of_plan(
         "health_codes": [problem.code for problem in health],
         "notes": list(map(printable.line, notes)),
         "kept": list(map(printable.line, kept)),
-    }
-
-
-def starts(placement: Mapping[str, Any]) -> dict[str, str]:
-    """Return where each VM would start that runs nowhere."""
-    return {
-        printable.line(name.removeprefix("vm-")): printable.line(", ".join(after))
-        for name, (before, after) in placement.items()
-        if name.startswith("vm-") and after and not before
     }
 
 

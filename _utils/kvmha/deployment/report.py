@@ -9,6 +9,7 @@ from kvmha.core import printable
 from kvmha.core.address import Address
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Change, Disruption, Plan, at_next_start
+from kvmha.core.serialize import from_dict
 from kvmha.deployment import cluster_plan, outline, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.health.failover_result import FailoverResult
@@ -78,7 +79,7 @@ def text(report: Mapping[str, Any], *, details: bool = False) -> str:
     lines += [f"  {line}" for line in (report if details else report["outline"])["changed"]]
     lines += [at_next_start(vm, is_written=True) for vm in report["pending"]]
     if report["failover"]:
-        lines.append(f"failover: {FailoverResult.from_dict(report['failover']).text()}")
+        lines.append(f"failover: {from_dict(FailoverResult, report['failover']).text()}")
     elif report["vms"]:
         lines.append(report["vms"])
     lines += preview.remarks(report, details=details)
@@ -116,10 +117,9 @@ def _notes(state: Mapping[str, Any]) -> Iterator[str]:
     changes = state.get("changes") or {}
     for results in changes["ret"].values() if changes.get("out") == "highstate" else ():
         for tag, result in results.items() if isinstance(results, Mapping) else ():
-            if function_of(tag).startswith(_NOTING) and result.get("plan"):
-                yield from (printable.line(str(note)) for note in result["plan"]["notes"])
-            advice = (result.get("plan") or {}).get("advice", ())
-            yield from (printable.line(str(line)) for line in advice)
+            plan = result.get("plan") or {}
+            notes = plan.get("notes", ()) if function_of(tag).startswith(_NOTING) else ()
+            yield from map(printable.line, [*notes, *plan.get("advice", ())])
 
 
 def _stages(ordered: list[tuple[str, Any]]) -> list[dict[str, Any]]:

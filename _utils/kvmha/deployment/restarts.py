@@ -126,9 +126,7 @@ def keeps_quorum(spec: ClusterSpec, *away: str) -> bool:
 def shortens(plan: Plan) -> bool:
     """Tell whether a plan for the CIB lets the cluster wait less for a lost node's watchdog."""
     return any(
-        watchdog_wait.is_cut(change.at.name, change.old, str(change.new))
-        for change in plan.changes
-        if change.at.name in watchdog_wait.NAMES
+        watchdog_wait.is_cut(change.at.name, change.old, str(change.new)) for change in plan.changes
     )
 
 

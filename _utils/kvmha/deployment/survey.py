@@ -13,7 +13,7 @@ from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.health.answers import NONSENSE, Observations, broken, invalid, silent
 from kvmha.health.facts import HostFacts
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import paths
 
@@ -75,21 +75,23 @@ def parse(spec: ClusterSpec, returned: Observations, snapshot: Snapshot, window:
     for node, data in returned.items():
         if data is not None and "error" not in data:
             try:
-                answers[node] = _answer(spec, listed, data, snapshot.node(node).quorate)
+                answers[node] = _answer(spec, listed, data, snapshot.node(node))
             except (*NONSENSE, KvmhaError) as error:
                 errors[node] = invalid(error)
     return Survey(answers, (*silent(errors), *broken(errors)), snapshot, window)
 
 
 def _answer(
-    spec: ClusterSpec, listed: Sequence[Step], data: Mapping[str, Any], is_quorate: bool
+    spec: ClusterSpec, listed: Sequence[Step], data: Mapping[str, Any], view: ObservedNode
 ) -> Answer:
+    if not view.answered or EVERYTHING in view.errors:
+        raise ValueError(f"node: {view.errors.get(EVERYTHING, 'missing')}")
     answer = from_dict(
         Answer,
         data,
         plans={step.id: _step(plan) for step, plan in zip(listed, data["plans"], strict=True)},
         cluster_wide=_step(data.get("cluster_wide", {})),
-        is_quorate=is_quorate,
+        is_quorate=view.quorate,
     )
     return replace(answer, devices={path: answer.devices[path] for path in paths(spec)})
 

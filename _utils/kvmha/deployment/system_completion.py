@@ -36,9 +36,7 @@ def left(master: Master) -> list[str]:
     remember(master, snapshot)
     if gates.gate("validated").problems_among(cluster, snapshot, names):
         master.context.get(IDLE, {}).pop(VALIDATED, None)
-    master.context[_IS_PARTIAL] = any(
-        [*seen.failures, *cluster_plan.unplanned(listed, seen.answers)]
-    )
+    master.context[_IS_PARTIAL] = seen.failures or any(cluster_plan.unplanned(listed, seen.answers))
     # A restart without permission is a note of its own step.
     parts = cluster_plan.parts([step for step in listed if step.function != RESTART], seen.answers)
     lines = [line.text(names) for line in cluster_plan.joined(parts.values(), Allowance()).lines]

@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.serialize import to_dict
 from kvmha.health import failover_result, guests
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_lock as lock
@@ -69,7 +70,7 @@ def apply(
         raise KvmhaError(transition.text(vm), hint="wait for the end: salt-run kvmha.watch")
     if len(hosts) != 1:
         raise KvmhaError(f"{vm} runs on {', '.join(hosts) or 'no node'}: nothing to fail over")
-    result = _prove(master, cluster, pillar, vm, hosts[0]).to_dict()
+    result = to_dict(_prove(master, cluster, pillar, vm, hosts[0]))
     kwargs = {"spec": pillar, "vm": vm, "proof": result, "confirm": vm}
     write = "kvmha_drill_cluster.write_failover_result"
     call_all_minions(master.cmd, cluster, write, kwargs, nodes={result["host"]})

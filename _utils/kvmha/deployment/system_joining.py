@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core.errors import Problem, texts
 from kvmha.health import answers, joining
 from kvmha.health.snapshot import Snapshot
-from kvmha.salt_adapter.call_minions import Answers, call_minions, patient
+from kvmha.migration.system_master import ask
 from kvmha.salt_adapter.system_salt_master import Master
 
 _AWAITED = "kvmha_joining"  # in the context: the members, and the new hosts that were still bare
@@ -51,21 +51,15 @@ def _judge(
     """Return the problems of the hosts ``new``, and those of them that are bare."""
     if not new:
         return [], []
-    pillar, cluster = master.cluster(spec)
-
-    def ask(nodes: Collection[str], **kwargs: Any) -> Answers:
-        cmd, seconds = patient(master.cmd, cluster), cluster.deadlines.answer / 1000
-        kwargs["spec"] = pillar
-        return call_minions(cmd, cluster, "kvmha_join.facts", kwargs, timeout=seconds, nodes=nodes)
-
-    of_members = answers.readable(ask(members), joining.domains)
+    facts = partial(ask, master, spec, function="kvmha_join.facts")
+    of_members = answers.readable(facts(members), joining.domains)
     if not any(answers.values(of_members, "vms")):
         why = "; ".join(texts([*answers.silent(of_members), *answers.broken(of_members)]))
         text = f"cannot check {', '.join(new)} against the VMs: {why}"
         return [Problem("", text, "see salt-run kvmha.status", joining.UNFIT)], []
     if not (vms := joining.domains(of_members)):
         return [], []
-    judge = partial(joining.check, cluster, of_members)
-    of_new = answers.readable(ask(new, vms=vms, start=start), judge)
+    judge = partial(joining.check, master.cluster(spec)[1], of_members)
+    of_new = answers.readable(facts(new, vms=vms, start=start), judge)
     bare = [node for node, facts in answers.values(of_new, "host") if facts.get("is_bare")]
     return judge(of_new), bare

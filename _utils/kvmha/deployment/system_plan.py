@@ -87,12 +87,7 @@ def plan(
     )
     status = combined(cluster, snapshot)
     restarts = of_nodes.pop(next(step.id for step in listed if step.function == RESTART))
-    needed = [
-        change
-        for part in of_nodes.values()
-        for change in part.changes
-        if not Allowance.from_pillar(part.allow).covers(change)
-    ]
+    needed = [change for part in of_nodes.values() for change in part.disruptions]
     is_up = any(node.pacemaker for node in snapshot.nodes)
     if is_up:  # where not all can be planned, more changes are no surprise; more disruption is
         master.context[PLAN] = None if later or own.later else whole

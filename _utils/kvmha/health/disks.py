@@ -8,8 +8,8 @@ from kvmha.core.errors import Problem
 from kvmha.disks.sources import device_sizes
 from kvmha.disks.validate_owners import claimed
 from kvmha.fencing.schema import LOST
+from kvmha.health.answers import by_node
 from kvmha.health.facts import HostDisks
-from kvmha.health.snapshot import Disk
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import paths
 
@@ -43,19 +43,15 @@ def check_disks(
         # The same truth twice, mostly: one line is enough.
         problems = list(_different(path, serials, "serial numbers"))
         yield from problems or _different(path, wwids, "WWIDs")
-    yield from _doubled(spec, hosts)
+    yield from by_node(_doubled(spec, hosts), hosts)
 
 
 def check_initiators(spec: ClusterSpec, hosts: Mapping[str, HostDisks]) -> Iterator[Problem]:
     """Yield the initiator names that several nodes have: a target takes them for one node."""
     if not spec.storage.iscsi.targets or spec.storage.iscsi.initiator_prefix:
         return
-    nodes: dict[str, list[str]] = {}
-    for node, host in hosts.items():
-        if host.initiator:
-            nodes.setdefault(host.initiator, []).append(node)
-    for name, same in nodes.items():
-        if len(same) > 1:
+    for name in filter(None, dict.fromkeys(host.initiator for host in hosts.values())):
+        if len(same := [node for node, host in hosts.items() if host.initiator == name]) > 1:
             hint = "set storage.iscsi.initiator_prefix to generate a name for each node"
             text = f"use the same iSCSI initiator name, {name}"
             yield Problem(", ".join(same), text, hint, "INITIATOR_SHARED")
@@ -85,20 +81,15 @@ def _doubled(spec: ClusterSpec, hosts: Mapping[str, HostDisks]) -> Iterator[Prob
 
     Two disks of SBD's that are one LUN are lost together.
     """
-    nodes: dict[str, list[str]] = {}
     ours = dict.fromkeys(path for path, _ in claimed(spec))
     for node, host in hosts.items():
         first: dict[tuple[str, int], str] = {}
-        for path in ours:
-            disk = host.devices.get(path, Disk("missing"))
+        for path in (path for path in ours if path in host.devices):
+            disk = host.devices[path]
             identity = disk.wwid or disk.number or path
-            other = first.setdefault((identity, disk.size), path)
-            if other != path:
+            if (other := first.setdefault((identity, disk.size), path)) != path:
                 text = f"{other} and {path} are the same disk, {identity}"
-                nodes.setdefault(text, []).append(node)
-    for description, names in nodes.items():
-        hint = "specify a different disk for one of them"
-        yield Problem(", ".join(names), description, hint, "DISK_TWICE")
+                yield Problem(node, text, "specify a different disk for one of them", "DISK_TWICE")
 
 
 def _different(path: str, values: Mapping[str, object], meaning: str) -> Iterator[Problem]:

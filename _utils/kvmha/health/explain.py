@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.typed_values import INFINITY, score_text
-from kvmha.core.values import boolean
+from kvmha.core.values import canonical
 from kvmha.health.explain_nodes import NodeReason, on_node
 from kvmha.pacemaker.cib.read import Reading
 from kvmha.pacemaker.domains import configs, file_name
@@ -175,7 +175,4 @@ def _set_by(by: str, name: str) -> str:
 
 
 def _is_true(value: str) -> bool:
-    try:
-        return bool(value) and boolean(value)
-    except ValueError:
-        return False
+    return canonical(value) in ("true", "1")

@@ -6,7 +6,7 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import MISSING, asdict, dataclass, field, fields, is_dataclass
+from dataclasses import MISSING, dataclass, field, fields, is_dataclass
 from typing import Any
 
 from kvmha.core import serialize
@@ -37,15 +37,6 @@ class FailoverResult:
     date: str = ""
     parts: Mapping[str, str] = field(default_factory=dict)
     guest: str = ""
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return plain data that ``from_dict`` reads back."""
-        return asdict(self)
-
-    @classmethod
-    def from_dict(cls, data: Mapping[str, Any]) -> FailoverResult:
-        """Return the proof that ``to_dict`` wrote; TypeError for anything else."""
-        return serialize.from_dict(cls, data)
 
     def text(self) -> str:
         """Return the proof as one line."""
@@ -112,7 +103,7 @@ def readable(proofs: Mapping[str, Any]) -> dict[str, FailoverResult]:
     results = {}
     for vm, proof in proofs.items():
         with suppress(AttributeError, TypeError):
-            results[vm] = FailoverResult.from_dict(proof)
+            results[vm] = serialize.from_dict(FailoverResult, proof)
     return results
 
 

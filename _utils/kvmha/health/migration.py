@@ -14,6 +14,7 @@ from kvmha.health import answers, arrival
 from kvmha.health.answers import Observations
 from kvmha.health.arrival import Facts, View
 from kvmha.health.snapshot import Snapshot
+from kvmha.health.text import table as aligned
 from kvmha.pacemaker.objects import Objects
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.firmware.desired import HOW_TO
@@ -112,11 +113,7 @@ def table(spec: ClusterSpec, observations: Observations) -> list[str]:
     for name, row in rows.items():
         runs = {node: _runs(name, node_facts) for node, node_facts in facts.items()}
         cells.append([name, *(_cell(node, row, runs) for node in nodes)])
-    widths = [max(len(line[at]) for line in cells) for at in range(len(nodes) + 1)]
-    return [
-        "  ".join(text.ljust(width) for text, width in zip(line, widths, strict=True)).rstrip()
-        for line in cells
-    ]
+    return aligned(cells)
 
 
 def _cell(node: str, row: Mapping[str, Reasons], runs: Mapping[str, bool]) -> str:

@@ -88,32 +88,24 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
         for node in status.snapshot.nodes
         for mark in node.marks
     ]
-    devices = dict.fromkeys(device for proof in status.ledger for device in proof.devices)
-    never = {
-        device: [proof.node for proof in status.ledger if device in proof.unproven]
-        for device in devices
-    }
-    unproven = [
-        Problem(
-            "",
-            f"no record that {device} has ever fenced {', '.join(nodes)}",
-            code="FENCING_UNPROVEN",
-        )
-        for device, nodes in never.items()
-        if nodes
-    ]
-    past, pending = vms.past_failures(status), vms.restarts_pending(status)
     return (
         *cluster.disks_spared(spec, status),
         *storage.fewer_paths(status),
         *storage.filling(status),
         *dict.fromkeys(marks),
-        *past,
-        *pending,
-        *unproven,
+        *vms.past_failures(status),
+        *vms.restarts_pending(status),
+        *_unproven(status),
         *_locks_on_one_link(status),
         *guests.unchecked(spec, status.snapshot),
     )
+
+
+def _unproven(status: Status) -> Iterator[Problem]:
+    for device in dict.fromkeys(device for proof in status.ledger for device in proof.devices):
+        if nodes := ", ".join(proof.node for proof in status.ledger if device in proof.unproven):
+            text = f"no record that {device} has ever fenced {nodes}"
+            yield Problem("", text, code="FENCING_UNPROVEN")
 
 
 def _locks_on_one_link(status: Status) -> Iterator[Problem]:

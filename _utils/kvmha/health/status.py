@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from kvmha.core.errors import Problem, texts
@@ -177,33 +178,22 @@ def quorum_text(node: ObservedNode) -> str:
 
 def links(spec: ClusterSpec, snapshot: Snapshot) -> tuple[LinkState, ...]:
     """Return each link between two nodes once, by the order of the pillar's nodes."""
-    order = {node.name: place for place, node in enumerate(spec.nodes)}
-    broken_by: dict[tuple[int, str, str], list[str]] = {}
+    order = defaultdict(lambda: len(spec.nodes), {n.name: at for at, n in enumerate(spec.nodes)})
+    broken: dict[tuple[int, str, str], tuple[str, ...]] = defaultdict(tuple)
     for node in snapshot.nodes:
         for link in node.links:
-            names = [node.name, link.peer] if link.peer else [node.name, ""]
-            first, second = sorted(names, key=lambda name: order.get(name, len(order)))
-            broken = broken_by.setdefault((link.number, first, second), [])
-            if not link.connected:
-                broken.append(node.name)
-    return tuple(
-        LinkState(number, (first, second), tuple(broken))
-        for (number, first, second), broken in sorted(
-            broken_by.items(),
-            key=lambda item: (item[0][0], order.get(item[0][1], 99), order.get(item[0][2], 99)),
-        )
-    )
+            first, second = sorted((node.name, link.peer), key=order.__getitem__)
+            broken[link.number, first, second] += () if link.connected else (node.name,)
+    ordered = sorted(broken, key=lambda key: (key[0], order[key[1]], order[key[2]]))
+    return tuple(LinkState(key[0], key[1:], broken[key]) for key in ordered)
 
 
-def _devices(spec: ClusterSpec, snapshot: Snapshot) -> list[Device]:
-    devices = []
-    every = tuple(node.name for node in spec.nodes)
+def _devices(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Device]:
+    fences = [(device.name, device.targets) for device in spec.fencing.devices]
     if spec.fencing.disks and "fencing" not in spec.as_found:
-        devices.append(Device("sbd", "fencing-sbd", snapshot.active_on("fencing-sbd"), every))
-    for device in spec.fencing.devices:
-        resource = f"fencing-{device.name}"
-        devices.append(Device(device.name, resource, snapshot.active_on(resource), device.targets))
-    return devices
+        fences.insert(0, ("sbd", tuple(node.name for node in spec.nodes)))
+    for name, targets in fences:
+        yield Device(name, f"fencing-{name}", snapshot.active_on(f"fencing-{name}"), targets)
 
 
 def _history(snapshot: Snapshot) -> tuple[Mapping[str, str], ...]:

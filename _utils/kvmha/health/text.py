@@ -61,16 +61,21 @@ def _title(status: Status) -> str:
     )
 
 
-def _bulleted(title: str, lines: Sequence[str], mark: str) -> list[str]:
-    if not lines:
-        return []
-    bulleted = ["", title]
-    for item in lines:
-        bulleted += wrap(
-            item, WIDTH, initial_indent=f"  {mark} ", subsequent_indent="    ",
-            break_long_words=False, break_on_hyphens=False,
-        )  # fmt: skip
-    return bulleted
+def wrapped(sentence: str, first: str, indent: str) -> list[str]:
+    """Return ``sentence`` as lines, the first after ``first``; names and commands stay whole."""
+    return wrap(
+        sentence,
+        WIDTH,
+        initial_indent=first,
+        subsequent_indent=indent,
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
+
+
+def _bulleted(title: str, items: Sequence[str], mark: str) -> list[str]:
+    lines = [line for item in items for line in wrapped(item, f"  {mark} ", "    ")]
+    return ["", title, *lines] if items else []
 
 
 def _nodes(status: Status) -> list[str]:
@@ -203,11 +208,7 @@ def _places(status: Status) -> list[str]:
     if len(status.vms) > _MOST_PLACES:
         for node in status.snapshot.nodes:
             names = ", ".join(vm.name for vm in status.vms if node.name in vm.nodes)
-            if names:
-                lines += wrap(
-                    f"  {node.name}: {names}", WIDTH, subsequent_indent="    ",
-                    break_on_hyphens=False,
-                )  # fmt: skip
+            lines += wrapped(f"{node.name}: {names}", "  ", "    ") if names else []
         lines = [f"{len(status.vms)} VMs", *lines]
     elif status.vms:
         rows = [("VM", "host (libvirt)", "host (Pacemaker)", "state")]

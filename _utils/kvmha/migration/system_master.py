@@ -29,9 +29,9 @@ MOVES = "kvmha_moves"  # in the context: the moves of VMs in the plan of this ru
 _HELD = "kvmha_held"  # in the context: why some of these moves are left out
 
 
-def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, Any]:
+def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return which public keys of nodes this master does not know yet."""
-    return _plan(master, *master.cluster(spec))[0].to_dict()
+    return _plan(master, spec)[0].to_dict()
 
 
 def of_answers(master: Master, cluster: ClusterSpec, planned: survey.Answers) -> Plan:
@@ -43,13 +43,12 @@ def apply(
     master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
     """Keep the public keys that the nodes show, each under the name of the node that was asked."""
-    pillar, cluster = master.cluster(spec)
-    todo, identities = _plan(master, pillar, cluster)
+    todo, identities = _plan(master, spec)
     todo.refuse_stale(expect)
     if todo:
         text = json.dumps(identities, indent=1, sort_keys=True) + "\n"
-        owner = master.opts.get("user", "")
-        authkey.keep(_path(master, cluster), text.encode(), mode=0o644, owner=owner)
+        path, owner = _path(master, master.cluster(spec)[1]), master.opts.get("user", "")
+        authkey.keep(path, text.encode(), mode=0o644, owner=owner)
     return todo.to_dict()
 
 
@@ -58,11 +57,10 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
 
     A node in standby has no shared storage and takes no VM: it is left out.
     """
-    pillar, cluster = master.cluster(spec)
-    snapshot = latest(master, spec)
+    cluster, snapshot = master.cluster(spec)[1], latest(master, spec)
     nodes = [node for node in master.in_service(cluster) if not snapshot.is_parked(node)]
     live = [vm.name for vm in cluster.vms if vm.migrate]
-    observed = _ask(master, pillar, cluster, nodes, live, nodes if live else [])
+    observed = _facts(master, spec, nodes, live, nodes if live else [])
     observed = answers.readable(observed, functools.partial(migration.table, cluster))
     return {
         "problems": texts(migration.check(cluster, observed)),
@@ -82,14 +80,14 @@ def _failures(
 ) -> list[Problem]:
     if not moves:
         return []
-    pillar, cluster = master.cluster(spec)
+    cluster = master.cluster(spec)[1]
     ends = {node for move in moves for node in (move.source, move.target)}
     nodes = [node.name for node in cluster.nodes if node.name in ends]
     live = [move for move in moves if move.is_live]
     # An adopted VM has its own way to other hosts, which is not tried.
     own = {vm.name for vm in cluster.vms}
     targets = sorted({move.target for move in live if move.vm in own})
-    observed = _ask(master, pillar, cluster, nodes, [move.vm for move in live], targets)
+    observed = _facts(master, spec, nodes, [move.vm for move in live], targets)
     parked = list(filter(latest(master, spec).is_parked, nodes))
     check = functools.partial(migration.check_moves, cluster, planned=moves, parked=parked)
     return check(answers.readable(observed, check))
@@ -128,23 +126,28 @@ def hold_failing(master: Master, spec: dict[str, Any] | None = None) -> list[str
     return []
 
 
-def _ask(  # noqa: PLR0917
+def ask(
+    master: Master, spec: dict[str, Any] | None, nodes: Collection[str], function: str, **more: Any
+) -> Answers:
+    """Call ``function`` on ``nodes``, if there are any, and wait for busy ones."""
+    if not nodes:
+        return {}
+    pillar, cluster = master.cluster(spec)
+    cmd, seconds = patient(master.cmd, cluster), cluster.deadlines.answer / 1000
+    return call_minions(
+        cmd, cluster, function, more | {"spec": pillar}, timeout=seconds, nodes=nodes
+    )
+
+
+def _facts(
     master: Master,
-    pillar: str,
-    cluster: ClusterSpec,
-    nodes: Collection[str],
+    spec: dict[str, Any] | None,
+    nodes: list[str],
     live: list[str],
     targets: list[str],
 ) -> dict[str, Any]:
     """Ask ``nodes`` what the running VMs ``live`` need, and then what each node has."""
-
-    def call(names: Collection[str], function: str, **kwargs: Any) -> Answers:
-        if not names:
-            return {}
-        cmd, seconds = patient(master.cmd, cluster), cluster.deadlines.answer / 1000
-        kwargs["spec"] = pillar
-        return call_minions(cmd, cluster, function, kwargs, timeout=seconds, nodes=names)
-
+    call = functools.partial(ask, master, spec)
     first = call(nodes if live else (), "libvirt_migration.running", vms=live)
     first = {node: {"domains": {}} for node in nodes} | answers.readable(first, _needs)
     able = dict(answers.values(first, "domains"))
@@ -166,11 +169,10 @@ def _needs(observed: answers.Observations) -> dict[str, Any]:
     }
 
 
-def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict[str, Any]]:
+def _plan(master: Master, spec: dict[str, Any] | None) -> tuple[Plan, dict[str, Any]]:
     """Return the plan, and node -> what it shows of itself; former nodes are left out."""
-    nodes, seconds = master.in_service(cluster), cluster.deadlines.answer / 1000
-    function, kwargs = "libvirt_migration.identity", {"spec": pillar}
-    observed = call_minions(master.cmd, cluster, function, kwargs, timeout=seconds, nodes=nodes)
+    cluster = master.cluster(spec)[1]
+    observed = ask(master, spec, master.in_service(cluster), "libvirt_migration.identity")
     return _compare(master, cluster, observed)
 
 

@@ -11,6 +11,7 @@ import pytest
 from kvmha.core.converge import converge
 from kvmha.core.errors import CommandFailed, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.serialize import from_dict, to_dict
 from kvmha.deployment.failover import measure
 from kvmha.deployment.report import of_run, text
 from kvmha.health.failover_result import (
@@ -81,7 +82,7 @@ def test_vm_that_stays_away_reaches_the_deadline():
 
 def test_proof_survives_its_file():
     proof = FailoverResult("ha-host1", "ha-host2", 62.0, 10.0, 21.0, 31.0, "abc")
-    assert FailoverResult.from_dict(proof.to_dict()) == proof
+    assert from_dict(FailoverResult, to_dict(proof)) == proof
 
 
 def test_proof_holds_until_what_a_failover_depends_on_changes(example, changed):
@@ -100,7 +101,7 @@ def proven(document) -> dict:
     proof = FailoverResult(
         "ha-host1", "ha-host2", 62.0, 10.0, 21.0, 31.0, fingerprint(spec), "2026-12-01"
     )
-    return {"web1": replace(proof, parts=parts(spec)).to_dict()}
+    return {"web1": to_dict(replace(proof, parts=parts(spec)))}
 
 
 def test_changed_pillar_makes_a_proof_old_and_says_by_what(example, changed):
@@ -151,7 +152,7 @@ def run():
 
     hosts = {"old": None, "new": "3 nodes"}
     node = {"x_|-a_|-a_|-y": {"__id__": "a", "result": True, "changes": {"hosts:cluster": hosts}}}
-    proof = FailoverResult("ha-host1", "ha-host2", 62.0, 10.0, 21.0, 31.0).to_dict()
+    proof = to_dict(FailoverResult("ha-host1", "ha-host2", 62.0, 10.0, 21.0, 31.0))
     return dict(
         [
             result("The pillar describes a cluster"),

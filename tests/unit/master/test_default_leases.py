@@ -33,6 +33,7 @@ class Nodes:
     def cmd(self, minions, _function, kwarg, **_options):
         self.locking.append(kwarg.get("locking", ""))
         known = {"code": code.fingerprint(), "in_use": self.in_use, "is_able": False}
+        known["node"] = {"answered": True}
         known["plans"] = [{}] * len(steps(self.cluster))
         return {name: {"ret": self.facts[name] | known, "retcode": 0} for name in minions}
 

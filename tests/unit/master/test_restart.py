@@ -41,7 +41,7 @@ class Nodes:
 
     def pacemaker_plan(self, _name, asked):
         assert asked["shorten_wait"]
-        change = Change(Action.UPDATE, f"cib:crm_config[{NAME}]", f"{self.wait}s", "30s")
+        change = Change(Action.UPDATE, f"cib:property/{NAME}", f"{self.wait}s", "30s")
         return Plan((change,) if self.wait != 30 else ()).to_dict()
 
     def pacemaker_apply(self, name, asked):

@@ -80,7 +80,16 @@ def test_an_answer_that_makes_no_sense_is_named(plan, nodes):
 
 
 @pytest.mark.parametrize(
-    "wrong", [{"plans": []}, {"devices": {}}, {"in_use": "no"}, {"was_node": None}, {"time": "1"}]
+    "wrong",
+    [
+        {"plans": []},
+        {"devices": {}},
+        {"in_use": "no"},
+        {"was_node": None},
+        {"time": "1"},
+        {"node": 5},
+        {"node": {"answered": True, "members": 5}},
+    ],
 )
 def test_an_invalid_answer_is_the_only_problem_and_of_its_node(plan, nodes, wrong):
     nodes.running["ha-host2"] = wrong
