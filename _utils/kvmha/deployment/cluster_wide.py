@@ -6,14 +6,16 @@ docs/adr/0035-cluster-wide-changes.md has the ways, and why.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
+from kvmha.core.address import Address
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.corosync.diff import diff
 from kvmha.corosync.format_conf import Section, flatten
-from kvmha.deployment.cluster_plan import Answers
 from kvmha.deployment.stages import RESTART, before_start
 from kvmha.deployment.steps import Step
+from kvmha.deployment.survey import Answers, StepPlan
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
@@ -37,8 +39,7 @@ def to_come(written: Section, running: Section, desired: Section) -> list[Change
 
 def of_answers(answers: Answers) -> tuple[Change, ...]:
     """Return the changes that any node has found, each address once and at its highest price."""
-    plans = (answer["cluster_wide"] for answer in answers.values() if "cluster_wide" in answer)
-    changes = Plan.joined(Plan.from_dict(plan) for plan in plans if "changes" in plan).changes
+    changes = Plan.joined(answer.cluster_wide.plan for answer in answers.values()).changes
     by_price = sorted(changes, key=lambda change: change.disruption)
     return tuple({change.address: change for change in by_price}.values())
 
@@ -46,16 +47,15 @@ def of_answers(answers: Answers) -> tuple[Change, ...]:
 def needs_restart(addresses: Iterable[str]) -> bool:
     """Tell whether corosync and SBD have to stop, and not only storage and VMs."""
     return any(
-        address not in (PROTOCOL, STOP) and not address.endswith((":slots", JOURNALS))
+        address not in (PROTOCOL, STOP) and Address.parse(address).key not in ("slots", "journals")
         for address in addresses
     )
 
 
 def disks(plan: Mapping[str, Any]) -> set[str]:
     """Return the disks that a node's plan rewrites: until then they look like another cluster's."""
-    addresses = (change["address"] for change in plan.get("changes", ()))
-    stamped = (address for address in addresses if address.endswith((":header", ":cluster")))
-    return {address.partition(":")[2].rpartition(":")[0] for address in stamped}
+    addresses = (Address.parse(change["address"]) for change in plan.get("changes", ()))
+    return {at.name for at in addresses if at.key in ("header", "cluster")}
 
 
 def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
@@ -69,23 +69,21 @@ def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
         change.address for change in todo.changes
     )
     early = {step.id for step in before_start(steps)}
+    restarts = {step.id for step in steps if step.function == RESTART}
 
-    def rest(step: Step, plan: Mapping[str, Any]) -> Mapping[str, Any]:
-        if "changes" not in plan:
-            return plan
-        if is_cold and step.function == RESTART:
-            return Plan().to_dict()
-        is_free = is_cold and step.id in early
-        changes = [
-            item | {"disruption": "none"}
-            if is_free and item["disruption"] == "cluster_stop"
-            else item
-            for item in plan["changes"]
-            if item["address"] not in done
-        ]
-        return {**plan, "changes": changes}
+    def rest(step: str, own: StepPlan) -> StepPlan:
+        if is_cold and step in restarts:
+            return replace(own, plan=Plan())
+        changes = tuple(
+            replace(change, disruption=Disruption.NONE)
+            if is_cold and step in early and change.disruption is Disruption.CLUSTER_STOP
+            else change
+            for change in own.plan.changes
+            if change.address not in done
+        )
+        return replace(own, plan=replace(own.plan, changes=changes)) if own.plan else own
 
     return {
-        node: {**answer, "plans": list(map(rest, steps, answer["plans"]))}
+        node: replace(answer, plans={step: rest(step, own) for step, own in answer.plans.items()})
         for node, answer in answers.items()
     }
