@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
+from typing import TypeVar
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
@@ -16,10 +17,11 @@ from kvmha.storage.lvm import system as lvm
 from kvmha.storage.lvm.schema import LogicalVolume
 from kvmha.storage.schema import Filesystem
 
-Maker = Callable[[Runner, HasStorage, str], Plan]
+Spec = TypeVar("Spec", bound=HasStorage)
+Maker = Callable[[Runner, Spec, str], Plan]
 
 
-def plan(runner: Runner, spec: HasStorage, name: str, maker: Maker) -> Plan:
+def plan(runner: Runner, spec: Spec, name: str, maker: Maker[Spec]) -> Plan:
     """Return what ``maker`` plans for filesystem ``name``, its volume active for that long.
 
     Of a volume that is yet to be made nothing is looked at: it will be blank.
@@ -32,7 +34,7 @@ def plan(runner: Runner, spec: HasStorage, name: str, maker: Maker) -> Plan:
     return apply(runner, spec, name, maker)
 
 
-def apply(runner: Runner, spec: HasStorage, name: str, maker: Maker) -> Plan:
+def apply(runner: Runner, spec: Spec, name: str, maker: Maker[Spec]) -> Plan:
     """Return what ``maker`` does for filesystem ``name``, its volume active for that long.
 
     A volume that is not active here is left alone once Pacemaker mounts what is on it: it got
