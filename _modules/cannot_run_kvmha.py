@@ -28,11 +28,11 @@ _PACKAGES = {
 _MEDIUM = "then restart Salt (without internet: the installation medium has the packages, too)"
 
 
-def __virtual__():
+def __virtual__() -> "bool | tuple[bool, str]":
     return bool(_REASON) or (False, "kvmha can run here")
 
 
-def _reason():
+def _reason() -> str:
     """Return why kvmha cannot run here and what to do, in one sentence; empty where it can."""
     if sys.version_info < (3, 10):  # noqa: UP036
         version = "{}.{}".format(*sys.version_info)
@@ -51,7 +51,7 @@ def _reason():
     return ""
 
 
-def _get_library():
+def _get_library() -> str:
     if _ON_SERVER:  # a sync would delete the server's own modules
         return "reinstall the package kvmha-formula"
     bundle = "venv-" if "/venv-salt-minion/" in sys.executable else ""
@@ -59,7 +59,7 @@ def _get_library():
     return f"run `{program} saltutil.sync_utils`"
 
 
-def _newer_python():
+def _newer_python() -> str:
     if _ON_SERVER:
         return "server versions 5.1 and later include it. The form and highstates work without it"
     other = "install the Salt project's salt-minion package, which includes a newer Python"
@@ -69,7 +69,7 @@ def _newer_python():
     return other
 
 
-def _install_lxml():
+def _install_lxml() -> str:
     if _is_packaged():
         for program, command in _PACKAGES.items():
             if which(program):
@@ -79,24 +79,24 @@ def _install_lxml():
     return f"run `{pip} install lxml`, then restart Salt ({offline})"
 
 
-def _is_packaged():
+def _is_packaged() -> bool:
     """Tell whether Salt runs on the Python of the distribution."""
     return sys.prefix == "/usr"
 
 
-def _function(*_args, **_kwargs):
+def _function(*_args: object, **_kwargs: object) -> None:
     raise CommandExecutionError(_REASON)
 
 
-def _state(name, **_kwargs):
+def _state(name: str, **_kwargs: object) -> "dict[str, object]":
     return {"name": name, "result": False, "changes": {}, "comment": _REASON}
 
 
-def _runner(*_args, **_kwargs):
+def _runner(*_args: object, **_kwargs: object) -> "dict[str, object]":
     return {"retcode": 1, "problems": [_REASON]}
 
 
-def _take_names():
+def _take_names() -> "list[str]":
     """Make this module answer for the functions of all files beside it that are kvmha's."""
     answer = {"states": _state, "runners": _runner}.get(_KIND, _function)
     names = set()

@@ -12,9 +12,10 @@ from kvmha.storage.lvm import system as lvm
 from kvmha.storage.lvm import system_conf
 
 __version__ = "0.1.0"
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("clvm", __version__)
 
 

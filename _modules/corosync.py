@@ -4,6 +4,7 @@ The parameter ``spec`` (dict) replaces the contents of the pillar key ``kvmha``;
 minion's pillar is used. No function starts or stops corosync.
 """
 
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -21,9 +22,12 @@ from kvmha.spec.part import ClusterPart, is_part
 
 __version__ = "0.1.0"
 __virtualname__ = "corosync"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -255,7 +259,7 @@ def _authkey() -> str | None:
     return __pillar__.get("kvmha_authkey") or None
 
 
-def _member(spec: dict[str, Any] | None) -> ClusterSpec:
+def _member(spec: Mapping[str, Any] | None) -> ClusterSpec:
     """Return the cluster, which this minion must be a node of."""
     cluster = load_own(__pillar__, spec)
     minions = [node.minion_id for node in cluster.nodes]

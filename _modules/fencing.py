@@ -13,9 +13,11 @@ from kvmha.spec.cluster import ClusterSpec
 
 __version__ = "0.1.0"
 __virtualname__ = "fencing"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

@@ -14,9 +14,11 @@ from kvmha.storage import system_on_volume as on_volume
 from kvmha.storage.local import system as local
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("filesystem", __version__)
 
 

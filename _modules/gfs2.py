@@ -10,9 +10,10 @@ from kvmha.storage import system_on_volume as on_volume
 from kvmha.storage.gfs2 import system as gfs2
 
 __version__ = "0.1.0"
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("gfs2", __version__)
 
 

@@ -18,9 +18,12 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import system as iscsi
 
 __version__ = "0.1.0"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("iscsi", __version__)
 
 

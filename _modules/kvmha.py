@@ -5,6 +5,7 @@
 """
 
 import time
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
@@ -34,9 +35,13 @@ from kvmha.vms.libvirt import system_daemons as daemons
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

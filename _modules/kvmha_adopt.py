@@ -2,7 +2,7 @@
 
 import copy
 import logging
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from salt.exceptions import CommandExecutionError
@@ -29,6 +29,9 @@ from kvmha.vms.firmware import system as firmware
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_adopt"
+__grains__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 # Who plans for each part of ``as_found``.
 _PLANS = {
@@ -45,7 +48,7 @@ _PLANS = {
 log = logging.getLogger(__name__)
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -158,9 +161,9 @@ def other_changes(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]
 
         salt ha-host1 kvmha_adopt.other_changes web9
     """
-    document = copy.copy(own_document(__pillar__, spec))
+    document: Any = copy.copy(own_document(__pillar__, spec))
     document["vms"] = [item for item in document.get("vms") or () if item.get("name") != vm]
-    return __salt__["pacemaker.plan"](spec=document, part="vms")
+    return dict(__salt__["pacemaker.plan"](spec=document, part="vms"))
 
 
 @user_errors
@@ -189,7 +192,7 @@ def add_resource(
         cib = whole["cib"] = dict(whole.get("cib") or {})
         held = {"id": f"vm-{vm}", "meta": {"is-managed": "false"}}
         cib["resources"] = [*(cib.get("resources") or ()), held]
-    return __salt__["pacemaker.apply"](spec=whole, part="vms", allow="resource_restart")
+    return dict(__salt__["pacemaker.apply"](spec=whole, part="vms", allow="resource_restart"))
 
 
 @user_errors
@@ -285,7 +288,7 @@ def manage_resource(vm: str) -> dict[str, Any]:
     return {"managed": vm}
 
 
-def _with_item(document: Mapping[str, Any], item: dict[str, Any]) -> Mapping[str, Any]:
+def _with_item(document: Mapping[str, Any], item: dict[str, Any]) -> dict[str, Any]:
     """Return ``document`` with the VM ``item``, which names no file: anybody may have sent it."""
     paths = files_beside({"vms": [item]}, __pillar__)
     adopt.refuse_elsewhere(load_own(__pillar__), paths)

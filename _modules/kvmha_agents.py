@@ -12,6 +12,8 @@ from kvmha.salt_adapter.modules import loadable, user_errors
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_agents"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
 def __virtual__() -> Any:

@@ -3,6 +3,7 @@
 ``spec`` (dict) replaces the contents of the pillar key ``kvmha``. Default: the minion's pillar.
 """
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
@@ -17,9 +18,11 @@ from kvmha.spec.cluster import ClusterSpec
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_cluster_wide"
+__grains__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -51,7 +54,7 @@ def key(step: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
         salt '*' kvmha_cluster_wide.key write confirm=alpha
     """
     runner, cluster = Runner(), _cluster(spec)
-    steps = {
+    steps: dict[str, Callable[[], object]] = {
         "write": lambda: running.write_key(runner, cluster, __pillar__.get("kvmha_authkey")),
         "reload": lambda: runner.run(corosync.RELOAD, hint="see: journalctl -u corosync"),
         "end": lambda: running.end_switch(runner),

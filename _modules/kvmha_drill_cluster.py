@@ -23,9 +23,11 @@ from kvmha.storage import system_marks as marks
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_drill_cluster"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

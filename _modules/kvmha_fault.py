@@ -19,9 +19,11 @@ from kvmha.salt_adapter.modules import (
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_fault"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -75,8 +77,9 @@ def inject(
     if not preview:
         act = f"injects the fault {fault} on {node}"
         refuse_unconfirmed(confirm, cluster.cluster.name, act)
-    request = {"drill": str(drill), "fault": fault, "arguments": options}
-    return faults.inject(Runner(), cluster, node, test=preview, **request)
+    return faults.inject(
+        Runner(), cluster, node, drill=str(drill), fault=fault, arguments=options, test=preview
+    )
 
 
 @user_errors

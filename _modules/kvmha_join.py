@@ -1,5 +1,6 @@
 """Compare a host that is about to join with the VMs of the cluster."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.plan import Plan
@@ -13,6 +14,10 @@ from kvmha.vms.libvirt.system_migration_host import Host
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_join"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
 def __virtual__() -> Any:

@@ -6,6 +6,7 @@
 
 import platform
 import time
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.errors import Refused
@@ -27,9 +28,13 @@ from kvmha.vms import stop_time
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_maintenance"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

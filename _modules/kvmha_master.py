@@ -16,9 +16,11 @@ from kvmha.status import system_master as status
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_master"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     if __opts__.get("__role") != "master":
         return False, "kvmha_master runs only on the master"
     return loadable(__virtualname__, __version__)

@@ -14,9 +14,12 @@ from kvmha.salt_adapter.modules import loadable, user_errors
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_metrics"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

@@ -35,9 +35,13 @@ from kvmha.storage import system_platform
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_observe"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -276,7 +280,7 @@ def explain(
 
 
 def _plans(
-    cluster: ClusterSpec, document: dict[str, Any], drift: bool | str, *, dc: bool
+    cluster: ClusterSpec, document: Mapping[str, Any], drift: bool | str, *, dc: bool
 ) -> dict[str, Callable[[], dict[str, Any]]]:
     """Return the plans that tell of drift, by the part of the node that they are about."""
 

@@ -7,7 +7,7 @@ __version__ = "0.1.0"
 __virtualname__ = "kvmha_orders"
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

@@ -1,5 +1,6 @@
 """Manage qdevice certificates on the nodes and the qnetd server during a deployment."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.errors import Refused
@@ -12,9 +13,12 @@ from kvmha.spec.cluster import Deadlines
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_qdevice"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

@@ -13,6 +13,7 @@ from kvmha.vms.libvirt import system_selinux as selinux
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_selinux"
+__pillar__: dict[str, Any]
 
 
 def __virtual__() -> Any:

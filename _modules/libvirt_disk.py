@@ -1,5 +1,6 @@
 """Grow, move and delete the disks of existing VMs."""
 
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -17,9 +18,12 @@ from kvmha.vms.libvirt.system_blocks import Blocks
 
 __version__ = "0.1.0"
 __virtualname__ = "libvirt_disk"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

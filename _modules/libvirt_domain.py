@@ -35,11 +35,15 @@ from kvmha.vms.system_running_disks import any_runs
 
 __version__ = "0.1.0"
 __virtualname__ = "libvirt_domain"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 log = logging.getLogger(__name__)
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

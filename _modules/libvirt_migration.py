@@ -5,6 +5,7 @@ them, the nodes exchange them through the Salt mine.
 """
 
 import logging
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.plan import Plan
@@ -21,13 +22,16 @@ from kvmha.vms.libvirt.system_openssh import Ssh
 
 __version__ = "0.1.0"
 __virtualname__ = "libvirt_migration"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 log = logging.getLogger(__name__)
 
 _MINE = "kvmha_migration"
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

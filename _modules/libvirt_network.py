@@ -14,9 +14,11 @@ from kvmha.vms.libvirt import system_objects as libvirt_objects
 from kvmha.vms.libvirt.system_client import Libvirt
 
 __version__ = "0.1.0"
+__grains__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("libvirt_network", __version__)
 
 

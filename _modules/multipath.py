@@ -8,9 +8,10 @@ from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.storage.multipath import system as multipath
 
 __version__ = "0.1.0"
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("multipath", __version__)
 
 

@@ -10,12 +10,15 @@ from kvmha.host import platforms
 from kvmha.pillar import load_storage
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.spec.storage_part import HasStorage
 from kvmha.storage.ocfs2 import system_o2cb
 
 __version__ = "0.1.0"
+__grains__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("o2cb", __version__)
 
 
@@ -146,5 +149,5 @@ def _config() -> str:
     return platforms.for_grains(__grains__).o2cb_config
 
 
-def _load(spec):
+def _load(spec: dict[str, Any] | None) -> HasStorage:
     return load_storage(own_document(__pillar__, spec))

@@ -12,14 +12,17 @@ from kvmha.host import platforms
 from kvmha.pillar import load_storage
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.spec.storage_part import HasStorage
 from kvmha.storage import system_on_volume as on_volume
 from kvmha.storage.ocfs2 import system as ocfs2
 from kvmha.storage.ocfs2 import system_mounts as mounts
 
 __version__ = "0.1.0"
+__grains__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("ocfs2", __version__)
 
 
@@ -168,7 +171,7 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     return ocfs2.status(Runner(), _load(spec))
 
 
-def _stack_plan(spec):
+def _stack_plan(spec: dict[str, Any] | None) -> Plan:
     return ocfs2.plan_stack(_config()) if _load(spec).storage.ocfs2_stack == "pcmk" else Plan()
 
 
@@ -176,5 +179,5 @@ def _config() -> str:
     return platforms.for_grains(__grains__).o2cb_config
 
 
-def _load(spec):
+def _load(spec: dict[str, Any] | None) -> HasStorage:
     return load_storage(own_document(__pillar__, spec))

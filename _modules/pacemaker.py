@@ -6,6 +6,7 @@ the minion's pillar is used. ``plan`` and ``apply`` also accept an export.
 ``cib_file`` (str) is a file to use instead of the live CIB, and works only with ``salt-call``.
 """
 
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -36,9 +37,13 @@ from kvmha.spec.part import is_part
 
 __version__ = "0.1.0"
 __virtualname__ = "pacemaker"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -154,7 +159,8 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     runner, seconds = Runner(), milliseconds(settle, unit="s") / 1000
     cib_file = own_path(__opts__, cib_file)
     allowed = Allowance.from_pillar("data_loss" if allow is None else allow) | allowance(__pillar__)
-    desired, waiting = _desired_cib(spec, part), ()
+    desired = _desired_cib(spec, part)
+    waiting: tuple[str, ...] = ()
     if part == "vms" and not cib_file:
         desired, waiting = _startable(runner, spec, desired)
         desired = system_waiting.staying(runner, desired, __pillar__.get(PLANNED, {}).get("moves"))
@@ -338,7 +344,7 @@ def _progress(line: str) -> None:
     progress_events.tell(__salt__, __opts__, line)
 
 
-def _desired_cib(spec: dict[str, Any] | None, part: str) -> DesiredCib:
+def _desired_cib(spec: Mapping[str, Any] | None, part: str) -> DesiredCib:
     """Return what ``spec`` wants; a document without a cluster says all of it in ``cib``."""
     document = own_document(__pillar__, spec)
     if is_part(document):
@@ -391,7 +397,7 @@ def _startable(
     return _build_cib(replace(cluster, vms=startable), "vms"), waiting
 
 
-def _counts(spec: dict[str, Any] | None) -> bool:
+def _counts(spec: Mapping[str, Any] | None) -> bool:
     """Tell whether the pillar has the cluster count what hosts have."""
     document = own_document(__pillar__, spec)
     return not is_part(document) and load(document).placement.counts

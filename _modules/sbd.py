@@ -11,9 +11,12 @@ from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import disruptive, loadable, unless_as_found, user_errors
 
 __version__ = "0.1.0"
+__grains__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("sbd", __version__)
 
 

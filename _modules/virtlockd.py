@@ -11,14 +11,16 @@ from kvmha.host import system as host
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import loadable, user_errors
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.schema import Filesystem
 from kvmha.vms.libvirt import desired as libvirt_desired
 from kvmha.vms.libvirt import system_selinux as selinux
 
 __version__ = "0.1.0"
 __virtualname__ = "virtlockd"
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -59,8 +61,8 @@ def lockspace_apply(
     cluster = load_own(__pillar__, spec)
     plan = _plan(cluster)
     plan.refuse_stale(expect)
-    if plan:
-        filesystem = cluster.lockspace
+    filesystem = cluster.lockspace
+    if plan and filesystem:
         if not _is_mounted(filesystem):
             raise KvmhaError(
                 f"cannot create the lockspace: {filesystem.mount} is not mounted here",
@@ -81,5 +83,5 @@ def _plan(cluster: ClusterSpec) -> Plan:
     return Plan((Change(Action.CREATE, f"folder:{folder}", None, "for virtlockd's leases"),))
 
 
-def _is_mounted(filesystem: Any) -> bool:
+def _is_mounted(filesystem: Filesystem) -> bool:
     return host.type_at(filesystem.mount) == filesystem.type

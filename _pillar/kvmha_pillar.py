@@ -40,13 +40,15 @@ import os
 import re
 import secrets
 import shlex
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 log = logging.getLogger(__name__)
 
 __virtualname__ = "kvmha"
+__ext_pillar__: "dict[str, Callable[..., dict[str, Any]]]"
+__opts__: "dict[str, Any]"
 
 _MEMBERS = "members.json"
 # Who a cluster consisted of when all its forms got another name. They may have its key again: the
@@ -66,7 +68,7 @@ def __virtual__() -> str:
 
 def ext_pillar(
     minion_id: str, pillar: "dict[str, Any]", *_args: Any, forms: str = "", **_kwargs: Any
-) -> dict:
+) -> "dict[str, Any]":
     """Return the keys of the cluster that ``minion_id`` belongs to, if any.
 
     ``forms`` is the external pillar that provides form data. If a node is denied the key,

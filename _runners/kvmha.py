@@ -8,6 +8,7 @@ pass the data as ``pillar``.
 import contextlib
 import sys
 import time
+from collections.abc import Callable
 from platform import python_version
 from typing import Any
 
@@ -34,9 +35,12 @@ from kvmha.watch.system_master import follow
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -179,7 +183,7 @@ def adopt(
         salt-run kvmha.adopt ha-host1,ha-host2 test=True
     """
     names = minions.replace(",", " ").split() if isinstance(minions, str) else minions
-    options = {"minions": names, "path": path, "confirm": confirm, "test": test}
+    options: dict[str, Any] = {"minions": names, "path": path, "confirm": confirm, "test": test}
     answer = answer_of(__opts__, system_master_cluster.apply, needs_document=False, **options)
     return ended(__context__, "problems" not in answer) | answer
 
@@ -360,8 +364,9 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.watch
         salt-run kvmha.watch interval=2 | tee events.log
     """
-    options = {"interval": interval, "count": count, "silent": silent, "light": light}
-    answer = answer_of(__opts__, follow, pillar, minion, **options)
+    answer = answer_of(
+        __opts__, follow, pillar, minion, interval=interval, count=count, silent=silent, light=light
+    )
     return "" if "looks" in answer else ended(__context__, "problems" not in answer) | answer
 
 

@@ -15,9 +15,11 @@ from kvmha.salt_adapter.modules import ended, is_for_people, loadable, own_path,
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -86,7 +88,7 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.drill isolate confirm=alpha
         salt-run kvmha.drill partition3 confirm=alpha fencing=off
     """
-    options = {"confirm": str(confirm), "fencing": fencing, "test": bool(test)}
+    options: dict[str, Any] = {"confirm": str(confirm), "fencing": fencing, "test": bool(test)}
     options["silent"] = max(float(silent), system_gather.SILENT)
     answer = answer_of(__opts__, drills_master.run, pillar, minion, name=name, **options)
     record = answer.get("record")

@@ -1,6 +1,6 @@
 """Validate pillar files and export their JSON Schema, without contacting a node."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from salt.utils.yamlloader import SaltYamlSafeLoader
@@ -16,9 +16,12 @@ from kvmha.spec.json_schema import json_schema, schema_text
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -56,7 +59,7 @@ def validate_pillar(*paths: str) -> dict[str, Any] | str:
     if valid:
         return "\n".join([*warnings, f"No errors in {', '.join(names)}."])
     answer = ended(__context__, False) | {"problems": [*warnings, *findings["problems"]]}
-    return for_people(answer, __opts__)
+    return dict(for_people(answer, __opts__))
 
 
 @typed
@@ -82,4 +85,4 @@ def schema(path: str = "") -> dict[str, Any]:
 
 def _grains(minions: Sequence[str]) -> Mapping[str, Mapping[str, Any]]:
     """Return what the master remembers of these minions."""
-    return __salt__["cache.grains"](list(minions), "list")
+    return dict(__salt__["cache.grains"](list(minions), "list"))

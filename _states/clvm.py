@@ -1,16 +1,23 @@
 """Manage shared LVM volume groups and their logical volumes."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("clvm", __version__)
 
 
-def configured(name, spec=None, allow="none"):
+def configured(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "none"
+) -> dict[str, Any]:
     """Ensure this node's lvm.conf has the locking settings and the device filter. Safe at any time.
 
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
@@ -24,7 +31,9 @@ def configured(name, spec=None, allow="none"):
     return converged(__salt__, __opts__, name, "clvm.config_plan", spec, allow=allow)
 
 
-def vg_created(name, vg=None, spec=None, allow="data_loss"):
+def vg_created(
+    name: str, vg: str | None = None, spec: dict[str, Any] | None = None, allow: str = "data_loss"
+) -> dict[str, Any]:
     """Ensure a volume group exists and includes all its disks.
 
     Run this on one node only, while the locking daemon is running. Data is overwritten only on
@@ -44,7 +53,9 @@ def vg_created(name, vg=None, spec=None, allow="data_loss"):
     return converged(__salt__, __opts__, name, "clvm.vg_plan", group, spec, allow=allow)
 
 
-def lv_present(name, lv=None, spec=None, allow="none"):
+def lv_present(
+    name: str, lv: str | None = None, spec: dict[str, Any] | None = None, allow: str = "none"
+) -> dict[str, Any]:
     """Ensure a logical volume exists with the desired size. Volumes are never shrunk.
 
     Run this on one node only.
@@ -62,7 +73,9 @@ def lv_present(name, lv=None, spec=None, allow="none"):
     return _volume(name, lv or name, spec, allow)
 
 
-def lv_absent(name, lv=None, spec=None, allow="data_loss"):
+def lv_absent(
+    name: str, lv: str | None = None, spec: dict[str, Any] | None = None, allow: str = "data_loss"
+) -> dict[str, Any]:
     """Ensure a logical volume with ``state: absent`` is removed.
 
     Run this on one node only. Requires consent for the volume's path in the pillar. Fails while the
@@ -81,7 +94,9 @@ def lv_absent(name, lv=None, spec=None, allow="data_loss"):
     return _volume(name, lv or name, spec, allow)
 
 
-def sizes_current(name, spec=None, allow="none"):
+def sizes_current(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "none"
+) -> dict[str, Any]:
     """Ensure the volumes that are active on this node have the desired size.
 
     Run this on every node. An exclusive volume can be extended only where it is active, and a
@@ -98,5 +113,5 @@ def sizes_current(name, spec=None, allow="none"):
     return converged(__salt__, __opts__, name, "clvm.held_plan", spec, allow=allow)
 
 
-def _volume(name, lv, spec, allow):
+def _volume(name: str, lv: str | None, spec: dict[str, Any] | None, allow: str) -> dict[str, Any]:
     return converged(__salt__, __opts__, name, "clvm.lv_plan", lv, spec, allow=allow)

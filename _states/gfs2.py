@@ -1,16 +1,26 @@
 """Create GFS2 filesystems on shared disks."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("gfs2", __version__)
 
 
-def formatted(name, filesystem=None, spec=None, allow="data_loss"):
+def formatted(
+    name: str,
+    filesystem: str | None = None,
+    spec: dict[str, Any] | None = None,
+    allow: str = "data_loss",
+) -> dict[str, Any]:
     """Ensure a GFS2 filesystem exists on its disk.
 
     Run this on one node only. A matching filesystem is not formatted again. Data is overwritten

@@ -1,16 +1,23 @@
 """Manage the iSCSI sessions of a node."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("iscsi", __version__)
 
 
-def logged_in(name, spec=None, allow="reload"):
+def logged_in(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
     """Ensure this node is logged in to the pillar's iSCSI targets, now and after each boot.
 
     Ignores other targets and never logs out. Changing the initiator name while sessions are open
@@ -27,7 +34,9 @@ def logged_in(name, spec=None, allow="reload"):
     return converged(__salt__, __opts__, name, "iscsi.plan", spec, allow=allow)
 
 
-def logged_out(name, target=None, portals=None, allow="reload"):
+def logged_out(
+    name: str, target: str | None = None, portals: list[str] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
     """Ensure this node has no session and no node record for a target.
 
     Fails while a disk of the target is in use, and reports what is using it.

@@ -4,6 +4,7 @@
 ``allow`` (str) is the highest disruption level that a state may cause.
 """
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import checked
@@ -23,9 +24,13 @@ from kvmha.salt_adapter.system_salt_master import Master
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

@@ -1,5 +1,6 @@
 """Manage kvmha's resource agents on a node."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.salt_adapter.modules import loadable
@@ -7,6 +8,8 @@ from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_agents"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
 def __virtual__() -> Any:

@@ -10,9 +10,12 @@ from kvmha.status import system_drift
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_backup"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

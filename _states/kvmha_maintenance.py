@@ -1,5 +1,6 @@
 """Remove nodes, set up the qdevice and apply cluster-wide changes in a running cluster."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.deployment import system_qdevice as qdevice
@@ -11,9 +12,13 @@ from kvmha.salt_adapter.system_salt_master import Master
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_maintenance"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

@@ -1,17 +1,22 @@
 """Manage the Prometheus metrics of a node."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_metrics"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
-def managed(name, spec=None, allow="reload"):
+def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
     """Ensure that this node writes metrics and runs the exporter as set in ``monitoring``.
 
     Safe at any time. Without ``monitoring`` in the pillar, any earlier setup is removed. If the

@@ -1,5 +1,6 @@
 """Prepare a node for live migration."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import committed
@@ -7,9 +8,11 @@ from kvmha.salt_adapter.modules import loadable
 
 __version__ = "0.1.0"
 __virtualname__ = "libvirt_migration"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

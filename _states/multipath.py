@@ -1,16 +1,21 @@
 """Manage multipath on a node."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("multipath", __version__)
 
 
-def managed(name, spec=None, allow="reload"):
+def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
     """Ensure multipath is configured, running and enabled.
 
     Safe at any time; other settings in multipath.conf are kept. Apply this state before the iSCSI
@@ -27,7 +32,7 @@ def managed(name, spec=None, allow="reload"):
     return converged(__salt__, __opts__, name, "multipath.plan", spec, allow=allow)
 
 
-def alias_absent(name, alias=None, allow="reload"):
+def alias_absent(name: str, alias: str | None = None, allow: str = "reload") -> dict[str, Any]:
     """Ensure an alias is absent from multipath.conf.
 
     :param str alias: Multipath alias. Default: ``name``.

@@ -1,16 +1,21 @@
 """Manage o2cb, the classic OCFS2 cluster stack, with or without Pacemaker."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("o2cb", __version__)
 
 
-def managed(name, spec=None, allow="reload"):
+def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
     """Ensure ``cluster.conf`` and the o2cb settings match the pillar. Starts nothing.
 
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
@@ -24,7 +29,7 @@ def managed(name, spec=None, allow="reload"):
     return converged(__salt__, __opts__, name, "o2cb.plan", spec, allow=allow)
 
 
-def online(name, spec=None, allow="reload"):
+def online(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
     """Ensure the o2cb cluster is online on this node.
 
     Apply ``o2cb.managed`` first. Mounts nothing.
@@ -42,7 +47,9 @@ def online(name, spec=None, allow="reload"):
     return converged(__salt__, __opts__, name, "o2cb.online_plan", spec, allow=allow)
 
 
-def absent(name, spec=None, allow="resource_restart"):
+def absent(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "resource_restart"
+) -> dict[str, Any]:
     """Ensure this node is not a member of the o2cb cluster. Fails while a volume is mounted.
 
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.

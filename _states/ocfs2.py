@@ -1,16 +1,26 @@
 """Create and mount OCFS2 filesystems."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("ocfs2", __version__)
 
 
-def formatted(name, filesystem=None, spec=None, allow="data_loss"):
+def formatted(
+    name: str,
+    filesystem: str | None = None,
+    spec: dict[str, Any] | None = None,
+    allow: str = "data_loss",
+) -> dict[str, Any]:
     """Ensure an OCFS2 filesystem exists on its disk.
 
     Run this on one node only. A matching filesystem is not formatted again. Data is overwritten
@@ -30,7 +40,9 @@ def formatted(name, filesystem=None, spec=None, allow="data_loss"):
     return converged(__salt__, __opts__, name, "ocfs2.plan", target, spec, allow=allow)
 
 
-def stack_ready(name, spec=None, allow="reload"):
+def stack_ready(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
     """Ensure this node can mount OCFS2 under Pacemaker. Safe at any time.
 
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
@@ -44,7 +56,12 @@ def stack_ready(name, spec=None, allow="reload"):
     return converged(__salt__, __opts__, name, "ocfs2.stack_plan", spec, allow=allow)
 
 
-def mounted(name, filesystem=None, spec=None, allow="reload"):
+def mounted(
+    name: str,
+    filesystem: str | None = None,
+    spec: dict[str, Any] | None = None,
+    allow: str = "reload",
+) -> dict[str, Any]:
     """Ensure an OCFS2 filesystem is mounted, now and at boot, in a cluster without Pacemaker.
 
     ``spec`` contains only ``cluster``, ``nodes`` and ``storage``. The o2cb cluster must be online
@@ -66,7 +83,12 @@ def mounted(name, filesystem=None, spec=None, allow="reload"):
     return _mount(name, filesystem or name, spec, allow, mounted=True)
 
 
-def unmounted(name, filesystem=None, spec=None, allow="resource_restart"):
+def unmounted(
+    name: str,
+    filesystem: str | None = None,
+    spec: dict[str, Any] | None = None,
+    allow: str = "resource_restart",
+) -> dict[str, Any]:
     """Ensure an OCFS2 filesystem is not mounted, now or at boot. Its data is kept.
 
     :param str filesystem: Name in ``storage.filesystems``. Default: ``name``.
@@ -83,7 +105,9 @@ def unmounted(name, filesystem=None, spec=None, allow="resource_restart"):
     return _mount(name, filesystem or name, spec, allow, mounted=False)
 
 
-def _mount(name, filesystem, spec, allow, *, mounted):
+def _mount(
+    name: str, filesystem: str | None, spec: dict[str, Any] | None, allow: str, *, mounted: bool
+) -> dict[str, Any]:
     return converged(
         __salt__, __opts__, name, "ocfs2.mount_plan", filesystem, spec, mounted=mounted, allow=allow
     )

@@ -1,5 +1,6 @@
 """Manage the cluster's CIB."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import committed
@@ -8,9 +9,11 @@ from kvmha.salt_adapter.states import converged, own_function
 
 __version__ = "0.1.0"
 __virtualname__ = "pacemaker"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 

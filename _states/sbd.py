@@ -1,17 +1,22 @@
 """Configure SBD on a node and initialize its shared disks."""
 
+from collections.abc import Callable
+from typing import Any
+
 from kvmha.core.converge import checked
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import converged, own_function
 
 __version__ = "0.1.0"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable("sbd", __version__)
 
 
-def managed(name, spec=None, allow="reload"):
+def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
     """Ensure SBD is configured on this node: settings, watchdog, start timeout and service.
 
     Without ``fencing.sbd`` in the pillar, ensures that sbd does not start with the cluster. Starts
@@ -29,7 +34,9 @@ def managed(name, spec=None, allow="reload"):
     return converged(__salt__, __opts__, name, "sbd.plan", spec, allow=allow)
 
 
-def initialized(name, spec=None, allow="data_loss"):
+def initialized(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "data_loss"
+) -> dict[str, Any]:
     """Ensure every SBD disk has a header with the cluster's timeouts.
 
     Run this on one node only. A correct header is never rewritten, so running nodes are not
@@ -46,7 +53,9 @@ def initialized(name, spec=None, allow="data_loss"):
     return converged(__salt__, __opts__, name, "sbd.device_plan", spec, allow=allow)
 
 
-def header_present(name, spec=None, timeout=0):
+def header_present(
+    name: str, spec: dict[str, Any] | None = None, timeout: float = 0
+) -> dict[str, Any]:
     """Wait until the first node of a new cluster has written the SBD headers.
 
     Run this on the other nodes, where sbd cannot start without the headers.

@@ -1,5 +1,6 @@
 """Set up virtlockd, which prevents a VM from running on two nodes."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.salt_adapter.modules import loadable
@@ -7,9 +8,11 @@ from kvmha.salt_adapter.states import converged
 
 __version__ = "0.1.0"
 __virtualname__ = "virtlockd"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
