@@ -60,9 +60,8 @@ class Job:
             lock.acquire(master, cluster, title)
         forget_power_cuts(master)  # a job begins again after its wait for a window
         job = cls(master, pillar, cluster, observe(master, cluster, pillar))
-        if not test and (busy := job._busy()):
-            master.progress(f"waiting for an earlier run: {busy}")
-            master.wait(job._busy, timeout=cluster.deadlines.resources / 1000, interval=3)
+        answering = [node.name for node in job.snapshot.nodes if node.answered]
+        if not test and lock.wait_until_idle(master, cluster, lambda: job.activity(answering)):
             job.look()
         job._refuse_blind()
         return job
@@ -91,11 +90,6 @@ class Job:
         function = "kvmha_maintenance.activity"
         answers = call_minions(self.master.cmd, self.cluster, function, {}, timeout=5, nodes=nodes)
         return {node: answer or {} for node, answer in answers.items()}
-
-    def _busy(self) -> str:
-        answers = self.activity([node.name for node in self.snapshot.nodes if node.answered])
-        busy = [node for node, answer in answers.items() if answer.get("busy")]
-        return f"still running on {', '.join(busy)}" if busy else ""
 
     def leave_out(self, nodes: Collection[str]) -> None:
         """From now on, neither ask ``nodes`` nor wait for them."""

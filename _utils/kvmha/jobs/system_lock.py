@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import fcntl
 import os
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import BinaryIO
+from typing import Any, BinaryIO
 
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
@@ -47,6 +48,27 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
             hint="repeat the command when that job has finished; salt-run kvmha.watch shows the "
             "cluster meanwhile",
         )
+
+
+def wait_until_idle(
+    master: Master, cluster: ClusterSpec, ask: Callable[[], Mapping[str, Any]]
+) -> bool:
+    """Wait for the work that a killed run has left on the nodes; return True if there was any.
+
+    The lock ended with that run. ``ask`` returns node -> an answer that has ``busy``, or None.
+    """
+    told = ""
+
+    def busy() -> str:
+        nonlocal told
+        nodes = ", ".join(node for node, answer in ask().items() if answer and answer.get("busy"))
+        if nodes and nodes != told:
+            master.progress(f"  waiting for an earlier run on {nodes}")
+            told = nodes
+        return f"{nodes}: an earlier run is still in progress" if nodes else ""
+
+    master.wait(busy, timeout=cluster.deadlines.resources / 1000, interval=5)
+    return bool(told)
 
 
 def holder(master: Master, cluster: ClusterSpec) -> str:
