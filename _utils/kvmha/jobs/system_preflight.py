@@ -12,6 +12,7 @@ from kvmha.deployment import kept
 from kvmha.health import answers, preflight, system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.absence import is_fenced
+from kvmha.jobs.system_lock import wait_until_idle
 from kvmha.jobs.system_silence import still_silent
 from kvmha.pillar import load_own
 from kvmha.salt_adapter import system_members as members
@@ -116,15 +117,11 @@ def _idle(
     """Ask for facts until no state run is at work on any node; return the last answer."""
     latest: list[tuple[Answers, float]] = []
 
-    def busy() -> str:
+    def ask() -> Answers:
         latest[:] = [facts()]
-        answered = {node: answer for node, answer in latest[0][0].items() if answer}
-        nodes = [node for node, answer in answered.items() if answer.get("busy")]
-        if nodes:
-            master.progress(f"  waiting for an earlier state run on {', '.join(nodes)}")
-        return f"{', '.join(nodes)}: an earlier state run is still in progress" if nodes else ""
+        return latest[0][0]
 
-    master.wait(busy, timeout=cluster.deadlines.resources / 1000, interval=5)
+    wait_until_idle(master, cluster, ask)
     return latest[0]
 
 
