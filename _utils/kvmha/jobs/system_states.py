@@ -9,11 +9,14 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
 from kvmha.deployment import report
 from kvmha.deployment.cluster_plan import ClusterPlan
+from kvmha.health.leader import seen_by
+from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_preflight import IS_NEW
 from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import node_states
 from kvmha.salt_adapter.call_minions import patient
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.spec.cluster import ClusterSpec
 
 LEADER = "kvmha_leader"  # in the context: the node that does what is done once for the cluster
 DUE = "kvmha_due"  # in the context, unless all steps run: ``Due.steps``
@@ -32,8 +35,8 @@ def run_states(
     """Run ``sls`` on ``minions``; return ``result``, ``changes`` and ``comment`` of all together.
 
     As the state ``salt.state`` does, whose answers any minion can forge. ``pillar`` is merged with
-    the minions' own. Without ``minions`` it is the leader in the plan of this run, or the first
-    node. Only the steps that this plan found due run. Notes of ``plan`` tell what it did not have.
+    the minions' own. Without ``minions`` it is the leader. Only the steps that the plan of this run
+    found due run. Notes of ``plan`` tell what it did not have.
     Nodes refuse another document than the master's, and disruptions beyond the plan.
     """
     digest, cluster = master.cluster(None)
@@ -41,10 +44,10 @@ def run_states(
     names = master.in_service(cluster)
     if due is not None:
         names = [name for name in names if any(name in nodes for nodes in due.values())]
-    first = cluster.node(leader or "") or cluster.nodes[0]
-    minions = [
-        item for item in minions or [first.minion_id] if cluster.name_of_minion(item) in names
-    ]
+    if not minions:
+        chosen = leader_of_run(master, digest, cluster)
+        minions = [node.minion_id for node in cluster.nodes if node.name == chosen]
+    minions = [item for item in minions if cluster.name_of_minion(item) in names]
     planned = {"pillar": digest, "allow": master.context.get(LIMIT), "leader": leader, "due": due}
     planned |= {"moves": master.context[TARGETS]} if TARGETS in master.context else {}
     planned |= {"new": True} if master.context.get(IS_NEW) else {}
@@ -62,6 +65,14 @@ def run_states(
     for note in notes:
         master.progress(f"  {note}")
     return joined | {"plan": Plan(notes=tuple(notes)).to_dict()}
+
+
+def leader_of_run(master: Master, pillar: str, cluster: ClusterSpec) -> str:
+    """Return the leader in the plan of this run; where none was chosen, as the nodes see it."""
+    if chosen := master.context.get(LEADER):
+        return str(chosen)
+    trusted = latest(master, pillar).trusted
+    return seen_by(cluster, trusted[0]) if trusted else cluster.nodes[0].name
 
 
 def require_states(

@@ -194,6 +194,13 @@ def test_what_is_done_once_is_done_by_the_node_that_is_able_to(deployed, nodes):
     assert list(ret["changes"]["ret"]) == ["ha-host2"]
 
 
+def test_without_a_plan_it_is_not_done_by_a_node_in_standby(states, nodes):
+    for view in nodes.healthy.values():
+        view["flags"] = {"ha-host1": ["standby"]}
+    ret = states.states_applied("it", sls="kvmha.node.vms")
+    assert list(ret["changes"]["ret"]) == ["ha-host2"]
+
+
 def test_a_run_tells_what_its_plan_did_not_have(deployed, nodes):
     known = Change(Action.UPDATE, "corosync.conf:totem.token", 1000, 2000)
     new = Change(Action.UPDATE, "corosync.conf:totem.join", 50, 60)
