@@ -22,6 +22,7 @@ class Nodes:
         self.wait = 70
         self.done: list[str] = []
         self.away = ""
+        self.stopped = ""  # a node without Pacemaker
 
     def cmd(self, minions, function, kwarg, **_options):
         answer = getattr(self, function.replace(".", "_"))
@@ -39,20 +40,25 @@ class Nodes:
         self.done.append(name)
         return todo
 
-    def pacemaker_plan(self, _name, asked):
+    def pacemaker_plan(self, name, asked):
         assert asked["shorten_wait"]
+        if name == self.stopped:
+            return Plan().to_dict()
         change = Change(Action.UPDATE, f"cib:crm_config[{NAME}]", f"{self.wait}s", "30s")
         return Plan((change,) if self.wait != 30 else ()).to_dict()
 
     def pacemaker_apply(self, name, asked):
         assert set(self.watchdogs.values()) == {"15"}, "a node is taken for dead too early"
+        assert name != self.stopped
         todo = self.pacemaker_plan(name, asked)
         self.wait = 30
         self.done.append(NAME)
         return todo
 
-    def kvmha_observe_node(self, _name, _asked):
-        names = list(self.watchdogs)
+    def kvmha_observe_node(self, name, _asked):
+        if name == self.stopped:
+            return {"answered": True}
+        names = [other for other in self.watchdogs if other != self.stopped]
         lost = {self.away} & set(self.done)
         return {
             "answered": True,
@@ -103,6 +109,12 @@ def test_next_node_waits_for_the_one_before_and_the_next_run_continues(run, node
 
 def test_a_run_that_died_before_the_last_step_is_finished_without_permission(run, nodes):
     nodes.watchdogs = dict.fromkeys(nodes.watchdogs, "15")
+    run(allow="")
+    assert nodes.done == [NAME]
+
+
+def test_the_wait_is_shortened_without_the_first_node(run, nodes):
+    nodes.watchdogs, nodes.stopped = dict.fromkeys(nodes.watchdogs, "15"), nodes.spec.nodes[0].name
     run(allow="")
     assert nodes.done == [NAME]
 

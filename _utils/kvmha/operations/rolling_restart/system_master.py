@@ -15,6 +15,7 @@ from kvmha.health.migration import Move, moves
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, perform
+from kvmha.jobs.system_states import leader_of_run
 from kvmha.migration.system_master import check_moves
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
@@ -49,9 +50,8 @@ def apply(
     if restarts.shortens(todo):
         shorter = {"spec": pillar, "part": "fencing", "shorten_wait": True}
         shorter["allow"] = allowance(master.pillar).to_dict()
-        call_all_minions(
-            master.cmd, cluster, "pacemaker.apply", shorter, nodes={cluster.nodes[0].name}
-        )
+        leader = leader_of_run(master, pillar, cluster)
+        call_all_minions(master.cmd, cluster, "pacemaker.apply", shorter, nodes={leader})
     return todo.to_dict()
 
 
@@ -91,13 +91,13 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
 
 def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
     """Return what the CIB lacks; nothing where it cannot be seen: the stage of fencing tells."""
-    first = cluster.nodes[0].name
+    leader = leader_of_run(master, pillar, cluster)
     kwargs = {"spec": pillar, "part": "fencing", "shorten_wait": True}
     seconds = cluster.deadlines.answer / 1000
     answers = call_minions(
-        master.cmd, cluster, "pacemaker.plan", kwargs, timeout=seconds, nodes={first}
+        master.cmd, cluster, "pacemaker.plan", kwargs, timeout=seconds, nodes={leader}
     )
-    answer = answers[first]
+    answer = answers[leader]
     return Plan.from_dict(answer) if answer and "changes" in answer else Plan()
 
 
