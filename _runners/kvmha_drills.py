@@ -40,7 +40,7 @@ def prove_failover(confirm: str = "", test: bool = False, minion: str = "") -> d
         salt-run kvmha.prove_failover confirm=alpha
     """
     answer = answer_of(
-        __opts__, failover.apply, None, minion, confirm=str(confirm), test=bool(test)
+        __opts__, failover.on_request, None, minion, confirm=str(confirm), test=bool(test)
     )
     well = "changes" in answer
     return ended(__context__, well) | (

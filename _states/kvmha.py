@@ -368,9 +368,7 @@ def failover_proven(
         A virtual machine survives the loss of its host:
           kvmha.failover_proven: []
     """
-    return _master().converged(
-        name, failover.plan, failover.apply, spec=spec, deploying=True, allow=allow
-    )
+    return _master().converged(name, failover.plan, failover.apply, spec=spec, allow=allow)
 
 
 def _converged(name: str, noun: str, spec: dict[str, Any] | None, allow: str) -> dict[str, Any]:

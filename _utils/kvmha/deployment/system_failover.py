@@ -3,78 +3,82 @@
 from __future__ import annotations
 
 import time
-from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.health import failover_result, guests
 from kvmha.health.snapshot import Snapshot
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_health import earlier, latest, observe, validate
-from kvmha.jobs.system_job import refuse
+from kvmha.jobs.system_health import earlier, latest, validate
+from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_preflight import IN_USE
+from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.salt_adapter.call_minions import call_all_minions
-from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
 
-def plan(
-    master: Master, spec: dict[str, Any] | None = None, *, deploying: bool = False
-) -> dict[str, Any]:
-    """Return whose power would be cut to prove a failover, and which VMs are away then.
+def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return whose power a deployment would cut to prove a failover, and which VMs are away then.
 
-    With ``deploying`` that is nobody's, unless this very run has found the hosts new: whatever
-    the pillar says, a run interrupts nothing that may be in production.
+    That is nobody's, unless this very run has found the hosts new: whatever the pillar says, a run
+    interrupts nothing that may be in production.
     """
-    pillar, cluster = master.cluster(spec)
-    snapshot = observe(master, cluster, pillar)
-    return of_snapshot(master, cluster, snapshot, deploying=deploying).to_dict()
+    job = Job.of(master, spec)
+    return of_snapshot(master, job.cluster, job.snapshot, deploying=True).to_dict()
 
 
 def apply(
-    master: Master,
-    spec: dict[str, Any] | None = None,
-    *,
-    deploying: bool = False,
-    confirm: str = "",
-    expect: str | None = None,
-    test: bool = False,
+    master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
+    """Do what ``plan`` says."""
+    job = Job.of(master, spec)
+    todo = of_snapshot(master, job.cluster, job.snapshot, deploying=True)
+    todo.refuse_stale(expect)
+    return (_fail_over(job, todo) if todo else todo).to_dict()
+
+
+def on_request(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
+    """Prove a failover of a cluster in use; see ``salt-run kvmha.prove_failover``."""
+    return run(master, "a failover test", _work, confirm=confirm, test=test)
+
+
+def _work(job: Job) -> Work:
+    todo = of_snapshot(job.master, job.cluster, job.snapshot, deploying=False)
+    if not todo:
+        return Work(notes=todo.notes)
+    refuse([f"{node} is in maintenance" for node in job.snapshot.out_of_service])
+
+    def act() -> Plan:
+        refuse(validate(job.master, job.pillar))  # one more node less may be one too many
+        return _fail_over(job, todo)
+
+    return Work(
+        [Step(todo, act)],
+        confirm=job.cluster.cluster.name,
+        effect=f"means that {'; '.join(todo.impact)}",
+        proceed=f"to do it: {failover_result.command(job.cluster)}",
+    )
+
+
+def _fail_over(job: Job, todo: Plan) -> Plan:
     """Fence the host of ``validate.vm``; see the VM start elsewhere and the host come back.
 
-    Powers a node off: every VM on it fails over. ``confirm`` must be the cluster's name, unless
-    a run is ``deploying`` new hosts. Raises when the VM is not back, or the cluster not whole,
-    within ``deadlines.failover``. With ``test`` nothing is done: the plan is returned.
+    Powers a node off: every VM on it fails over. Raises when the VM is not back, or the cluster
+    not whole, within ``deadlines.failover``.
     """
-    pillar, cluster = master.cluster(spec)
-    if not test:
-        lock.acquire(master, cluster, "a failover test")
-    snapshot = observe(master, cluster, pillar)
-    todo = of_snapshot(master, cluster, snapshot, deploying=deploying)
-    if test:
-        notes = (*todo.notes, "test mode: nothing was changed")
-        return replace(todo, notes=notes).to_dict()
-    todo.refuse_stale(expect)
-    if not todo:
-        return todo.to_dict()
-    if not deploying:
-        refuse_unconfirmed(confirm, cluster.cluster.name, f"means that {'; '.join(todo.impact)}")
-        away = [f"{node} is in maintenance" for node in snapshot.out_of_service]
-        refuse(away or validate(master, pillar))  # one more node less may be one too many
+    cluster, snapshot = job.cluster, job.snapshot
     vm = failover_result.vm_to_prove(cluster)
     hosts = snapshot.hosts(vm)
     if transition := snapshot.transition(f"vm-{vm}"):
         raise KvmhaError(transition.text(vm), hint="wait for the end: salt-run kvmha.watch")
     if len(hosts) != 1:
         raise KvmhaError(f"{vm} runs on {', '.join(hosts) or 'no node'}: nothing to fail over")
-    result = _prove(master, cluster, pillar, vm, hosts[0]).to_dict()
-    kwargs = {"spec": pillar, "vm": vm, "proof": result, "confirm": vm}
+    result = _prove(job.master, cluster, job.pillar, vm, hosts[0]).to_dict()
     write = "kvmha_drill_cluster.write_failover_result"
-    call_all_minions(master.cmd, cluster, write, kwargs, nodes={result["host"]})
+    job.call([result["host"]], write, vm=vm, proof=result, confirm=vm)
     change = Change(Action.RUN, f"failover:{vm}", hosts[0], result, Disruption.RESOURCE_RESTART)
-    return Plan((change,), todo.base, impact=todo.impact).to_dict()
+    return Plan((change,), todo.base, impact=todo.impact)
 
 
 def of_snapshot(
@@ -92,8 +96,7 @@ def of_snapshot(
     change = Change(
         Action.RUN, f"failover:{vm}", "not proven", f"fence {host}", Disruption.RESOURCE_RESTART
     )
-    notes = () if deploying else (f"to do it: {failover_result.command(cluster)}",)
-    return Plan((change,), notes=notes, impact=failover_result.impact(cluster, vm, running))
+    return Plan((change,), impact=failover_result.impact(cluster, vm, running))
 
 
 def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tuple[str, ...]:

@@ -26,6 +26,9 @@ class Nodes:
         running = {"web1": "running"} if name == "ha-host1" else {}
         return {"answered": True, "domains": running, "proofs": self.proofs}
 
+    def activity(self, _name, _asked):
+        return {"busy": []}
+
     def prove_failover(self, _name, asked):
         assert asked["confirm"] == asked["node"]
         self.fenced.append(asked["node"])
@@ -43,48 +46,48 @@ def nodes():
 
 @pytest.fixture
 def deploy(nodes, make_master, example, changed, monkeypatch):
-    """Return a function that does what the last stage of a deployment does, or calls ``apply``."""
+    """Return a function that does what the last stage of a deployment does, or ``function``."""
     monkeypatch.setattr(failover, "validate", lambda _master, _spec: [])
 
-    def call(in_use=(), pillar=None, **asked):
+    def call(in_use=(), pillar=None, function=failover.apply, **asked):
         document = changed(example("lab"), pillar or {})
         master = make_master(nodes, {"kvmha": document}, kvmha_in_use=list(in_use))
-        return failover.apply(master, **asked)
+        return function(master, **asked)
 
     return call
 
 
 def test_first_deployment_proves_it_once(deploy, nodes):
-    assert deploy(deploying=True, test=True)["impact"][0].startswith("ha-host1 is fenced")
+    assert deploy(function=failover.plan)["impact"][0].startswith("ha-host1 is fenced")
     assert nodes.fenced == []
-    deploy(deploying=True)
+    deploy()
     assert nodes.fenced == ["ha-host1"]
-    again = deploy(deploying=True)
+    again = deploy()
     assert again["changes"] == [] and nodes.fenced == ["ha-host1"]
     assert again["notes"][0].startswith("web1: proven: fenced ha-host1")
 
 
 def test_a_result_says_that_the_guest_was_not_checked(deploy):
-    deploy(deploying=True, pillar={"vms[0].heartbeat": "cpu"})
-    assert deploy(deploying=True)["notes"][0].endswith("; guest not checked")
+    deploy(pillar={"vms[0].heartbeat": "cpu"})
+    assert deploy()["notes"][0].endswith("; guest not checked")
 
 
 def test_a_proof_that_is_none_is_no_error(deploy, nodes):
     nodes.proofs = {"web1": {"written": "by another release"}}
-    assert "failover has never been tested" in deploy(deploying=True, in_use=IN_USE)["notes"][0]
+    assert "failover has never been tested" in deploy(in_use=IN_USE)["notes"][0]
 
 
 def test_longer_token_makes_the_proof_old_and_fences_nobody(deploy, nodes):
-    deploy(deploying=True)
+    deploy()
     for in_use in ([], IN_USE):  # an old proof counts more than hosts that look new
-        later = deploy(deploying=True, in_use=in_use, pillar={"corosync.token": "12s"})
+        later = deploy(in_use=in_use, pillar={"corosync.token": "12s"})
         assert later["changes"] == [] and later["impact"] == []
         assert "is out of date: corosync in the pillar changed" in later["notes"][0]
     assert nodes.fenced == ["ha-host1"]
 
 
 def test_hosts_in_use_are_never_fenced_by_a_deployment(deploy, nodes):
-    result = deploy(deploying=True, in_use=IN_USE)
+    result = deploy(in_use=IN_USE)
     assert result["changes"] == [] and nodes.fenced == []
     assert "failover has never been tested" in result["notes"][0]
     assert IN_USE[0] in result["notes"][1]
@@ -92,8 +95,8 @@ def test_hosts_in_use_are_never_fenced_by_a_deployment(deploy, nodes):
 
 def test_on_request_it_asks_for_the_clusters_name(deploy, nodes):
     with pytest.raises(Refused) as refused:
-        deploy(in_use=IN_USE)
+        deploy(in_use=IN_USE, function=failover.on_request)
     assert "ha-host1 is fenced" in str(refused.value) and "confirm=alpha" in str(refused.value)
     assert nodes.fenced == []
-    deploy(in_use=IN_USE, confirm="alpha")
+    deploy(in_use=IN_USE, function=failover.on_request, confirm="alpha")
     assert nodes.fenced == ["ha-host1"]
