@@ -15,7 +15,7 @@ from typing import Any
 from salt.version import __version__ as salt_version
 
 import kvmha
-from kvmha.adoption import system_master_cluster
+from kvmha.adoption import system_master_cluster, system_master_vm
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import preview, system_plan
@@ -119,7 +119,7 @@ def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) ->
     return status | ({"plan": preview.text(answer, details=details)} if is_text else answer)
 
 
-def _orchestrate(sls: str, pillar: dict[str, Any], minion: str, **options: Any) -> Any:
+def _orchestrate(sls: str, pillar: dict[str, Any], minion: str) -> Any:
     """Return the results of an orchestration; lines that say why, where there could be none."""
     try:
         pillar = master_of(__opts__, pillar, minion).document_of_run() | pillar
@@ -127,7 +127,7 @@ def _orchestrate(sls: str, pillar: dict[str, Any], minion: str, **options: Any) 
         return [str(error)]
     with progress.shown() as is_shown, _show_progress(is_shown):
         try:
-            run = __salt__["state.orchestrate"](sls, pillar=pillar, **options)
+            run = __salt__["state.orchestrate"](sls, pillar=pillar)
         finally:
             lock.release()
     results = printable.data(next(iter(run["data"].values())))
@@ -189,12 +189,13 @@ def adopt(
 
 
 @typed
-def adopt_vm(
+def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     name: str,
     live: bool = False,
     confirm: str = "",
     test: bool = False,
     minion: str = "",
+    allow: str | dict[str, Any] = "resource_restart",
     **more: Any,
 ) -> dict[str, Any]:
     """Put an existing libvirt VM under cluster control, without copying its disks.
@@ -208,6 +209,7 @@ def adopt_vm(
     :param str confirm: The VM's name. Required to make changes.
     :param bool test: Only show the steps and the VM's pillar entry. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``. Default: ``resource_restart``.
 
     CLI Example:
 
@@ -216,11 +218,17 @@ def adopt_vm(
         salt-run kvmha.adopt_vm web9 from=ha-host1 test=True
         salt-run kvmha.adopt_vm web9 live=True confirm=web9
     """
-    options = {"vm": name, "node": only(more, "from"), "live": bool(live), "confirm": confirm}
-    results = _orchestrate("kvmha.orch.adopt", {"kvmha_adopt": options}, minion, test=bool(test))
-    if isinstance(results, list):
-        return ended(__context__, False) | {"problems": results}
-    (state,) = results.values()
+    options: dict[str, Any] = {
+        "node": str(only(more, "from")),
+        "live": live,
+        "confirm": confirm,
+        "test": test,
+    }
+    state = answer_of(
+        __opts__, system_master_vm.as_state, None, minion, vm=name, allow=allow, **options
+    )
+    if "problems" in state:
+        return ended(__context__, False) | state
     _print(state["comment"])
     keys = () if _is_printed("adopt_vm") else ("result", "changes", "comment")
     return ended(__context__, state["result"] is not False) | {key: state[key] for key in keys}

@@ -57,7 +57,8 @@ def state_of(cluster) -> list[str]:
     """Return all that an adoption may change: definitions, the CIB, files, processes."""
     definitions = f"for vm in $({VIRSH} list --all --name); do {VIRSH} dumpxml $vm; done"
     commands = f"{definitions}; {VIRSH} list --all --autostart"
-    files = f"find {cluster.store} -printf '%p %i %m\\n'; pgrep --list-name qemu-system"
+    probes = "-name .kvmha -prune"  # each look at a node writes there
+    files = f"find {cluster.store} {probes} -o -printf '%p %i %m\\n'; pgrep --list-name qemu-system"
     return [
         *(cluster.run(commands, host) for host in two_libvirts.HOSTS),
         cluster.run("cibadmin --query --scope configuration"),
@@ -89,7 +90,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
     assert len(preview["changes"]) == 4
     refused = cluster.states()["kvmha_adopt.adopted"]("stays1", live=True)
     assert refused["result"] is False
-    assert "add confirm=stays1" in refused["comment"]
+    assert "with confirm=stays1" in refused["comment"]
     assert state_of(cluster) == before
 
     master = cluster.master()
@@ -97,7 +98,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
     assert addresses(done) == ["xml", "resource", "definition", "managed"]
     assert is_adopted(cluster, "stays1")
     assert process_of(cluster, "stays1") == process
-    assert addresses(master.call(adopt.plan, vm="stays1")) == []
+    assert addresses(master.call(adopt.apply, vm="stays1", test=True)) == []
 
 
 def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, define):
@@ -106,7 +107,7 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
     master, minion = cluster.master(), cluster.minions["ha-host1"]
     left = []
     for step in ("shut_down", "write_xml", "undefine", "add_resource"):
-        left.append(addresses(master.call(adopt.plan, vm="moves1")))
+        left.append(addresses(master.call(adopt.apply, vm="moves1", test=True)))
         minion.last = f"kvmha_adopt.{step}"
         with pytest.raises(KeyboardInterrupt):
             master.call(adopt.apply, vm="moves1", confirm="moves1")
@@ -144,4 +145,4 @@ def test_all_that_is_in_the_way_is_told_and_nothing_is_touched(cluster, define):
 
 def test_a_vm_that_nobody_has_is_told(cluster):
     with pytest.raises(CommandExecutionError, match="no node has a libvirt domain web8"):
-        cluster.master().call(adopt.plan, vm="web8")
+        cluster.master().call(adopt.apply, vm="web8", test=True)

@@ -39,7 +39,7 @@ FREE = {
     "salt-run kvmha.support": "writes the file that it is given a name for",
 }
 # Runners whose work is done by states: tests/unit/master tries those.
-BY_STATES = {f"salt-run kvmha.{name}" for name in ("deploy", "adopt_vm", "migration_matrix")}
+BY_STATES = {f"salt-run kvmha.{name}" for name in ("deploy", "migration_matrix")}
 RUNNER = "salt-run "
 
 

@@ -6,38 +6,24 @@ The steps are taken by the nodes, by their module ``kvmha_adopt``.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
-from kvmha.backup import system_master as backups
+from kvmha.core.allowance import AllowanceLike
+from kvmha.core.converge import committed
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs import system_lock as lock
+from kvmha.jobs.system_job import Job, plan_of
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.operations.maintenance.system_master import end_command
 from kvmha.pillar import load
 from kvmha.salt_adapter.call_minions import call_all_minions
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 
 _REACH = "kvmha_adopt.list_reachable"
-
-
-def plan(
-    master: Master,
-    vm: str,
-    node: str = "",
-    *,
-    live: bool = False,
-    spec: dict[str, Any] | None = None,
-) -> dict[str, Any]:
-    """Return the steps to take VM ``vm`` from ``node`` under the cluster.
-
-    Without ``node`` it is the one that has it. Raises Refused with everything that is in the
-    way. Empty when it is adopted. ``snippet`` is its item for ``vms`` in the pillar.
-    """
-    case = _case(master, spec, vm, node, live)
-    return case.todo.to_dict() | {"snippet": case.snippet}
 
 
 def apply(
@@ -46,53 +32,66 @@ def apply(
     node: str = "",
     *,
     live: bool = False,
-    spec: dict[str, Any] | None = None,
+    allow: AllowanceLike = "resource_restart",
     confirm: str = "",
-    expect: str | None = None,
+    test: bool = False,
 ) -> dict[str, Any]:
-    """Do what ``plan`` says, step by step; a run that was cut short is continued by the next.
+    """Adopt ``vm`` from ``node``, by default its only host; see ``salt-run kvmha.adopt_vm``."""
+    work, title = partial(_work, vm=vm, node=node, live=live), f"the adoption of {vm}"
+    return run(master, title, work, allow=allow, confirm=confirm, test=test, node=node)
 
-    ``confirm`` must be the VM's name once more. Without ``live`` the VM is shut down first,
-    within its ``stop_timeout`` and never by force, and the cluster starts it.
-    """
-    lock.acquire(master, master.cluster(spec)[1], f"the adoption of {vm}")
-    case = _case(master, spec, vm, node, live)
-    case.todo.refuse_stale(expect)
-    if case.todo and confirm != vm:
-        effect = "keeps running" if live else "is shut down and started again by the cluster"
-        raise Refused(f"adopting {vm} was not confirmed: it {effect}", hint=f"add confirm={vm}")
-    gaps = backups.around_change(master, f"before adopting {vm}").notes if case.todo else ()
+
+def as_state(
+    master: Master, vm: str, *, allow: AllowanceLike, test: bool, **options: Any
+) -> dict[str, Any]:
+    """Return ``apply`` as a state's result; it fails if steps are left afterwards."""
+    job = partial(master.call, apply, vm=vm, allow=allow, **options)
+
+    def adopt_and_check() -> dict[str, Any]:
+        done = job()
+        return done | {"left": job(test=True) if done["changes"] else done}
+
+    preview = partial(job, test=True)
+    return committed(vm, plan=preview, apply=adopt_and_check, test=test, allow=allow)
+
+
+def _work(job: Job, vm: str, node: str, *, live: bool) -> Work:
+    case = _case(job, vm, node, live=live)
+    if not case.todo:
+        return Work(notes=case.todo.notes)
+    steps = []
     for change in case.todo.changes:
-        _STEPS[change.address.rpartition(":")[2]](master, case)
-        master.progress(f"adopt: done: {change.text()}")
-    if case.todo:
-        _until_it_runs(master, case)
-    return case.todo.noted(*gaps).to_dict() | {"snippet": case.snippet}
+        title, act = _STEPS[change.address.rpartition(":")[2]]
+        steps.append(Step(Plan((change,)), partial(act, job, case), f"{vm}: {title}"))
+    how = "while it keeps running" if live else "which shuts it down if it runs, and starts it"
+    return Work(
+        [*steps, Step(Plan(), partial(_until_it_runs, job, case))],
+        confirm=vm,
+        effect=f"hands {vm} over to the cluster, {how}",
+        command=("adopt_vm", vm, f"from={case.host}", *(["live=True"] if live else [])),
+        backup=f"before adopting {vm}",
+        notes=case.todo.notes,
+        closing=lambda: case.todo.notes,
+    )
 
 
-def _case(
-    master: Master, spec: dict[str, Any] | None, name: str, node: str, live: bool
-) -> adopt.Case:
+def _case(job: Job, name: str, node: str, *, live: bool) -> adopt.Case:
     """Look at all nodes; return the adoption, or raise Refused with all that is in the way."""
-    document, (pillar, cluster) = master.document(spec), master.cluster(spec)
+    document, cluster = job.master.document(None), job.cluster
     if not cluster.storage.filesystems:
         raise KvmhaError(f"{name} needs a cluster filesystem", hint="see storage.filesystems")
-    answers = call_all_minions(
-        master.cmd, cluster, "kvmha_adopt.observe", {"vm": name, "spec": pillar}
-    )
+    answers = job.call([member.name for member in cluster.nodes], "kvmha_adopt.observe", vm=name)
     observed = {member: _to_observed(answer) for member, answer in answers.items()}
-    source = _host(cluster, name, node, observed)
+    source = _host(name, node, observed)
     text = answers[source].get("xml") or next(iter(answers[source]["placed"].values()))
     root = domain.parse(text, where=f"the domain {name} on {source}")
-    paths = [part.path for part in adopt.list_parts(root)]
     nets = adopt.networks(root)
     needs = {
-        "paths": paths,
+        "paths": [part.path for part in adopt.list_parts(root)],
         "bridges": [network for kind, network in nets if kind == "bridge"],
         "networks": [network for kind, network in nets if kind == "network"],
     }
-    here = call_all_minions(master.cmd, cluster, _REACH, needs, nodes={source})[source]["paths"]
-    reached = _reach_from_all(master, cluster, needs, here)
+    here = call_all_minions(job.master.cmd, cluster, _REACH, needs, nodes={source})[source]["paths"]
     snippet = adopt.snippet(cluster, name, root, source, here)
     whole, known = adopt.with_vm(document, snippet)
     reasons = adopt.in_the_way(name, observed, source, live=live)
@@ -101,16 +100,20 @@ def _case(
             "the VM is not in the pillar, which sets unmanaged: remove, so the next deployment "
             f"would remove it (hint: add it to vms first: {snippet})"
         )
-    reasons += adopt.check(cluster, root, reached)
+    if unreachable := adopt.check(cluster, root, _reach_from_all(job, needs, here)):
+        reasons += [
+            f"{out} is in maintenance, without the shared storage (hint: {end_command(out)})"
+            for out in job.snapshot.out_of_service
+        ] or unreachable
     if observed[source].resource == "":
-        reasons += _pending(master, pillar, name, source, cluster)
+        reasons += _pending(job, name, source)
     _refuse(name, reasons)
     bigger = load(whole)
     vm = domain_desired.find(bigger, name)
     _refuse(name, adopt.added_disks(bigger, vm, root))
     notes = [*adopt.notes(bigger, vm, root, live=live), f"for the pillar, under vms: {snippet}"]
     plan = adopt.plan(bigger, vm, source, observed[source], notes, live=live)
-    return adopt.Case(pillar, bigger, name, source, live, plan, snippet)
+    return adopt.Case(vm, source, live, plan, snippet)
 
 
 def _refuse(name: str, reasons: list[str]) -> None:
@@ -119,12 +122,12 @@ def _refuse(name: str, reasons: list[str]) -> None:
 
 
 def _reach_from_all(
-    master: Master, cluster: ClusterSpec, needs: dict[str, Any], here: dict[str, dict[str, Any]]
+    job: Job, needs: dict[str, Any], here: dict[str, dict[str, Any]]
 ) -> dict[str, dict[str, Any]]:
     """Return what every node has, asked by the names that last: /dev/sdc is another disk there."""
     names = {path: view.get("stable") or path for path, view in here.items()}
     paths = list(names.values())
-    answers = call_all_minions(master.cmd, cluster, _REACH, needs | {"paths": paths})
+    answers = call_all_minions(job.master.cmd, job.cluster, _REACH, needs | {"paths": paths})
     for answer in answers.values():
         answer["paths"] = {path: answer["paths"][name] for path, name in names.items()}
     return answers
@@ -137,12 +140,11 @@ def _to_observed(answer: dict[str, Any]) -> adopt.Observed:
     return adopt.Observed(**{**facts, **lists, "placed": bool(answer.get("placed"))})
 
 
-def _host(cluster: ClusterSpec, name: str, node: str, observed: dict[str, adopt.Observed]) -> str:
+def _host(name: str, node: str, observed: dict[str, adopt.Observed]) -> str:
     """Return the node that ``name`` is taken from."""
     owners = [owner for owner, state in observed.items() if state.persistent]
     owners = owners or [owner for owner, state in observed.items() if state.runs or state.placed]
-    if node and cluster.node(node) is None:
-        raise KvmhaError(f"there is no node {node}", hint=f"known nodes: {', '.join(observed)}")
+    owners.sort(key=lambda owner: not observed[owner].runs)  # all hosts see the placed XML
     if node and node not in owners:
         raise KvmhaError(
             f"{node} has no VM {name}", hint=f"found on {', '.join(owners) or 'no node'}"
@@ -154,61 +156,54 @@ def _host(cluster: ClusterSpec, name: str, node: str, observed: dict[str, adopt.
     return node or owners[0]
 
 
-def _pending(master: Master, pillar: str, name: str, node: str, cluster: ClusterSpec) -> list[str]:
+def _pending(job: Job, name: str, node: str) -> list[str]:
     """Return what the cluster would change anyway: it is not to come along unseen."""
-    plan = call_all_minions(
-        master.cmd, cluster, "kvmha_adopt.other_changes", {"vm": name, "spec": pillar}, nodes={node}
-    )[node]
+    answer = job.call([node], "kvmha_adopt.other_changes", vm=name)[node]
     return [
         f"the cluster differs from the pillar: {change.text()} (hint: salt-run kvmha.deploy)"
-        for change in Plan.from_dict(plan).changes
+        for change in plan_of(node, answer).changes
     ]
 
 
-def _shut_down(master: Master, case: adopt.Case) -> None:
-    timeout = domain_desired.find(case.cluster, case.vm).stop_timeout / 1000
-    _call_host(master, case, "kvmha_adopt.shut_down", {"timeout": timeout})
+def _order(function: str, job: Job, case: adopt.Case, **kwargs: Any) -> None:
+    """Have the VM's host do a step: what the user confirmed is confirmed to it."""
+    kwargs |= {"vm": case.vm.name, "confirm": case.vm.name}
+    function = f"kvmha_adopt.{function}"
+    call_all_minions(job.master.cmd, job.cluster, function, kwargs, nodes={case.host})
 
 
-def _add_resource(master: Master, case: adopt.Case) -> None:
+def _shut_down(job: Job, case: adopt.Case) -> None:
+    _order("shut_down", job, case, timeout=case.vm.stop_timeout / 1000)
+
+
+def _write_xml(job: Job, case: adopt.Case) -> None:
+    _order("write_xml", job, case, item=case.snippet, spec=job.pillar)
+
+
+def _add_resource(job: Job, case: adopt.Case) -> None:
     """Let the CIB have the resource; for a running VM unmanaged, until the cluster has seen it."""
-    _call_host(master, case, "kvmha_adopt.add_resource", _item(case) | {"live": case.live})
+    _order("add_resource", job, case, item=case.snippet, spec=job.pillar, live=case.live)
     if case.live:
-        _until_it_runs(master, case)
+        _until_it_runs(job, case)
 
 
-_STEPS: dict[str, Callable[[Master, adopt.Case], None]] = {
-    "shutdown": _shut_down,
-    "xml": lambda master, case: _call_host(master, case, "kvmha_adopt.write_xml", _item(case)),
-    "resource": _add_resource,
-    "definition": lambda master, case: _call_host(master, case, "kvmha_adopt.undefine", {}),
-    "managed": lambda master, case: _call_host(master, case, "kvmha_adopt.manage_resource", {}),
+# By the last word of a change's address: the progress line, and the action.
+_STEPS: dict[str, tuple[str, Callable[[Job, adopt.Case], None]]] = {
+    "shutdown": ("shutting down", _shut_down),
+    "xml": ("writing its domain XML", _write_xml),
+    "resource": ("adding its resource", _add_resource),
+    "definition": ("undefining it in libvirt", partial(_order, "undefine")),
+    "managed": ("letting Pacemaker manage it", partial(_order, "manage_resource")),
 }
 
 
-def _item(case: adopt.Case) -> dict[str, Any]:
-    return {"vm": case.vm, "item": case.snippet, "spec": case.pillar}
+def _until_it_runs(job: Job, case: adopt.Case) -> None:
+    vm, host = case.vm.name, case.host
 
-
-def _until_it_runs(master: Master, case: adopt.Case) -> None:
     def missing() -> str:
-        hosts = _to_observed(_observe_vm(master, case)).hosts
-        if case.live and hosts and hosts != (case.host,):
-            return f"vm-{case.vm} is active on {', '.join(hosts)}, expected only on {case.host}"
-        return "" if hosts else f"vm-{case.vm} is not reported as running (hint: see crm_mon -1r)"
+        hosts = _to_observed(job.call([host], "kvmha_adopt.observe", vm=vm)[host]).hosts
+        if case.live and hosts and hosts != (host,):
+            return f"vm-{vm} is active on {', '.join(hosts)}, expected only on {host}"
+        return "" if hosts else f"vm-{vm} is not reported as running (hint: see crm_mon -1r)"
 
-    master.wait(missing, timeout=case.cluster.deadlines.resources / 1000, interval=3)
-
-
-def _observe_vm(master: Master, case: adopt.Case) -> dict[str, Any]:
-    kwargs = {"vm": case.vm, "spec": case.pillar}
-    function = "kvmha_adopt.observe"
-    return call_all_minions(master.cmd, case.cluster, function, kwargs, nodes={case.host})[
-        case.host
-    ]
-
-
-def _call_host(master: Master, case: adopt.Case, function: str, kwargs: dict[str, Any]) -> None:
-    """Have the VM's host do a step: what the user confirmed is confirmed to it."""
-    arguments = {"vm": case.vm, "confirm": case.vm, **kwargs}
-    call_all_minions(master.cmd, case.cluster, function, arguments, nodes={case.host})
+    job.master.wait(missing, timeout=job.cluster.deadlines.resources / 1000, interval=3)

@@ -1,4 +1,4 @@
-# An existing libvirt VM is taken under the cluster: salt-run kvmha.adopt_vm.
+# An existing libvirt VM is taken under the cluster, as by salt-run kvmha.adopt_vm.
 {%- set adopt = pillar.get("kvmha_adopt", {}) %}
 
 The VM {{ adopt.get("vm", "") }} is adopted:

@@ -10,6 +10,7 @@ import yaml
 from kvmha.adoption import system_master_vm as adopt
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
+from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.conftest import ROOT
 
 CASE = ROOT / "tests/cases/adopt/running_goes_on_live"
@@ -26,6 +27,7 @@ class Nodes:
         self.resource, self.placed = "", {}
         self.done: list[str] = []
         self.last = ""
+        self.busy = 0  # how many more times an earlier run is seen at work
 
     def cmd(self, minions, function, kwarg, **_options):
         step = function.removeprefix("kvmha_adopt.")
@@ -35,6 +37,11 @@ class Nodes:
         return answers
 
     def answer(self, name, step, asked):
+        if step == "kvmha_observe.node":
+            return {"answered": True}
+        if step == "kvmha_maintenance.activity":
+            self.busy -= name == HOST
+            return {"busy": ["kvmha_adopt.shut_down"] if self.busy >= 0 else []}
         if step == "observe":
             hosts = [HOST] if self.resource else []
             shared = {"placed": self.placed, "resource": self.resource, "hosts": hosts}
@@ -87,7 +94,7 @@ def master(nodes, make_master, example):
 def test_steps_are_taken_once_and_in_order(master, nodes, live, steps):
     adopt.apply(master, "old1", live=live, confirm="old1")
     assert nodes.done == steps
-    assert adopt.plan(master, "old1", live=live)["changes"] == []
+    assert adopt.apply(master, "old1", live=live, test=True)["changes"] == []
 
 
 @pytest.mark.parametrize("last", ["shut_down", "write_xml", "undefine", "add_resource"])
@@ -101,8 +108,22 @@ def test_a_run_that_was_cut_short_is_continued(master, nodes, last):
     assert nodes.done.count("shut_down") == nodes.done.count("add_resource") == 1
 
 
+def test_the_work_of_a_killed_run_is_waited_for(master, nodes, monkeypatch):
+    nodes.busy, pauses = 2, []
+    monkeypatch.setattr(SaltWorld, "pause", lambda *_: pauses.append(list(nodes.done)))
+    adopt.apply(master, "old1", confirm="old1")
+    assert pauses == [[], []] and nodes.resource == "managed"
+
+
+def test_a_shutdown_needs_the_permission_that_the_hint_gives(master, nodes):
+    refused = adopt.as_state(master, "old1", allow="reload", confirm="old1", test=False)
+    allow = "allow='{resource_restart: [old1]}'"
+    assert f"salt-run kvmha.adopt_vm old1 from={HOST} confirm=old1 {allow}" in refused["comment"]
+    assert refused["result"] is False and nodes.done == []
+
+
 def test_nothing_is_done_without_the_vms_name(master, nodes):
-    with pytest.raises(Refused, match="add confirm=old1"):
+    with pytest.raises(Refused, match="with confirm=old1"):
         adopt.apply(master, "old1", live=True)
     assert nodes.done == []
 
@@ -117,7 +138,7 @@ def test_the_state_shows_the_steps_and_takes_them(master, nodes):
     assert preview["result"] is None and len(preview["changes"]) == 4
     module.__opts__ = master.opts
     refused = module.adopted("old1", live=True)
-    assert refused["result"] is False and "add confirm=old1" in refused["comment"]
+    assert refused["result"] is False and "with confirm=old1" in refused["comment"]
     assert nodes.done == []
     done = module.adopted("old1", live=True, confirm="old1")
     assert done["result"] is True, done["comment"]

@@ -70,14 +70,9 @@ class Observed:
 
 @dataclass(frozen=True)
 class Case:
-    """One adoption: where the VM is, what is left to do, and its item for the pillar.
+    """One adoption: where the VM is, what is left to do, and its item for the pillar."""
 
-    ``pillar`` is the digest of the pillar's document, ``cluster`` has the VM in it.
-    """
-
-    pillar: str
-    cluster: ClusterSpec
-    vm: str
+    vm: Vm
     host: str
     live: bool
     todo: Plan
