@@ -29,7 +29,13 @@ from kvmha.salt_adapter.screen import for_people
 
 P = ParamSpec("P")
 R = TypeVar("R")
-_AT_WORK = ("state.", "kvmha_maintenance.", "kvmha_cluster_wide.", "kvmha_backup.restore")
+_AT_WORK = (
+    "state.",
+    "kvmha_adopt.",
+    "kvmha_maintenance.",
+    "kvmha_cluster_wide.",
+    "kvmha_backup.restore",
+)
 Name = TypeVar("Name", str, str | None)
 
 hide_unclosed_runner()

@@ -92,17 +92,16 @@ class Master:
         apply: Callable[..., dict[str, Any]],
         *,
         allow: str,
-        consent: Mapping[str, str] | None = None,
         **kwargs: Any,
     ) -> dict[str, Any]:
         """Carry out what ``plan`` says by ``apply``; return what a state does: ``converge``.
 
-        Both are given this master and ``kwargs``, ``apply`` also ``consent`` and the plan's digest.
+        Both are given this master and ``kwargs``, ``apply`` also the plan's digest.
         """
         return converge(
             name,
             plan=lambda: self.call(plan, **kwargs),
-            apply=lambda digest: self.call(apply, expect=digest, **(consent or {}), **kwargs),
+            apply=lambda digest: self.call(apply, expect=digest, **kwargs),
             test=self.opts["test"],
             allow=allow,
         )
