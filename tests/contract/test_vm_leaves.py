@@ -109,6 +109,9 @@ def test_a_name_that_nobody_knows_is_refused_with_the_nearest(
     desired = build.build(spec, "external/sbd")
     with pytest.raises(KvmhaError, match=r"but was not found.*did you mean 'db1'\?"):
         removal.plan_vm(Reading(path), spec, removal.former(spec, "db11"), desired)
+    # The plan of a first deployment cannot see this, and the run must not fail half-way.
+    in_a_run = removal.plan_vm(Reading(path), spec, spec.former_vms[0], desired, Allowance())
+    assert not in_a_run.plan and "but was not found" in in_a_run.plan.notes[0]
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from itertools import chain
 from pathlib import Path
 
 from kvmha.core.allowance import Allowance
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -73,7 +73,8 @@ def plan_vm(
 
     ``desired`` is all that the pillar says of the CIB: others may stand on the VM until that is
     there. All other absent VMs leave with it if ``others`` allows that, and none is refused.
-    Raises KvmhaError for a VM that is unknown, since its name may be another's, mistyped.
+    Raises Refused for a VM that is unknown, since its name may be another's, mistyped. Within a
+    deployment, which gives ``others``, that is a note: only its plan may refuse.
     """
     text = pacemaker.query(runner)
     if text is None:
@@ -81,7 +82,12 @@ def plan_vm(
     ids = set(parse(text).xpath("configuration/resources//primitive/@id"))
     present = [other for other in spec.former_vms if not ids.isdisjoint(of_vm(other))]
     if vm not in present:
-        _refuse_unknown(spec, vm, sorted(ids))
+        try:
+            _refuse_unknown(spec, vm, sorted(ids))
+        except Refused as unknown:
+            if others is None:
+                raise
+            return Removal(Plan(notes=(str(unknown),)))
         return Removal(Plan(notes=(_kept(spec, vm),)))
     if others and len(present) > 1:
         with suppress(KvmhaError):  # the step of the VM that it is about tells
@@ -153,12 +159,12 @@ def _kept(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def _refuse_unknown(spec: ClusterSpec, vm: Vm, ids: Sequence[str]) -> None:
-    """Raise KvmhaError when ``vm``, which is none of the resources ``ids``, has no folder."""
+    """Raise Refused when ``vm``, which is none of the resources ``ids``, has no folder."""
     mounts, places = host.mounts(), [filesystem.mount for filesystem in spec.storage.filesystems]
     if any(place not in mounts or Path(place, vm.name).is_dir() for place in places):
         return
     names = [identity.removeprefix("vm-") for identity in ids if identity.startswith("vm-")]
-    raise KvmhaError(
+    raise Refused(
         f"{vm.name} is marked absent, but was not found: there is neither a resource vm-{vm.name} "
         f"nor a directory under {', '.join(places)}",
         hint=f"{known(vm.name, names)}; if the VM is already deleted, remove it from vms",
