@@ -10,8 +10,10 @@ PREFIX = "call "
 _CHANGING = re.compile(
     r"state\.sls|.*apply|kvmha_cluster_wide\.(key|storage|disks)"
     r"|kvmha_maintenance\.(stop_pacemaker|hold|start|update|reboot)"
+    r"|kvmha_adopt\.(shut_down|write_xml|add_resource|undefine|manage_resource)"
+    r"|filesystem\.write_test_files"
 )
-_NOT_SHOWN = ("spec", "expect", "confirm", "sealed", "pillar", "__kwarg__")
+_NOT_SHOWN = ("spec", "expect", "confirm", "sealed", "pillar", "item", "mark", "__kwarg__")
 
 
 def is_changing(function: str) -> bool:

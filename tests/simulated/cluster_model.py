@@ -15,6 +15,7 @@ from kvmha.pacemaker import format_crm_mon, format_crm_simulate
 from kvmha.pacemaker import system_simulation as system_simulate
 from kvmha.pacemaker.cib import document, merge
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.schema import Vm
 from tests.simulated import cib_tools
 from tests.simulated.corosync_settings import Settings, conf_of
 
@@ -32,6 +33,12 @@ def status_of(cib: str) -> dict[str, Any]:
     return format_crm_mon.parse(cib_tools.monitor(cib).stdout)
 
 
+def files_of(spec: ClusterSpec, vm: Vm) -> list[str]:
+    """Return the paths of the disks and the XML of ``vm``."""
+    folder = spec.folder_of(vm)
+    return [f"{folder}/{name}" for name in (*(disk.file for disk in vm.disks), f"{vm.name}.xml")]
+
+
 @dataclass
 class Host:
     """``written`` is on its disk, ``running`` in its corosync; None if there is none."""
@@ -45,6 +52,8 @@ class Host:
     is_on: bool = True
     boots: int = 1
     domains: set[str] = field(default_factory=set)
+    defined: set[str] = field(default_factory=set)  # in libvirt, outside of the cluster
+    lacks: list[str] = field(default_factory=list)  # packages
     updates: list[str] = field(default_factory=list)
     needs_reboot: bool = False
     update_fails: bool = False
@@ -60,7 +69,9 @@ class Cluster:
     time: float = 0.0
     agenda: list[tuple[float, str, str]] = field(default_factory=list)
     log: list[str] = field(default_factory=list)
-    stopped: list[str] = field(default_factory=list)  # the VMs that Pacemaker has shut down
+    stopped: list[str] = field(default_factory=list)  # the VMs that were shut down
+    hung: set[str] = field(default_factory=set)  # guests without a heartbeat
+    test_files: dict[str, str] = field(default_factory=dict)  # of the validation, by host
 
     @classmethod
     def deployed(cls, spec: ClusterSpec, key: bytes) -> Cluster:
@@ -73,7 +84,8 @@ class Cluster:
             root.find("status").append(E.node_state(id=str(node.id), uname=node.name))
         settings = Settings(conf_of(spec), key)
         hosts = {node.name: Host(node.name, settings) for node in spec.nodes}
-        cluster = cls(hosts, xml_text.text_of(root))
+        files = [path for vm in spec.vms for path in files_of(spec, vm)]
+        cluster = cls(hosts, xml_text.text_of(root), files)
         for name in hosts:
             cluster.start(name)
         cluster.settle()
@@ -160,6 +172,29 @@ class Cluster:
         down = self.time + _SHUTDOWN
         self.agenda += [(down, "power_off", name), (down + _BOOT, "power_on", name)]
 
+    def shut_down(self, vm: str, name: str) -> None:
+        """Shut down ``vm`` on the host ``name``."""
+        self.hosts[name].domains.remove(vm)
+        self.stopped.append(vm)
+        self.log.append(f"  {vm} shuts down on {name}")
+
+    def probe(self, vm: str) -> None:
+        """Let Pacemaker find a VM that ran before it got its resource."""
+        for host in (host for host in self.hosts.values() if vm in host.domains):
+            # An injected probe has the digest of no parameters, which Pacemaker takes for a change.
+            root, started = document.parse(self.cib), document.parse(self.cib)
+            for pair in started.xpath("//nvpair[@name='is-managed']"):
+                pair.set("value", "true")
+            here = E.rsc_location(id="probe", rsc=f"vm-{vm}", node=host.name, score="INFINITY")
+            started.find("configuration/constraints").append(here)
+            started = document.parse(cib_tools.transition(xml_text.text_of(started)).cib)
+            root.replace(root.find("status"), started.find("status"))
+            self.cib = cib_tools.canonical(xml_text.text_of(root))
+
+    def react(self, delay: float = _REACTION) -> None:
+        """Let Pacemaker act on a change, after ``delay`` seconds."""
+        self.agenda.append((self.time + delay, "settle", ""))
+
     def pass_time(self, seconds: float) -> None:
         """Advance the clock, and let happen what is due."""
         end = self.time + seconds
@@ -199,7 +234,7 @@ class Cluster:
         if online and root.get("dc-uuid") not in online:
             root.set("dc-uuid", online[0])
         self.cib = cib_tools.canonical(xml_text.text_of(root))
-        self.agenda.append((self.time + delay, "settle", ""))
+        self.react(delay)
 
     def _carry_out(self, action: format_crm_simulate.Action) -> None:
         if action.fencing:
@@ -210,10 +245,10 @@ class Cluster:
             return
         vm, is_live = action.resource.removeprefix("vm-"), action.verb == "migrate"
         if action.source and vm in self.hosts[action.source].domains:
-            self.hosts[action.source].domains.remove(vm)
-            if not is_live:
-                self.stopped.append(vm)
-                self.log.append(f"  {vm} shuts down on {action.source}")
+            if is_live:
+                self.hosts[action.source].domains.remove(vm)
+            else:
+                self.shut_down(vm, action.source)
         if action.target:
             self.hosts[action.target].domains.add(vm)
             verb = f"migrates from {action.source} to" if is_live else "starts on"

@@ -10,15 +10,14 @@ from unittest.mock import patch
 
 import yaml
 
-from kvmha.deployment import sls
+from kvmha.deployment import report, sls
 from kvmha.jobs import system_lock
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
-from tests.simulated.simulated_world import SimulatedWorld, salt_module
+from tests.simulated.real_modules import salt_module
+from tests.simulated.simulated_world import SimulatedWorld
 
-_RUNNERS = ("_runners/kvmha_maintenance", "_runners/kvmha_backup")
-# States of the orchestration whose questions the simulated nodes cannot answer.
-_NOT_SIMULATED = ("kvmha_backup.taken", "kvmha.validated")
+_RUNNERS = ("_runners/kvmha_maintenance", "_runners/kvmha_backup", "_runners/kvmha")
 
 
 @dataclass(frozen=True)
@@ -44,9 +43,13 @@ def execute(world: SimulatedWorld, opts: dict[str, Any], command: str) -> Outcom
         master = Master(opts, {"kvmha": world.document}, simulation=world)
         with patch.object(Master, "load", lambda *_, **__: master):
             answer = getattr(runner, name)(*args, **kwargs)
+        if "comment" in answer:  # in the form of a state's result
+            problems = [answer["comment"]] if answer["result"] is False else []
+            return Outcome(answer["retcode"], problems, {"text": answer["comment"]})
         return Outcome(answer["retcode"], answer.get("problems", []), answer)
     finally:
         system_lock.release()
+        world.log_backups()
 
 
 def _deploy(
@@ -61,15 +64,19 @@ def _deploy(
     table = sls.orchestration(load(world.document), allow)
     for name, high in {"planned": {"kvmha.planned": []}, **table}.items():
         ((state, arguments),) = high.items()
-        if state in _NOT_SIMULATED:
-            continue
         module_name, _, function = state.partition(".")
         module = salt_module(f"_states/{module_name}")
         vars(module).update(salt)
         given = {key: item[key] for item in arguments for key in item if key != "require"}
         result = getattr(module, function)(**{"name": name} | given)
         if result["result"] is False:
-            return Outcome(1, [result["comment"]], {})
+            return Outcome(
+                1,
+                report.failures({"__id__": name} | result)
+                if result["changes"]
+                else [result["comment"]],
+                {},
+            )
         if name == "planned" and (test or not result["changes"]):
             break
     return Outcome(0, [], {"text": result["comment"]})

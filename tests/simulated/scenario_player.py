@@ -20,7 +20,7 @@ from kvmha.pacemaker.cib import document as cib_document
 from kvmha.pacemaker.cib.marks import marks
 from kvmha.pillar import load
 from tests.simulated import cib_tools
-from tests.simulated.cluster_model import Cluster, Violation
+from tests.simulated.cluster_model import Cluster, Violation, files_of
 from tests.simulated.corosync_settings import Settings, conf_of
 from tests.simulated.master_commands import Outcome, execute
 from tests.simulated.simulated_node import ssh_identity
@@ -98,6 +98,7 @@ class Site:
         }
         configuration = cib_document.parse(self.cluster.cib).find("configuration")
         records.pop("outages.json", None)  # only an uninterrupted stop is timed
+        records.pop("deployed.json", None)  # not written after a kill that left nothing to do
         timeless = {name: re.sub(rb"\d{10}[.\d]*", b"", data) for name, data in records.items()}
         return state | {
             "cib": etree.tostring(configuration),
@@ -107,17 +108,21 @@ class Site:
 
     def summary(self) -> Iterator[str]:
         """Yield the last lines of a log: the hosts, and what is left to do or to undo."""
-        wanted = Settings(conf_of(load(self.document)), self.world().records()["authkey"])
+        spec = load(self.document)
+        wanted = Settings(conf_of(spec), self.world().records()["authkey"])
         for host in self.cluster.hosts.values():
             words = ["off" if not host.is_on else "member" if host.running else "stopped"]
             words += [f"runs {vm}" for vm in sorted(host.domains)]
+            words += [f"defines {vm}" for vm in sorted(host.defined)]
+            words += [f"lacks {package}" for package in host.lacks]
             words += [f"lacks the update of {package}" for package in host.updates]
             if host.running and host.running != wanted:
                 words.append("its corosync differs from the pillar")
             yield f"= {host.name}: {', '.join(words)}"
         for mark in marks(cib_document.parse(self.cluster.cib)):
             yield f"= {mark.code} {mark.about}".rstrip()
-        yield from (f"= {path}" for path in self.cluster.files)
+        used = {path for vm in spec.vms for path in files_of(spec, vm)}
+        yield from (f"= {path}" for path in self.cluster.files if path not in used)
 
     def fault(self, kind: str, *words: str) -> None:
         """Let something happen that no job has asked for."""
@@ -129,6 +134,13 @@ class Site:
                 cluster.hosts[host].updates += packages
             case (("update_fails" | "update_works"), (host,)):
                 cluster.hosts[host].update_fails = kind == "update_fails"
+            case "uninstall", (host, *packages):
+                cluster.hosts[host].lacks += packages
+            case "foreign_vm", (host,):
+                cluster.hosts[host].defined.add("old1")
+                cluster.hosts[host].domains.add("old1")
+            case "hang", vms:
+                cluster.hung.update(vms)
             case "leftovers", paths:
                 cluster.files += paths
             case "ban", (resource, host):

@@ -15,6 +15,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from salt.exceptions import CommandExecutionError
+
 from kvmha.backup import objects as backup_objects
 from kvmha.backup import system_restore
 from kvmha.backup.system import Here
@@ -27,6 +29,7 @@ from kvmha.core.serialize import to_dict
 from kvmha.corosync import system_node_key
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.stages import steps
+from kvmha.deployment.steps import Step
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
 from kvmha.health.system import of_crm_mon
@@ -34,6 +37,7 @@ from kvmha.pacemaker import system_archive
 from kvmha.pacemaker.cib import document
 from kvmha.pillar import load_own
 from kvmha.pillar.document import DIFFERS
+from kvmha.salt_adapter.modules import is_refusal
 from kvmha.spec.cluster import ClusterSpec
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
@@ -50,8 +54,9 @@ from tests.simulated.simulated_programs import output_of
 REAL = tuple(
     f"kvmha_maintenance.{name}" for name in ("standby_", "stop_all_", "restart_vm_", "turns")
 )
+REAL += ("kvmha_adopt.other_changes", "kvmha_adopt.manage_resource")
 _STOP = Disruption.CLUSTER_STOP
-_NOTHING = Plan().to_dict()
+NOTHING = Plan().to_dict()
 Answer = dict[str, Any]
 
 
@@ -110,7 +115,7 @@ class Node:
             seen |= {"expected_votes": cluster.expected_votes}
         if host.pacemaker:
             seen |= _pacemaker_view(cluster.cib, is_dc=status_of(cluster.cib)["dc"] == host.name)
-        if self._has_storage:
+        if self.has_storage:
             look = recorded("kvmha_observe.node")
             seen |= {key: look[key] for key in ("mounts", "lockspaces", "locks_over", "used")}
         return ObservedNode(
@@ -124,22 +129,30 @@ class Node:
         )
 
     @property
-    def _has_storage(self) -> bool:
+    def has_storage(self) -> bool:
+        """Whether the shared filesystems are mounted here."""
         return self.host.pacemaker and "fs-vmstore" in self.cluster.active_on(self.host.name)
 
-    def kvmha_observe__node(self, **_: Any) -> Answer:
+    def kvmha_observe__node(self, *, thorough: bool = False, **_: Any) -> Answer:
         look = recorded("kvmha_observe.node")
         slots = {disk: dict.fromkeys(self.cluster.hosts, "clear") for disk in look["slots"]}
-        return {**to_dict(self._observed()), "disks": look["disks"], "slots": slots}
+        seen = {**to_dict(self._observed()), "disks": look["disks"], "slots": slots}
+        if thorough:
+            seen["files"] = {
+                "corosync.conf": hashlib.sha256(self._written.text.encode()).hexdigest()
+            }
+            seen["test_files"] = (
+                {"vmstore": self.cluster.test_files.copy()} if self.has_storage else {}
+            )
+        return seen
+
+    def filesystem__write_test_files(self, **_: Any) -> Answer:
+        self.cluster.test_files[self.host.name] = f"written by {self.host.name}"
+        return {"marked": {"vmstore": self.cluster.test_files[self.host.name]}}
 
     def kvmha_observe__plan(self, **_: Any) -> Answer:
-        name, nothing = self.host.name, _NOTHING.copy
-        plans = {
-            "corosync.plan": self.corosync__plan,
-            "corosync.authkey_plan": lambda: self._key_plan().to_dict(),
-            "kvmha.restart_plan": self.kvmha__restart_plan,
-            "kvmha_maintenance.forget_plan": self.kvmha_maintenance__forget_plan,
-        }
+        name = self.host.name
+        is_able = seen_by(self.spec, self._observed()) == name
         return recorded("kvmha_observe.plan") | {
             "code": fingerprint.fingerprint(),
             "hostname": name,
@@ -148,10 +161,21 @@ class Node:
             "sbd_runs": bool(self.host.running),
             "errors": {} if self.pillar == self.fresh_pillar else {"pillar": DIFFERS},
             "node": self.kvmha_observe__node(),
-            "is_able": seen_by(self.spec, self._observed()) == name,
+            "is_able": is_able,
             "cluster_wide": self.kvmha_cluster_wide__plan(),
-            "plans": [plans.get(step.function, nothing)() for step in steps(self.spec)],
+            "plans": [
+                {} if step.is_partial or (step.is_once and not is_able) else self._plan(step)
+                for step in steps(self.spec)
+            ],
         }
+
+    def _plan(self, step: Step) -> Answer:
+        """A step without a stand-in has nothing to do."""
+        stand_in = getattr(self, step.function.replace(".", "__"), lambda **_: NOTHING)
+        try:
+            return dict(stand_in(**step.arguments))
+        except CommandExecutionError as error:
+            return {"error": str(error), "is_refused": is_refusal(error)}
 
     def libvirt_migration__identity(self, **_: Any) -> Answer:
         return ssh_identity(self.host.name)
@@ -192,7 +216,7 @@ class Node:
         name, running = self.host.name, self.host.running
         changes = awaiting_restart(running, self.wanted) if running else ()
         impact = restarts.impact(self.spec, name, list(self.host.domains))
-        return Plan(changes, name, impact=impact).to_dict() if changes else _NOTHING
+        return Plan(changes, name, impact=impact).to_dict() if changes else NOTHING
 
     def kvmha__restart_apply(self, expect: str, **_: Any) -> Answer:
         def restart() -> None:
@@ -203,6 +227,12 @@ class Node:
         return Plan.from_dict(self.kvmha__restart_plan()).carry_out(expect, restart).to_dict()
 
     # Packages
+
+    def kvmha__packages_plan(self, **_: Any) -> Answer:
+        names = (f"package:{name}" for name in self.host.lacks)
+        return Plan(
+            tuple(Change(Action.CREATE, name, None, "installed") for name in names)
+        ).to_dict()
 
     def kvmha_maintenance__updates_plan(self, **_: Any) -> Answer:
         changes = [Change(Action.UPDATE, f"package:{name}", "1", "2") for name in self.host.updates]
@@ -246,12 +276,15 @@ class Node:
             (Change.between("corosync:authkey", old, new, cost),) if old != new else (), old
         )
 
+    def corosync__authkey_plan(self, **_: Any) -> Answer:
+        return self._key_plan().to_dict()
+
     def corosync__rotation(self, **_: Any) -> Answer:
         return {"live": True}
 
     def kvmha_cluster_wide__plan(self, **_: Any) -> Answer:
         if not self.host.running:
-            return _NOTHING
+            return NOTHING
         changes = list(awaiting_stop(self._written, self.host.running, self.wanted))
         changes += self._key_plan().changes
         if self.host.switching:
@@ -291,14 +324,21 @@ class Node:
 
     def state__sls(self, mods: str, pillar: Answer, **_: Any) -> Answer:
         """Salt renders the pillar anew for a state run, and merges ``pillar`` into it."""
-        node, done = replace(self, pillar=self.fresh_pillar | pillar), _NOTHING
-        if mods == "kvmha.node.configured":
-            done = node.corosync__plan()
-            node._write(Settings(node.wanted.text, node.wanted.key or self._written.key))
-        elif mods == "kvmha.node.fencing":
-            done = node._forget()
-        changes = Plan.from_dict(done).salt_changes()
-        return {mods: {"__id__": mods, "result": True, "changes": changes, "plan": done}}
+        node = replace(self, pillar=self.fresh_pillar | pillar)
+        stand_in = getattr(node, f"sls_{mods.removeprefix('kvmha.node.')}", None)
+        return stand_in() if stand_in else state_result(mods, NOTHING)
+
+    def sls_packages(self) -> Answer:
+        done, self.host.lacks = self.kvmha__packages_plan(), []
+        return state_result("packages", done)
+
+    def sls_configured(self) -> Answer:
+        done = self.corosync__plan()
+        self._write(Settings(self.wanted.text, self.wanted.key or self._written.key))
+        return state_result("configured", done)
+
+    def sls_fencing(self) -> Answer:
+        return state_result("fencing", self._forget())
 
     # Nodes that leave
 
@@ -329,7 +369,7 @@ class Node:
         self.cluster.cib = cib_tools.canonical(xml_text.text_of(root))
         return done
 
-    # Backups, and the files of former VMs
+    # Backups
 
     @property
     def _here(self) -> Here:
@@ -359,20 +399,11 @@ class Node:
         todo = Plan.from_dict(self.kvmha_backup__restore_plan(sealed))
         return todo.carry_out(expect, restore).to_dict()
 
-    def libvirt_disk__delete_plan(self, vm: str, **_: Any) -> Answer:
-        paths = [path for path in self.cluster.files if f"/{vm}/" in path and self._has_storage]
-        loss = Disruption.DATA_LOSS
-        changes = (
-            Change(Action.DELETE, f"file:{path}", "1MiB", None, loss, (vm,)) for path in paths
-        )
-        return Plan(tuple(changes)).to_dict()
 
-    def libvirt_disk__delete_apply(self, vm: str, expect: str, **_: Any) -> Answer:
-        todo = Plan.from_dict(self.libvirt_disk__delete_plan(vm))
-        todo.refuse_stale(expect)
-        for change in todo.changes:
-            self.cluster.files.remove(change.address.removeprefix("file:"))
-        return todo.to_dict()
+def state_result(name: str, done: Answer) -> Answer:
+    """Return the results of a state run whose one state has carried out the plan ``done``."""
+    changes = Plan.from_dict(done).salt_changes()
+    return {name: {"__id__": name, "result": True, "changes": changes, "plan": done}}
 
 
 def ssh_identity(name: str) -> Answer:

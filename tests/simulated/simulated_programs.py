@@ -27,7 +27,7 @@ def output_of(cluster: Cluster, host: Host, argv: tuple[str, ...], stdin: str) -
             return cib_tools.monitor(cluster.cib)
         case ("crm_resource", "--wait", *_):
             cluster.settle()
-        case ("cibadmin", verb, *_) if verb != "--query":
+        case ("cibadmin" | "crm_resource", verb, *_) if verb != "--query":
             output = cib_tools.run(argv, cluster.cib, stdin)
             cluster.cib = output.cib
             return output

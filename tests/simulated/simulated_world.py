@@ -3,46 +3,33 @@
 from __future__ import annotations
 
 import base64
-import functools
-import importlib.util
 import inspect
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 from unittest.mock import patch
 
 from salt.exceptions import CommandExecutionError
 
 from kvmha.backup.system_seal import Keys
+from kvmha.backup.system_store import Store
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_world import Replies
-from tests.simulated import call_log
+from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_node import REAL, Node
+from tests.simulated.simulated_vms import NodeWithVms
 
-_ROOT = Path(__file__).parents[2]
 _EPOCH = 1_798_000_000.0
 _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
 
 class Killed(BaseException):
     """The master's process has ended."""
-
-
-@functools.cache
-def salt_module(path: str) -> ModuleType:
-    """Return a module of the checkout, such as ``_runners/kvmha``, without Salt's globals."""
-    spec = importlib.util.spec_from_file_location(path.replace("/", "_"), _ROOT / f"{path}.py")
-    assert spec and spec.loader
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
 
 
 @dataclass
@@ -63,6 +50,14 @@ class SimulatedWorld:
 
     def __post_init__(self) -> None:
         self._records = self.records()
+        self._store = Store(self.folder / "backups", self.keys)
+        self._backups = set(self._store.names())
+
+    def log_backups(self) -> None:
+        """Add the backups that are new to the log."""
+        for name in sorted(set(self._store.names()) - self._backups):
+            self._backups.add(name)
+            self.cluster.log.append(f"backup {self._store.reason(name)}")
 
     def records(self) -> dict[str, bytes]:
         """Return the master's files for the cluster, except its backups."""
@@ -82,7 +77,9 @@ class SimulatedWorld:
             self._records = records
             self._step("the master has written a record")
         line = call_log.line(minions, function, kwargs) if call_log.is_changing(function) else ""
-        self.cluster.log += [line] if line else []
+        if line:
+            self.log_backups()
+            self.cluster.log.append(line)
         alive = [name for name in minions if self.cluster.hosts[name].is_on]
         replies = {name: self._reply(name, function, kwargs) for name in alive}
         self.cluster.pass_time(1 if alive == minions else timeouts.get("timeout", 1))
@@ -129,15 +126,23 @@ class SimulatedWorld:
         if function == "saltutil.refresh_pillar":
             self.pillars[name] = fresh
             return {"ret": True, "retcode": 0}
-        node = Node(self.cluster, self.cluster.hosts[name], self.pillars[name], fresh, self.keys)
+        node = NodeWithVms(
+            self.cluster, self.cluster.hosts[name], self.pillars[name], fresh, self.keys
+        )
         if call_log.is_changing(function):
             return _answer(node, function, kwargs)
         # Kills repeat most questions, so an answer is kept for the state in which it was given.
-        state = self.cluster.hosts, self.cluster.files, node.pillar, fresh
+        state = self.cluster.hosts, self.cluster.files, self.cluster.test_files, node.pillar, fresh
         key = self.cluster.cib, repr((name, function, kwargs, state))
         if key not in _ANSWERS:
             _ANSWERS[key] = _answer(node, function, kwargs)
-        return _ANSWERS[key]
+        reply = _ANSWERS[key]
+        if (
+            function == "kvmha_observe.node" and not reply["retcode"]
+        ):  # the clock is no part of the key
+            beats = dict.fromkeys(node.host.domains - self.cluster.hung, int(self.cluster.time))
+            return reply | {"ret": reply["ret"] | {"heartbeats": beats}}
+        return reply
 
 
 def _answer(node: Node, function: str, kwargs: dict[str, Any]) -> dict[str, Any]:
@@ -153,18 +158,15 @@ def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
     if function == "state.sls":
         return node.state__sls(**kwargs)
     module_name, _, name = function.partition(".")
-    module = salt_module(f"_modules/{module_name}")
-    real = getattr(module, name)
     if function.startswith(REAL):
-        salt = {"libvirt_domain.plan": lambda *_: Plan().to_dict()}
-        opts = {"id": node.host.name}
-        vars(module).update(__salt__=salt, __opts__=opts, __pillar__=node.pillar)
-        return real(**kwargs)
+        return real_modules.call(node, function, **kwargs)
+    real = getattr(real_modules.salt_module(f"_modules/{module_name}"), name)
     signature = inspect.signature(real)
     signature.bind(**kwargs)
     own_document(node.pillar, kwargs.get("spec"))
     if "confirm" in signature.parameters:
-        refuse_unconfirmed(kwargs.get("confirm", ""), node.spec.cluster.name, function)
+        hit = kwargs["vm"] if module_name == "kvmha_adopt" else node.spec.cluster.name
+        refuse_unconfirmed(kwargs.get("confirm", ""), hit, function)
     if stand_in := getattr(node, f"{module_name}__{name}", None):
         return stand_in(**kwargs)
     raise Violation(f"the simulation has no {function}: add it to simulated_node.py")

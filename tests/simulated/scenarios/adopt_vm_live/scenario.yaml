@@ -1,0 +1,3 @@
+steps:
+  - fault: foreign_vm ha-host2
+  - run: adopt_vm old1 live=True confirm=old1

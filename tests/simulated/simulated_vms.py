@@ -1,0 +1,126 @@
+"""How a simulated node creates, removes and adopts VMs, and deletes their files."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.deployment import node_steps
+from kvmha.pacemaker import retries
+from kvmha.pillar.document import PLANNED
+from kvmha.vms.domain.desired import find
+from tests.simulated import real_modules
+from tests.simulated.cluster_model import files_of, status_of
+from tests.simulated.simulated_node import NOTHING, Answer, Node, state_result
+
+# The domain that the fault ``foreign_vm`` defines, and what each host says of its disks.
+_FOREIGN = Path(__file__).parents[1] / "cases/adopt/running_goes_on_live"
+_XML = (_FOREIGN / "domain.xml").read_text()
+_REACH = yaml.safe_load((_FOREIGN / "seen.yaml").read_text())["reach"]["ha-host1"]
+
+
+class NodeWithVms(Node):
+    """A node with libvirt. All that it does to the CIB is done by the real modules."""
+
+    # Deployments
+
+    def libvirt_domain__plan(self, vm: str, **_: Any) -> Answer:
+        paths = files_of(self.spec, find(self.spec, vm))
+        missing = (path for path in paths if path not in self.cluster.files)
+        changes = (Change(Action.CREATE, f"file:{path}", None, "1MiB") for path in missing)
+        return Plan(tuple(changes)).to_dict()
+
+    def pacemaker__plan(self, **kwargs: Any) -> Answer:
+        """The real plan takes too long for each scenario, so only other VMs make a difference."""
+        resources = {name for name in self._resources if name.startswith("vm-")}
+        if not self.host.pacemaker or resources == {f"vm-{vm.name}" for vm in self.spec.vms}:
+            return NOTHING
+        with real_modules.shared_storage(self):
+            return real_modules.call(self, "pacemaker.plan", **kwargs)
+
+    def pacemaker__vm_absent_plan(self, **kwargs: Any) -> Answer:
+        with real_modules.shared_storage(self):
+            return real_modules.call(self, "pacemaker.vm_absent_plan", **kwargs)
+
+    def sls_vms(self) -> Answer:
+        due, results = self.pillar[PLANNED]["due"], {}
+        for step in node_steps.vms(self.spec):
+            if due is not None and step.id not in due:
+                continue
+            if step.function == node_steps.DOMAIN:
+                done = self.libvirt_domain__plan(**step.arguments)
+                self.cluster.files += [item["address"][len("file:") :] for item in done["changes"]]
+                results |= state_result(step.id, done)
+            elif step.state == "pacemaker.vm_absent" or (
+                step.state == "pacemaker.configured" and self.pacemaker__plan()["changes"]
+            ):
+                arguments = {"name": step.id, "folder": "_states", **step.arguments}
+                results[step.id] = real_modules.call(self, step.state, **arguments)
+        self.cluster.react()
+        return results or state_result("vms", NOTHING)
+
+    @property
+    def _resources(self) -> dict[str, Answer]:
+        return {item["id"]: item for item in status_of(self.cluster.cib)["resources"]}
+
+    # The files of former VMs
+
+    def libvirt_disk__delete_plan(self, vm: str, **_: Any) -> Answer:
+        paths = [path for path in self.cluster.files if f"/{vm}/" in path and self.has_storage]
+        loss = Disruption.DATA_LOSS
+        changes = (
+            Change(Action.DELETE, f"file:{path}", "1MiB", None, loss, (vm,)) for path in paths
+        )
+        return Plan(tuple(changes)).to_dict()
+
+    def libvirt_disk__delete_apply(self, vm: str, expect: str, **_: Any) -> Answer:
+        todo = Plan.from_dict(self.libvirt_disk__delete_plan(vm))
+        todo.refuse_stale(expect)
+        for change in todo.changes:
+            self.cluster.files.remove(change.address.removeprefix("file:"))
+        return todo.to_dict()
+
+    # Adoption
+
+    def kvmha_adopt__observe(self, vm: str, **_: Any) -> Answer:
+        host, seen = self.host, {}
+        if vm in host.defined | host.domains:
+            state = "running" if vm in host.domains else "shut off"
+            seen = {"xml": _XML, "state": state, "persistent": vm in host.defined}
+        if host.pacemaker and (resource := self._resources.get(f"vm-{vm}")):
+            seen["resource"] = "managed" if resource["managed"] else "unmanaged"
+            seen["hosts"] = retries.hosts(status_of(self.cluster.cib), f"vm-{vm}")
+        is_placed = self.has_storage and _xml_path(vm) in self.cluster.files
+        return seen | {"placed": {"vmstore": _XML} if is_placed else {}}
+
+    def kvmha_adopt__list_reachable(self, paths: list[str], **_: Any) -> Answer:
+        known = _REACH["paths"] | {view.get("stable"): view for view in _REACH["paths"].values()}
+        seen = (path for path in paths if self.has_storage or path.startswith("/dev/"))
+        views = {path: {"there": False} for path in paths} | {path: known[path] for path in seen}
+        return _REACH | {"paths": views}
+
+    def kvmha_adopt__shut_down(self, vm: str, **_: Any) -> Answer:
+        self.cluster.shut_down(vm, self.host.name)
+        return {"off": vm}
+
+    def kvmha_adopt__write_xml(self, vm: str, **_: Any) -> Answer:
+        if _xml_path(vm) not in self.cluster.files:
+            self.cluster.files.append(_xml_path(vm))
+        return {"written": _xml_path(vm)}
+
+    def kvmha_adopt__add_resource(self, **kwargs: Any) -> Answer:
+        done = real_modules.call(self, "kvmha_adopt.add_resource", **kwargs)
+        self.cluster.probe(kwargs["vm"])
+        self.cluster.react()
+        return done
+
+    def kvmha_adopt__undefine(self, vm: str, **_: Any) -> Answer:
+        self.host.defined.remove(vm)
+        return {"released": vm}
+
+
+def _xml_path(vm: str) -> str:
+    return f"/srv/vmstore/{vm}/{vm}.xml"
