@@ -15,7 +15,7 @@ from typing import Any
 from salt.version import __version__ as salt_version
 
 import kvmha
-from kvmha.adoption import system_master_cluster, system_master_vm
+from kvmha.adoption import system_master_cluster, system_salt_vm
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import preview, system_plan
@@ -225,7 +225,7 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         "test": test,
     }
     state = answer_of(
-        __opts__, system_master_vm.as_state, None, minion, vm=name, allow=allow, **options
+        __opts__, system_salt_vm.as_state, None, minion, vm=name, allow=allow, **options
     )
     if "problems" in state:
         return ended(__context__, False) | state

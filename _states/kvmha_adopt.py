@@ -1,13 +1,11 @@
 """Adopt an existing libvirt VM into the cluster, from an orchestration on the master."""
 
-from dataclasses import replace
 from typing import Any
 
-from kvmha.adoption.system_master_vm import as_state
+from kvmha.adoption.system_salt_vm import as_state
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_adopt"
@@ -50,8 +48,6 @@ def adopted(
             - confirm: web9
     """
     master = Master(__opts__, __pillar__, __context__)
-    if spec:
-        master = replace(master, pillar={**master.pillar, DOCUMENT: master.document(spec)})
-    options = {"node": node, "live": live, "confirm": confirm}
+    options: dict[str, Any] = {"spec": spec, "node": node, "live": live, "confirm": confirm}
     result = as_state(master, vm or name, allow=allow, test=__opts__["test"], **options)
     return result | {"name": name}

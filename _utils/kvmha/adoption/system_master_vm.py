@@ -10,7 +10,6 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.allowance import AllowanceLike
-from kvmha.core.converge import committed
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_job import Job, plan_of
@@ -39,20 +38,6 @@ def apply(
     """Adopt ``vm`` from ``node``, by default its only host; see ``salt-run kvmha.adopt_vm``."""
     work, title = partial(_work, vm=vm, node=node, live=live), f"the adoption of {vm}"
     return run(master, title, work, allow=allow, confirm=confirm, test=test, node=node)
-
-
-def as_state(
-    master: Master, vm: str, *, allow: AllowanceLike, test: bool, **options: Any
-) -> dict[str, Any]:
-    """Return ``apply`` as a state's result; it fails if steps are left afterwards."""
-    job = partial(master.call, apply, vm=vm, allow=allow, **options)
-
-    def adopt_and_check() -> dict[str, Any]:
-        done = job()
-        return done | {"left": job(test=True) if done["changes"] else done}
-
-    preview = partial(job, test=True)
-    return committed(vm, plan=preview, apply=adopt_and_check, test=test, allow=allow)
 
 
 def _work(job: Job, vm: str, node: str, *, live: bool) -> Work:

@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from kvmha.adoption import system_master_vm as adopt
+from kvmha.adoption.system_salt_vm import as_state
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.salt_adapter.system_salt_world import SaltWorld
@@ -116,10 +117,16 @@ def test_the_work_of_a_killed_run_is_waited_for(master, nodes, monkeypatch):
 
 
 def test_a_shutdown_needs_the_permission_that_the_hint_gives(master, nodes):
-    refused = adopt.as_state(master, "old1", allow="reload", confirm="old1", test=False)
+    refused = as_state(master, "old1", allow="reload", confirm="old1", test=False)
     allow = "allow='{resource_restart: [old1]}'"
     assert f"salt-run kvmha.adopt_vm old1 from={HOST} confirm=old1 {allow}" in refused["comment"]
     assert refused["result"] is False and nodes.done == []
+
+
+def test_a_state_may_bring_the_document(nodes, make_master, example):
+    master = make_master(nodes, {})
+    preview = as_state(master, "old1", allow="reload", test=True, spec=example("lab"), live=True)
+    assert preview["result"] is None, preview["comment"]
 
 
 def test_nothing_is_done_without_the_vms_name(master, nodes):

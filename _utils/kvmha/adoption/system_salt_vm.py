@@ -1,0 +1,35 @@
+"""The adoption of a VM as the result of a state, which ``kvmha.adopt_vm`` returns too."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from kvmha.adoption.system_master_vm import apply
+from kvmha.core.allowance import AllowanceLike
+from kvmha.core.converge import committed
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
+
+
+def as_state(
+    master: Master,
+    vm: str,
+    *,
+    allow: AllowanceLike,
+    test: bool,
+    spec: dict[str, Any] | None = None,
+    **options: Any,
+) -> dict[str, Any]:
+    """Run the job, with ``spec`` in the place of the pillar; fail if steps are left afterwards."""
+    if spec:
+        master = replace(master, pillar={**master.pillar, DOCUMENT: master.document(spec)})
+    job = partial(master.call, apply, vm=vm, allow=allow, **options)
+
+    def adopt_and_check() -> dict[str, Any]:
+        done = job()
+        return done | {"left": job(test=True) if done["changes"] else done}
+
+    preview = partial(job, test=True)
+    return committed(vm, plan=preview, apply=adopt_and_check, test=test, allow=allow)
