@@ -23,8 +23,9 @@ def as_state(
     **options: Any,
 ) -> dict[str, Any]:
     """Run the job, with ``spec`` in the place of the pillar; fail if steps are left afterwards."""
+    document = master.document(spec)  # a pillar that Salt cannot read is an error, not a result
     if spec:
-        master = replace(master, pillar={**master.pillar, DOCUMENT: master.document(spec)})
+        master = replace(master, pillar={**master.pillar, DOCUMENT: document})
     job = partial(master.call, apply, vm=vm, allow=allow, **options)
 
     def adopt_and_check() -> dict[str, Any]:
