@@ -4,6 +4,7 @@
 ``allow`` (str) is the highest disruption level that a state may cause.
 """
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import checked
@@ -23,9 +24,13 @@ from kvmha.salt_adapter.system_salt_master import Master
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -366,9 +371,7 @@ def failover_proven(
         A virtual machine survives the loss of its host:
           kvmha.failover_proven: []
     """
-    return _master().converged(
-        name, failover.plan, failover.apply, spec=spec, deploying=True, allow=allow
-    )
+    return _master().converged(name, failover.plan, failover.apply, spec=spec, allow=allow)
 
 
 def _converged(name: str, noun: str, spec: dict[str, Any] | None, allow: str) -> dict[str, Any]:

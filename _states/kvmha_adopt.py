@@ -2,16 +2,19 @@
 
 from typing import Any
 
-from kvmha.adoption import system_master_vm
+from kvmha.adoption.system_salt_vm import as_state
 from kvmha.salt_adapter.modules import loadable
 from kvmha.salt_adapter.states import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha_adopt"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
 
 
-def __virtual__():
+def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
@@ -45,8 +48,6 @@ def adopted(
             - confirm: web9
     """
     master = Master(__opts__, __pillar__, __context__)
-    asked = {"spec": spec, "vm": vm or name, "node": node, "live": live}
-    consent = {"confirm": confirm}
-    return master.converged(
-        name, system_master_vm.plan, system_master_vm.apply, allow=allow, consent=consent, **asked
-    )
+    options: dict[str, Any] = {"spec": spec, "node": node, "live": live, "confirm": confirm}
+    result = as_state(master, vm or name, allow=allow, test=__opts__["test"], **options)
+    return result | {"name": name}
