@@ -28,7 +28,7 @@ from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, with_file
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.format_results import function_of
-from kvmha.salt_adapter.modules import ended, is_for_people, loadable, only, own_path, typed
+from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, only, own_path, typed
 from kvmha.salt_adapter.progress_events import heard
 from kvmha.status import system_master as status_master
 from kvmha.watch.system_master import follow
@@ -78,7 +78,7 @@ def deploy(
     report |= {"failures": [with_file(__opts__, line) for line in report["failures"]]}
     report["outline"]["refusal"] = with_file(__opts__, report["outline"]["refusal"])
     _print(deployment_report.text(report, details=details))
-    status = ended(__context__, report["result"])
+    status = exit_status(__context__, report["result"])
     if _is_printed("deploy"):
         return status
     return status | report | {"versions": {"salt": salt_version, "kvmha": kvmha.__version__}}
@@ -114,7 +114,7 @@ def plan(
 
 def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) -> dict[str, Any]:
     answer = answer_of(__opts__, system_plan.plan, pillar, minion, allow=allow)
-    status = ended(__context__, answer.get("result", False))
+    status = exit_status(__context__, answer.get("result", False))
     is_text = "plan" in answer and is_for_people(__opts__, function)
     return status | ({"plan": preview.text(answer, details=details)} if is_text else answer)
 
@@ -160,7 +160,7 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
         for tag, state in results.items()
         if function_of(tag) == "kvmha.migration_possible"
     ]
-    return ended(__context__, report["result"]) | {"matrix": "\n".join(lines).splitlines()}
+    return exit_status(__context__, report["result"]) | {"matrix": "\n".join(lines).splitlines()}
 
 
 @typed
@@ -185,7 +185,7 @@ def adopt(
     names = minions.replace(",", " ").split() if isinstance(minions, str) else minions
     options: dict[str, Any] = {"minions": names, "path": path, "confirm": confirm, "test": test}
     answer = answer_of(__opts__, system_master_cluster.apply, needs_document=False, **options)
-    return ended(__context__, "problems" not in answer) | answer
+    return exit_status(__context__, "problems" not in answer) | answer
 
 
 @typed
@@ -228,10 +228,12 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         __opts__, system_salt_vm.as_state, None, minion, vm=name, allow=allow, **options
     )
     if "problems" in state:
-        return ended(__context__, False) | state
+        return exit_status(__context__, False) | state
     _print(state["comment"])
     keys = () if _is_printed("adopt_vm") else ("result", "changes", "comment")
-    return ended(__context__, state["result"] is not False) | {key: state[key] for key in keys}
+    return exit_status(__context__, state["result"] is not False) | {
+        key: state[key] for key in keys
+    }
 
 
 @typed
@@ -260,8 +262,10 @@ def status(
     """
     answer = answer_of(__opts__, status_master.status, pillar, minion, silent=silent, drift=drift)
     if "snapshot" in answer and is_for_people(__opts__, "status"):
-        return ended(__context__, not answer["problems"]) | {"status": health_text.of_data(answer)}
-    return ended(__context__, not answer["problems"]) | answer
+        return exit_status(__context__, not answer["problems"]) | {
+            "status": health_text.of_data(answer)
+        }
+    return exit_status(__context__, not answer["problems"]) | answer
 
 
 @typed
@@ -312,8 +316,8 @@ def support(
         if target:
             files.write(target, text)
     except (KvmhaError, OSError) as error:
-        return ended(__context__, False) | {"problems": [str(error)]}
-    return ended(__context__, True) | ({"written": path} if path else {"report": text})
+        return exit_status(__context__, False) | {"problems": [str(error)]}
+    return exit_status(__context__, True) | ({"written": path} if path else {"report": text})
 
 
 @typed
@@ -340,8 +344,8 @@ def explain(
     """
     answer = answer_of(__opts__, status_master.explain, pillar, minion, vm=vm, silent=silent)
     if "text" in answer and is_for_people(__opts__, "explain"):
-        return ended(__context__, True) | {"explanation": answer["text"]}
-    return ended(__context__, "problems" not in answer) | answer
+        return exit_status(__context__, True) | {"explanation": answer["text"]}
+    return exit_status(__context__, "problems" not in answer) | answer
 
 
 @typed
@@ -375,7 +379,7 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
     answer = answer_of(
         __opts__, follow, pillar, minion, interval=interval, count=count, silent=silent, light=light
     )
-    return "" if "looks" in answer else ended(__context__, "problems" not in answer) | answer
+    return "" if "looks" in answer else exit_status(__context__, "problems" not in answer) | answer
 
 
 def _is_printed(function: str) -> bool:

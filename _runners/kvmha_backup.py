@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.backup import system_master as system_backup
 from kvmha.jobs.system_salt_run import answer_of, job
 from kvmha.operations.restore import system_master as system_restore
-from kvmha.salt_adapter.modules import ended, is_for_people, loadable, typed
+from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, typed
 from kvmha.status import system_drift
 
 __version__ = "0.1.0"
@@ -141,10 +141,10 @@ def drift(minion: str = "") -> dict[str, Any]:
         salt-run kvmha.drift
     """
     answer = answer_of(__opts__, system_drift.check, None, minion)
-    status = ended(__context__, not (answer["problems"] or answer["drift"]))
+    status = exit_status(__context__, not (answer["problems"] or answer["drift"]))
     is_text = "drift" in answer and is_for_people(__opts__, "drift")
     return status | ({"drift": system_drift.text(answer)} if is_text else answer)
 
 
 def _ended(answer: dict[str, Any]) -> dict[str, Any]:
-    return ended(__context__, "problems" not in answer) | answer
+    return exit_status(__context__, "problems" not in answer) | answer

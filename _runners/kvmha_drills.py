@@ -11,7 +11,7 @@ from kvmha.drills import system_records as drill_records
 from kvmha.drills.report import system_master as reports
 from kvmha.health import system_gather
 from kvmha.jobs.system_salt_run import answer_of
-from kvmha.salt_adapter.modules import ended, is_for_people, loadable, own_path, typed
+from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, own_path, typed
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
@@ -43,7 +43,7 @@ def prove_failover(confirm: str = "", test: bool = False, minion: str = "") -> d
         __opts__, failover.on_request, None, minion, confirm=str(confirm), test=bool(test)
     )
     well = "changes" in answer
-    return ended(__context__, well) | (
+    return exit_status(__context__, well) | (
         {"plan": Plan.from_dict(answer).text().splitlines()} if well else answer
     )
 
@@ -93,12 +93,12 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
     answer = answer_of(__opts__, drills_master.run, pillar, minion, name=name, **options)
     record = answer.get("record")
     if record is None:
-        return ended(__context__, not answer["problems"]) | answer
+        return exit_status(__context__, not answer["problems"]) | answer
     well = record["verdict"] == "passed" and record["healed"]
     if is_for_people(__opts__, "drill"):
         answer["record"] = {key: record[key] for key in ("verdict", "healed", "seconds")}
         del answer["plan"]  # it was shown before the first step
-    return ended(__context__, well) | answer
+    return exit_status(__context__, well) | answer
 
 
 @typed
@@ -115,7 +115,7 @@ def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, 
     """
     answer = answer_of(__opts__, drills_master.scenarios_of, pillar, minion)
     if isinstance(answer.get("problems"), list):
-        return ended(__context__, False) | answer
+        return exit_status(__context__, False) | answer
     return drills_master.table(answer) if is_for_people(__opts__, "drills") else answer
 
 
@@ -153,9 +153,9 @@ def report(
             folder = drill_records.folder_of(__opts__["cachedir"])
             answer = reports.report_drill(folder, str(drill), path=targets[0], junit=targets[1])
     except (KvmhaError, OSError) as error:
-        return ended(__context__, False) | {"problems": [str(error)]}
+        return exit_status(__context__, False) | {"problems": [str(error)]}
     if "text" in answer:
         text = answer.pop("text")
         if not __opts__.get("quiet"):
             sys.stderr.write(f"{text}\n")
-    return ended(__context__, "problems" not in answer) | answer
+    return exit_status(__context__, "problems" not in answer) | answer

@@ -4,7 +4,7 @@ from typing import Any
 
 from kvmha.first_pillar import system_master as first_pillar
 from kvmha.jobs.system_salt_run import answer_of
-from kvmha.salt_adapter.modules import ended, is_for_people, loadable, typed
+from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, typed
 
 __version__ = "0.1.0"
 __virtualname__ = "kvmha"
@@ -63,7 +63,7 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
     answer = answer_of(
         __opts__, first_pillar.create, needs_document=False, arguments=arguments, test=test
     )
-    status = ended(__context__, "problems" not in answer)
+    status = exit_status(__context__, "problems" not in answer)
     if "written" not in answer or not is_for_people(__opts__, "init"):
         return status | answer
     # Salt would indent the steps, which could then not be pasted.

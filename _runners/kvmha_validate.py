@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.pillar import system as pillar
 from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import ended, is_for_people, loadable, own_path, typed
+from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, own_path, typed
 from kvmha.salt_adapter.screen import for_people
 from kvmha.spec.json_schema import json_schema, schema_text
 
@@ -48,17 +48,17 @@ def validate_pillar(*paths: str) -> dict[str, Any] | str:
     try:
         names = [own_path(__opts__, str(path)) for path in paths]
     except KvmhaError as error:
-        return ended(__context__, False) | {"valid": False, "problems": [str(error)]}
+        return exit_status(__context__, False) | {"valid": False, "problems": [str(error)]}
     findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
     if not paths:
         findings["problems"] = ["no file specified (hint: salt-run kvmha.validate_pillar FILE...)"]
     valid = not findings["problems"]
     if not is_for_people(__opts__, "validate_pillar"):
-        return ended(__context__, valid) | {"valid": valid} | findings
+        return exit_status(__context__, valid) | {"valid": valid} | findings
     warnings = [f"warning: {line}" for line in findings["warnings"]]
     if valid:
         return "\n".join([*warnings, f"No errors in {', '.join(names)}."])
-    answer = ended(__context__, False) | {"problems": [*warnings, *findings["problems"]]}
+    answer = exit_status(__context__, False) | {"problems": [*warnings, *findings["problems"]]}
     return dict(for_people(answer, __opts__))
 
 
@@ -79,8 +79,8 @@ def schema(path: str = "") -> dict[str, Any]:
     try:
         files.write(own_path(__opts__, path), schema_text())
     except (KvmhaError, OSError) as error:
-        return ended(__context__, False) | {"problems": [str(error)]}
-    return ended(__context__, True) | {"written": path}
+        return exit_status(__context__, False) | {"problems": [str(error)]}
+    return exit_status(__context__, True) | {"written": path}
 
 
 def _grains(minions: Sequence[str]) -> Mapping[str, Mapping[str, Any]]:

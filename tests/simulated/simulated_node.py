@@ -36,7 +36,6 @@ from kvmha.health.system import of_crm_mon
 from kvmha.pacemaker import system_archive
 from kvmha.pacemaker.cib import document
 from kvmha.pillar import load_own
-from kvmha.pillar.document import DIFFERS
 from kvmha.salt_adapter.modules import is_refusal
 from kvmha.spec.cluster import ClusterSpec
 from tests.simulated import cib_tools
@@ -159,7 +158,7 @@ class Node:
             "ssh": ssh_identity(name),
             "addresses": [a for node in self.spec.nodes if node.name == name for a in node.links],
             "sbd_runs": bool(self.host.running),
-            "errors": {} if self.pillar == self.fresh_pillar else {"pillar": DIFFERS},
+            "errors": {},
             "node": self.kvmha_observe__node(),
             "is_able": is_able,
             "cluster_wide": self.kvmha_cluster_wide__plan(),

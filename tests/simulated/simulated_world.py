@@ -123,8 +123,9 @@ class SimulatedWorld:
 
     def _reply(self, name: str, function: str, kwargs: dict[str, Any]) -> dict[str, Any]:
         fresh = self.fresh_pillar()
-        if function == "saltutil.refresh_pillar":
+        if function in ("saltutil.refresh_pillar", "kvmha_observe.plan"):
             self.pillars[name] = fresh
+        if function == "saltutil.refresh_pillar":
             return {"ret": True, "retcode": 0}
         node = NodeWithVms(
             self.cluster, self.cluster.hosts[name], self.pillars[name], fresh, self.keys

@@ -177,7 +177,9 @@ def _cib(runner: Runner, here: Here, saved: str, only: str) -> Plan:
         etree.strip_elements(root, "lrm_resource", "transient_attributes")
     base = xml_text.text_of(root)
     _edit(root, saved, only)
-    todo = pacemaker.priced(runner, Plan(changes), base, xml_text.text_of(root), owners(here.spec))
+    todo = pacemaker.with_impact(
+        runner, Plan(changes), base, xml_text.text_of(root), owners(here.spec)
+    )
     _refuse_orphans(runner, root)
     return todo
 

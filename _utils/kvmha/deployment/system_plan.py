@@ -147,8 +147,8 @@ def _after_cluster_wide(
     job: Job, listed: Sequence[Step], planned: Answers
 ) -> tuple[Answers, list[Problem]]:
     """Plan what all nodes take together; return what is left for each, and the obstacles."""
-    todo, reasons = cluster_wide_master.priced(job, cluster_wide.of_answers(planned))
-    job.master.context[cluster_wide_master.TODO] = todo
+    todo, reasons = cluster_wide_master.with_impact(job, cluster_wide.of_answers(planned))
+    job.master.context[cluster_wide_master.PENDING] = todo
     obstacles = [Problem("", reason, code="STOP_REFUSED") for reason in reasons]
     errors = (
         Problem(node, answer.cluster_wide.error, code=cluster_plan.REFUSED)
@@ -162,7 +162,7 @@ def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str
     """Return the plan for a cluster that a deployment has left stopped: little else can be seen."""
     allowed = allowance(job.master.pillar)
     job.master.context.update(
-        {cluster_wide_master.TODO: rest, LIMIT: allowed.limited_to(()).to_dict()}
+        {cluster_wide_master.PENDING: rest, LIMIT: allowed.limited_to(()).to_dict()}
     )
     whole = cluster_plan.joined([Part({CLUSTER: rest})], allowed)
     later = ["all other changes; those that interrupt a VM need another run"]

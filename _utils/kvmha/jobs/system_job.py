@@ -58,6 +58,7 @@ class Job:
             raise KvmhaError(f"the pillar has no node {node!r}", hint=known(node, names))
         if not test:
             lock.acquire(master, cluster, title)
+            master.progress("plan: checking the cluster")
         forget_power_cuts(master)  # a job begins again after its wait for a window
         job = cls(master, pillar, cluster, observe(master, cluster, pillar))
         answering = [node.name for node in job.snapshot.nodes if node.answered]

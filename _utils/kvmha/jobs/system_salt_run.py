@@ -12,7 +12,7 @@ from kvmha.core.plan import Plan
 from kvmha.jobs import system_lock as lock
 from kvmha.pillar import system as pillar_system
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import ended, is_for_people
+from kvmha.salt_adapter.modules import exit_status, is_for_people
 from kvmha.salt_adapter.system_salt_master import Master
 
 
@@ -46,7 +46,7 @@ def job(
 ) -> dict[str, Any]:
     """Return the plan that ``work`` returns for the runner's ``function``; for people as a text."""
     answer = answer_of(opts, work, None, minion, **options)
-    status = ended(context, "changes" in answer)
+    status = exit_status(context, "changes" in answer)
     if "changes" not in answer or not is_for_people(opts, function):
         return status | answer
     title = {True: "plan", False: "done", None: function}[options.get("test")]

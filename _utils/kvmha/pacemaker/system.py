@@ -274,11 +274,13 @@ def _propose(
         plan = plan.noted(f"{NOT_RUNNING_HERE}: planned from an empty CIB")
     elif changes:
         is_priced = always or cib.anything_started(base)
-        plan = priced(runner, plan, base, edited.simulated, desired.owners if is_priced else None)
+        plan = with_impact(
+            runner, plan, base, edited.simulated, desired.owners if is_priced else None
+        )
     return Proposal(plan, base, new, changes, bool(edited.switched))
 
 
-def priced(
+def with_impact(
     runner: Runner, plan: Plan, base: str, new: str, owners: Mapping[str, str] | None
 ) -> Plan:
     """Verify the CIB ``new``; with ``owners``, add to ``plan`` what the way from ``base`` costs."""

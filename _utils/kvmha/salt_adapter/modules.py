@@ -52,7 +52,7 @@ def loadable(virtualname: str, version: str) -> str | tuple[bool, str]:
     return virtualname
 
 
-def ended(context: dict[str, Any], well: bool) -> dict[str, Any]:
+def exit_status(context: dict[str, Any], well: bool) -> dict[str, Any]:
     """Set the exit status of ``salt-run``: it takes it from the answer, events from the context.
 
     ``context`` is ``__context__`` of the runner.
@@ -78,7 +78,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
     signature = inspect.signature(function)
 
     def failed(problem: str) -> dict[str, Any]:
-        return ended(function.__globals__["__context__"], False) | {"problems": [problem]}
+        return exit_status(function.__globals__["__context__"], False) | {"problems": [problem]}
 
     def answered(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
         try:

@@ -19,7 +19,7 @@ from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.salt_adapter.system_salt_master import Master
 
-TODO = "kvmha_cluster_wide"  # in the context: what the plan of this run has found, and permitted
+PENDING = "kvmha_cluster_wide"  # in the context: what the plan of this run has found, and permitted
 _TIMES = "outages.json"
 # Seconds as measured in the lab, until a cluster has its own figure.
 _USUAL = {"resources": 60, "services": 150}
@@ -42,7 +42,7 @@ class _Stop:
         return "services" if is_all else "resources"
 
 
-def priced(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
+def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
     """Return ``changes`` with what they mean for the VMs, and the reasons to refuse them."""
     todo = Plan(tuple(changes))
     if todo.disruption is not STOP:
@@ -125,12 +125,12 @@ def _running(job: Job) -> list[str]:
 
 def plan(master: Master) -> dict[str, Any]:
     """Return what is left of such changes in this deployment."""
-    return dict(master.context.get(TODO, Plan()).to_dict())
+    return dict(master.context.get(PENDING, Plan()).to_dict())
 
 
 def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
     """Make them; notes tell how long the VMs were away."""
-    job, todo = Job.of(master), master.context[TODO]
+    job, todo = Job.of(master), master.context[PENDING]
     todo.refuse_stale(expect)
     try:
         _add_journals(job, todo)
@@ -140,7 +140,7 @@ def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
         raise KvmhaError(
             f"{error}\nThe change is half done. Fix the cause, then: {command}"
         ) from None
-    del master.context[TODO]
+    del master.context[PENDING]
     return Plan.joined([Plan(todo.changes), done]).to_dict()
 
 

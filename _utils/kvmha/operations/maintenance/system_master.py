@@ -117,7 +117,8 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     def hold() -> None:
         job.order([node], "hold")
 
-    title = f"{node}: moving its VMs away, and leaving the shared storage"
+    has_vms = any(node in hosts for hosts in job.snapshot.places.values())
+    title = f"{node}: {'moving its VMs away, and ' if has_vms else ''}leaving the shared storage"
     empty = Step(todo, lambda: _standby(job, node, reason), title)
     if not (is_member or observed.answered):
         return [empty]
@@ -193,13 +194,13 @@ def _catch_up(job: Job, node: str) -> None:
 
 def _standby(job: Job, node: str, reason: str) -> None:
     """Begin or end the standby. VMs may have moved since the preview, so it is planned again."""
-    able = job.leader(without=[node])
-    todo = job.plan(able, "standby", hosts=[node], reason=reason)
+    leader = job.leader(without=[node])
+    todo = job.plan(leader, "standby", hosts=[node], reason=reason)
     todo.refuse_above(job.allowed, job.command)
     if not reason and (reasons := failing_moves(job, todo)):
         text = f"{node} stays in standby, because VMs would move to it:"
         raise Refused("\n".join([text, *reasons]), hint=f"fix that, then: {job.command}")
-    job.apply(able, "standby", todo, hosts=[node], reason=reason)
+    job.apply(leader, "standby", todo, hosts=[node], reason=reason)
 
 
 def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:

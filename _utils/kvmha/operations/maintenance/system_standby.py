@@ -82,7 +82,7 @@ def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, 
         service = known.get(item.action.resource)
         if service and item.cost > Disruption.RELOAD:
             name = item.action.resource.removeprefix("vm-")
-            changes = [_priced(change, name, item.cost) for change in changes]
+            changes = [_with_impact(change, name, item.cost) for change in changes]
     moved = {name: nodes for name, nodes in crm_simulate.placement(result).items() if name in known}
     todo = Plan(tuple(changes), placement=moved, impact=consequences.impact(expected, known))
     return todo, xml_text.text_of(root)
@@ -102,7 +102,7 @@ def apply(runner: Runner, switches: Sequence[Switch], seconds: float) -> None:
     pacemaker.settle(runner, seconds)
 
 
-def _priced(change: Change, name: str, cost: Disruption) -> Change:
+def _with_impact(change: Change, name: str, cost: Disruption) -> Change:
     """Return ``change`` with its price; the attributes that only keep a reason have none."""
     is_reason = change.address.rpartition("/")[2].removeprefix("kvmha-") in REASONS
     return change if is_reason else change.hitting(name, cost)

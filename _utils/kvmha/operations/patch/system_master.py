@@ -88,10 +88,10 @@ def _turns(job: Job) -> dict[str, Plan]:
         ]
     )
     maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
-    able = job.leader()
-    moves = job.call([able], "turns", hosts=hosts)[able].get("plans", ())
+    leader = job.leader()
+    moves = job.call([leader], "turns", hosts=hosts)[leader].get("plans", ())
     return {
-        name: _turn(name, updates[name], plan_of(able, moved))
+        name: _turn(name, updates[name], plan_of(leader, moved))
         for name, moved in zip(hosts, moves, strict=True)
     }
 

@@ -108,8 +108,8 @@ def start_resources(job: Job, gate: str = "") -> Step:
     """Return the step that lets all resources start, and waits until Pacemaker is idle."""
 
     def act() -> None:
-        able = job.leader()
-        job.apply(able, "stop_all", job.plan(able, "stop_all", stopped=False), stopped=False)
+        leader = job.leader()
+        job.apply(leader, "stop_all", job.plan(leader, "stop_all", stopped=False), stopped=False)
 
     change = Change(Action.RUN, "cluster:start", None, "start storage and VMs")
     return Step(Plan((change,)), act, "mounting the shared storage, and starting the VMs", gate)
