@@ -64,7 +64,7 @@ def plan(spec: dict[str, Any] | None = None, locking: str = "") -> dict[str, Any
     kept
         Objects that are not in the pillar and are left in place.
 
-    The minion reads its pillar anew first. ``locking`` replaces ``libvirt.locking``; the master
+    The minion reads its pillar again first. ``locking`` replaces ``libvirt.locking``; the master
     passes it for a new cluster.
 
     CLI Example:

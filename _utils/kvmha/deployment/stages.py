@@ -1,7 +1,7 @@
 """The one table of what a deployment does, in order.
 
 The plan, the orchestration, the nodes' SLS files, the highstate and drift are derived from it:
-docs/adr/0051-one-table-of-steps.md.
+docs/adr/0050-one-table-of-steps.md.
 """
 
 from __future__ import annotations
