@@ -79,8 +79,8 @@ def loaded_states(make_opts, connected):
 def master_that_asks(states, homes, pillar, monkeypatch):
     """Return a function: a state of the master, whose nodes are the homes of this test."""
 
-    def cmd(minions, asked, kwarg, timeout):
-        assert timeout == 30
+    def cmd(minions, asked, kwarg, timeout, patience):
+        assert timeout == patience == 30
         answers = {}
         for minion in minions:
             homes(minion)
