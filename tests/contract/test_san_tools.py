@@ -138,7 +138,7 @@ print(iscsi.plan(spec, "ha-host1", secrets).text())
 def test_multipath_understands_the_file(inside):
     answer = inside(
         """
-multipath.write(Runner(), multipath.multipath_conf.edit("", multipath.desired_conf(spec)))
+multipath.write(Runner(), multipath.multipath_format.edit("", multipath.desired_conf(spec)))
 print(Runner().run(["multipath", "-t"]).stdout)
 """
     )
@@ -181,7 +181,7 @@ def test_an_edited_file_is_accepted_and_read_as_multipath_reads_it(inside, case)
 multipath.CONF.write_text(Path("{case}/before.conf").read_text())
 multipath.write(Runner(), Path("{case}/after.conf").read_text())
 for text in (multipath.CONF.read_text(), Runner().run(["multipath", "-t"]).stdout):
-    conf = multipath.multipath_conf.Conf(text)
+    conf = multipath.multipath_format.Conf(text)
     disks = {{wwid: conf.disk(wwid) for wwid in sorted(conf.aliases())}}
     exceptions = [value for key, value in conf.listed("blacklist_exceptions") if key == "wwid"]
     print(json.dumps([disks, exceptions], sort_keys=True))
