@@ -236,7 +236,7 @@ def node(  # noqa: PLR0917 - Salt fills arguments by their names
         salt '*' kvmha_observe.node light=True
     """
     if settle:
-        health.settle(Runner(), settle)
+        health.await_transitions(Runner(), settle)
     with one_look():
         return _node(spec, drift, seconds, light=light, thorough=thorough)
 

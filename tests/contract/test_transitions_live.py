@@ -119,9 +119,9 @@ def test_the_cluster_has_not_settled_while_its_last_action_runs(node):
         begun(node, "plain", "starting")
         with pytest.raises(TimedOut, match="plain"):
             pacemaker.settle(node, 0)
-        look.settle(node, 1)  # a gate's wait ends without an error
+        look.await_transitions(node, 1)  # a gate's wait ends without an error
         node.run(["sh", "-c", "(sleep 2; rm /run/hold-start) >/dev/null 2>&1 &"])
-        look.settle(node, 120)
+        look.await_transitions(node, 120)
         assert not pacemaker.status(node)["transitions"]
     finally:
         node.run(["rm", "-f", "/run/hold-start"])

@@ -17,14 +17,11 @@ from typing import Any
 
 from salt.exceptions import CommandExecutionError
 
-from kvmha.backup import objects as backup_objects
-from kvmha.backup import system_restore
-from kvmha.backup.system import Here
 from kvmha.backup.system_seal import Keys
 from kvmha.core import fingerprint, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.core.runner import Result, Runner
+from kvmha.core.runner import Result
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system_node_key
 from kvmha.deployment import cluster_wide, restarts
@@ -367,36 +364,6 @@ class Node:
                 element.getparent().remove(element)
         self.cluster.cib = cib_tools.canonical(xml_text.text_of(root))
         return done
-
-    # Backups
-
-    @property
-    def _here(self) -> Here:
-        return Here(self.spec, self.host.name, "")
-
-    def kvmha_backup__collect(self, **_: Any) -> Answer:
-        objects = {
-            "cib": xml_text.indented(self._here.configuration(self.cluster.cib)),
-            f"corosync.conf/{self.host.name}": self._written.text,
-        }
-        content = {"objects": objects, "errors": {}, "live": self.host.pacemaker}
-        return {"sealed": self.keys.seal(content)}
-
-    def kvmha_backup__restore_plan(self, sealed: str, **_: Any) -> Answer:
-        order = self.keys.unseal_order(sealed)
-        objects, name = order["objects"], f"corosync.conf/{self.host.name}"
-        text = objects.pop(name, self._written.text)
-        conf = Plan(tuple(backup_objects.of_object(name, self._written.text, text)))
-        return Plan.joined([conf, system_restore.plan(Runner(), self._here, **order)]).to_dict()
-
-    def kvmha_backup__restore_apply(self, sealed: str, expect: str, **_: Any) -> Answer:
-        def restore() -> None:
-            order, name = self.keys.unseal_order(sealed), f"corosync.conf/{self.host.name}"
-            self._write(replace(self._written, text=order["objects"].pop(name, self._written.text)))
-            system_restore.apply(Runner(), self._here, **order)
-
-        todo = Plan.from_dict(self.kvmha_backup__restore_plan(sealed))
-        return todo.carry_out(expect, restore).to_dict()
 
 
 def state_result(name: str, done: Answer) -> Answer:

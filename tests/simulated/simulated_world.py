@@ -21,11 +21,16 @@ from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_world import Replies
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
+from tests.simulated.simulated_backups import NodeWithBackups
 from tests.simulated.simulated_node import REAL, Node
 from tests.simulated.simulated_vms import NodeWithVms
 
 _EPOCH = 1_798_000_000.0
 _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
+
+
+class Minion(NodeWithVms, NodeWithBackups):
+    """A node with all of its stand-ins."""
 
 
 class Killed(BaseException):
@@ -127,9 +132,7 @@ class SimulatedWorld:
             self.pillars[name] = fresh
         if function == "saltutil.refresh_pillar":
             return {"ret": True, "retcode": 0}
-        node = NodeWithVms(
-            self.cluster, self.cluster.hosts[name], self.pillars[name], fresh, self.keys
-        )
+        node = Minion(self.cluster, self.cluster.hosts[name], self.pillars[name], fresh, self.keys)
         if call_log.is_changing(function):
             return _answer(node, function, kwargs)
         # Kills repeat most questions, so an answer is kept for the state in which it was given.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import functools
 import hashlib
-import os
 from pathlib import Path
 
 import kvmha
@@ -13,10 +12,10 @@ import kvmha
 @functools.cache
 def fingerprint() -> str:
     """Return a name for the library's files as they are on disk."""
-    root, total = str(Path(kvmha.__file__).parent), hashlib.sha256()
-    for folder, below, names in os.walk(root):  # pathlib takes three times as long
-        below[:] = sorted(set(below) - {"_salt", "__pycache__"})
-        for path in (f"{folder}/{name}" for name in sorted(names) if name.endswith(".py")):
-            with open(path, "rb", buffering=0) as stream:  # noqa: PTH123
-                total.update(path.removeprefix(root).encode() + stream.read())
+    folder = Path(kvmha.__file__).parent
+    total = hashlib.sha256()
+    for path in sorted(folder.rglob("*.py"), key=lambda path: path.parts):
+        if "_salt" not in (parts := path.parts[len(folder.parts) :]):
+            total.update("/".join(parts).encode())
+            total.update(path.read_bytes())
     return total.hexdigest()[:16]

@@ -25,6 +25,7 @@ class Gate:
     aspects: tuple[str, ...]
     deadline: Callable[[ClusterSpec], int]
     waits_for: str
+    is_validation: bool = False
 
     @property
     def is_thorough(self) -> bool:
@@ -80,11 +81,13 @@ GATES = {
         (*_VMS, "reserve"),
         lambda spec: spec.deadlines.heartbeat,
         "output from each guest with a serial heartbeat",
+        is_validation=True,
     ),
     "validated": Gate(
         (*_VMS, "reserve", "examination"),
         lambda spec: spec.deadlines.heartbeat,
         "checksums from all nodes and output from each guest with a serial heartbeat",
+        is_validation=True,
     ),
 }
 

@@ -162,8 +162,11 @@ def observe(
     return observed if light or observed.dc != name else _with_scheduled(runner, spec, observed)
 
 
-def settle(runner: Runner, seconds: float) -> None:
-    """Wait up to ``seconds`` while Pacemaker starts, stops or migrates a resource."""
+def await_transitions(runner: Runner, seconds: float) -> None:
+    """Wait up to ``seconds`` while Pacemaker starts, stops or migrates a resource.
+
+    Unlike ``pacemaker.settle``, this runs no scheduler, and returns at once without Pacemaker.
+    """
 
     def under_way() -> str:
         return ", ".join(pacemaker.status(runner, timeout=_POLL_SECONDS)["transitions"])

@@ -12,12 +12,13 @@ from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
+SYNCED = "kvmha_synced"  # in the context: the nodes have the master's code
 _LATEST = "kvmha_snapshot"  # in the context: what the nodes saw last
 _EARLIER = "kvmha_earlier"  # in the context: the look before that one
 _IS_UNJUDGED = "kvmha_unjudged"  # in the context: a validation may begin with the latest look
 _CUTS = "kvmha_power_cuts"  # in the context: those of each node at its first look, and all since
 _POLL = 10  # seconds until Salt asks which minions still run the job
-_SETTLE = 15  # seconds that nodes wait for Pacemaker: a new job costs them more than that wait
+_SETTLE = 15  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
 
 
 def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -44,7 +45,8 @@ def check_gate(
         observe(master, cluster, pillar)
         problems += _write_test_files(master, cluster, pillar)
     if gate.is_thorough or not (writing and master.context.get(_IS_UNJUDGED)):
-        observe(master, cluster, pillar, thorough=gate.is_thorough, settle=_SETTLE)
+        settle = _SETTLE if master.context.get(SYNCED) else 0  # older code lacks the argument
+        observe(master, cluster, pillar, thorough=gate.is_thorough, settle=settle)
     master.context[_IS_UNJUDGED], snapshot = False, master.context[_LATEST]
     problems += gate.problems(cluster, snapshot)
     if writing:
@@ -90,7 +92,7 @@ def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list
     cluster = master.cluster(spec)[1]
     status = combined(cluster, latest(master, spec))
     listed = list(problems_vms.past_failures(status))
-    if "reserve" in gates.gate(name).aspects:
+    if gates.gate(name).is_validation:
         listed += problems_cluster.disks_spared(cluster, status)
         listed += problems_vms.restarts_pending(status)
         listed += guests.unchecked(cluster, status.snapshot)

@@ -13,6 +13,7 @@ from kvmha.deployment.survey import Survey
 from kvmha.health import system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.absence import is_fenced
+from kvmha.jobs.system_health import SYNCED
 from kvmha.jobs.system_lock import wait_until_idle
 from kvmha.jobs.system_silence import still_silent
 from kvmha.pillar import load_own
@@ -62,7 +63,7 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
     seen = _parsed(master, cluster, observed, window)
     if is_new and any(answer.in_use for answer in seen.answers.values()):
         seen = _parsed(master, cluster, *_idle(master, cluster, facts))
-    master.context[IN_USE] = seen.in_use
+    master.context.update({SYNCED: True, IN_USE: seen.in_use})
     master.context[IS_NEW] = not (seen.failures or any(it.was_node for it in seen.answers.values()))
     return seen
 

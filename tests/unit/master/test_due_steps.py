@@ -227,3 +227,20 @@ def test_a_vm_that_was_broken_before_does_not_fail_the_last_plan(run):
     run.module.planned("planned")
     run.nodes.plans = {"libvirt_domain.plan": BROKEN}
     assert run.module.completed("completed")["result"] is True
+
+
+def test_only_nodes_with_the_masters_code_are_asked_to_wait_for_pacemaker(run):
+    """A drill or a failover test syncs nothing, and an older node refuses unknown arguments."""
+    asked, look = [], run.nodes.node
+    run.nodes.node = lambda name, kwargs: asked.append(kwargs) or look(name, kwargs)
+    assert run.module.validated("by itself")["result"]
+    assert not any("settle" in kwargs for kwargs in asked)
+    run([("libvirt_domain.plan", XML)])
+    assert any("settle" in kwargs for kwargs in asked)
+
+
+@pytest.mark.parametrize(("command", "times"), [("state.orchestrate", 1), ("kvmha.deploy", 0)])
+def test_the_progress_lists_the_changes_unless_a_summary_follows(run, capsys, command, times):
+    run.module.__opts__.update(fun=command, quiet=False)
+    run([("corosync.plan", TOKEN)])
+    assert capsys.readouterr().err.count(TOKEN.text()) == times
