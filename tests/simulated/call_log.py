@@ -8,7 +8,7 @@ from typing import Any
 
 PREFIX = "call "
 _CHANGING = re.compile(
-    r"state\.sls|.*apply|kvmha_cluster_wide\.(key|storage|disks)"
+    r"state\.sls|kvmha_job\.act|.*apply|kvmha_cluster_wide\.(key|storage|disks)"
     r"|kvmha_maintenance\.(stop_pacemaker|hold|start|update|reboot)"
     r"|kvmha_adopt\.(shut_down|write_xml|add_resource|undefine|manage_resource)"
     r"|filesystem\.write_test_files"
@@ -23,6 +23,8 @@ def is_changing(function: str) -> bool:
 
 def line(minions: Iterable[str], function: str, kwargs: Mapping[str, Any]) -> str:
     """Return the line for one call, without digests and secrets."""
+    if function == "kvmha_job.act":
+        function, kwargs = kwargs["name"], kwargs["arguments"]
     arguments = [
         f"{name}={','.join(value) if isinstance(value, list) else value}"
         for name, value in sorted(kwargs.items())

@@ -14,10 +14,11 @@ from kvmha.deployment import report, sls
 from kvmha.jobs import system_lock
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
+from tests.conftest import ROOT
 from tests.simulated.real_modules import salt_module
 from tests.simulated.simulated_world import SimulatedWorld
 
-_RUNNERS = ("_runners/kvmha_maintenance", "_runners/kvmha_backup", "_runners/kvmha")
+_RUNNERS = [f"_runners/{path.stem}" for path in sorted(ROOT.glob("_runners/kvmha*.py"))]
 
 
 @dataclass(frozen=True)

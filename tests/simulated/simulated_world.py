@@ -15,7 +15,10 @@ from salt.exceptions import CommandExecutionError
 from kvmha.backup.system_seal import Keys
 from kvmha.backup.system_store import Store
 from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.core.serialize import to_dict
+from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_world import Replies
@@ -157,6 +160,16 @@ def _answer(node: Node, function: str, kwargs: dict[str, Any]) -> dict[str, Any]
         return {"ret": f"ERROR: {error}", "retcode": 1}
 
 
+def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any]) -> Any:
+    """Run the library's own code, unless the node has a method ``FOLDER__FUNCTION`` for it."""
+    *_, folder, _, function = name.split(".")
+    here = node_calls.Here(Runner(), node.spec, node.host.name)
+    if stand_in := getattr(node, f"{folder}__{function}", None):
+        result = stand_in(**arguments)
+        return {"result": result.to_dict() if isinstance(result, Plan) else to_dict(result)}
+    return node_calls.answer(here, entry, name, arguments)
+
+
 def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
     """Call the real function, or its stand-in with the checks that the real one makes."""
     if function == "state.sls":
@@ -171,6 +184,8 @@ def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
     if "confirm" in signature.parameters:
         hit = kwargs["vm"] if module_name == "kvmha_adopt" else node.spec.cluster.name
         refuse_unconfirmed(kwargs.get("confirm", ""), hit, function)
+    if module_name == "kvmha_job":
+        return _step_of_job(node, name, kwargs["name"], kwargs["arguments"])
     if stand_in := getattr(node, f"{module_name}__{name}", None):
         return stand_in(**kwargs)
     raise Violation(f"the simulation has no {function}: add it to simulated_node.py")

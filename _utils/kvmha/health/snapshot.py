@@ -14,6 +14,7 @@ from kvmha.corosync.quorum import Partition
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
+from kvmha.vm_backup.format_records import History
 
 # The key of ``errors`` where nothing at all could be seen.
 EVERYTHING = "look"
@@ -75,6 +76,7 @@ class ObservedNode:
     share of each filesystem by mount point. ``adopted`` ({resource: VM}) are the VMs whose
     resource is not ``vm-NAME``. A host ``is_behind`` while one of its DRBD disks lacks data.
     ``mislabelled`` ({mount point: text}) has the labels for which SELinux denies libvirt access.
+    ``backups`` has the history of each VM that runs here; the DC has the stopped ones, too.
 
     A thorough look has also ``files`` and ``test_files`` ({filesystem: {node: SHA-256 of what it
     wrote}}) with what is read here, and ``faults`` that programs found ({program: lines}).
@@ -134,6 +136,7 @@ class ObservedNode:
     adopted: Mapping[str, str] = field(default_factory=dict)
     is_behind: bool = False
     mislabelled: Mapping[str, str] = field(default_factory=dict)
+    backups: Mapping[str, History] = field(default_factory=dict)
 
     @property
     def failing_mounts(self) -> Mapping[str, str]:
@@ -242,6 +245,10 @@ class Snapshot:
         """Return the VM that ``resource`` runs; nothing for other resources."""
         own = resource.removeprefix("vm-") if resource.startswith("vm-") else ""
         return self.adopted.get(resource, own)
+
+    def backups_of(self, vm: str) -> History | None:
+        """Return the history of the backups of ``vm``; None if no node has read it."""
+        return next((node.backups[vm] for node in self.nodes if vm in node.backups), None)
 
     def heartbeat(self, vm: str) -> int | None:
         """Return the highest heartbeat of ``vm`` that a host tells; None where there is none."""

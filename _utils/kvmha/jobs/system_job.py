@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from kvmha.core import printable
 from kvmha.core.allowance import Allowance, AllowanceLike
@@ -15,13 +15,17 @@ from kvmha.health import gates
 from kvmha.health.leader import leader
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_lock as lock
+from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_health import forget_power_cuts, observe
+from kvmha.jobs.system_node_calls import Here
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import OUT, Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 
+P = ParamSpec("P")
+R = TypeVar("R")
 _VOTES = re.compile(r"corosync\.conf:(nodelist\.node\[[^]]+\](\.quorum_votes)?|quorum\..+)")
 
 
@@ -113,6 +117,43 @@ class Job:
     def order(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
         """Call a disruptive ``function``, which needs the cluster's name as its confirmation."""
         return self.call(nodes, function, **kwargs, confirm=self.cluster.cluster.name)
+
+    def node_for(self, vm: str) -> str:
+        """Return the node that runs ``vm``, else the leader; Refused without quorum there."""
+        hosts = self.snapshot.hosts(vm)
+        return self.leader(
+            without=[n.name for n in self.cluster.nodes if hosts and n.name not in hosts]
+        )
+
+    def ask(
+        self,
+        node: str,
+        function: Callable[Concatenate[Here, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R:
+        """Run ``function`` on ``node``, and return its result: see ``system_node_calls``."""
+        return self.ask_each([node], function, *args, **kwargs)[node]
+
+    def ask_each(
+        self,
+        nodes: Collection[str],
+        function: Callable[Concatenate[Here, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> dict[str, R]:
+        """Run ``function`` on all ``nodes`` at once; return node -> result."""
+        if not nodes:
+            return {}
+        entry, request = node_calls.request(function, *args, **kwargs)
+        if entry == "kvmha_job.look":
+            answers = self.call(nodes, entry, **request)
+        else:
+            with self.master.showing_progress():
+                answers = self.order(nodes, entry, **request)
+        return {node: node_calls.result(function, node, item) for node, item in answers.items()}
 
     def plan(self, node: str, noun: str, **kwargs: Any) -> Plan:
         """Return what ``NOUN_plan`` answers on ``node``."""

@@ -32,6 +32,7 @@ R = TypeVar("R")
 _AT_WORK = (
     "state.",
     "kvmha_adopt.",
+    "kvmha_job.act",
     "kvmha_maintenance.",
     "kvmha_cluster_wide.",
     "kvmha_backup.restore",

@@ -6,6 +6,7 @@ import functools
 import json
 import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
@@ -21,6 +22,7 @@ from kvmha.pillar.document import own_document
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import own_pillar
 from kvmha.salt_adapter.modules import guard
+from kvmha.salt_adapter.progress_events import heard
 from kvmha.salt_adapter.system_salt_pillar import DOCUMENT, compiled, document_of_node
 from kvmha.salt_adapter.system_salt_world import SaltWorld, World
 from kvmha.spec.cluster import ClusterSpec
@@ -177,6 +179,12 @@ class Master:
             progress.say(text, self.world.clock() - began)
         if jid:
             self.send_event(f"salt/run/{jid}/progress", {"message": text})
+
+    def showing_progress(self) -> AbstractContextManager[None]:
+        """Print the progress lines of nodes while the block runs."""
+        if self.simulation or self.opts.get("quiet"):
+            return nullcontext()
+        return heard(self.opts, members.nodes, self.progress)
 
     def send_event(self, tag: str, data: dict[str, Any]) -> None:
         """Put an event on the master's bus."""

@@ -20,6 +20,7 @@ from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import field, part, parts, permission, section
 from kvmha.spec.part import agents, unmanaged
 from kvmha.storage.schema import Filesystem, Storage
+from kvmha.vm_backup.schema import VmBackups
 from kvmha.vms.schema import Libvirt, Vm, VmDefaults
 
 # What kvmha can leave alone in an adopted cluster, and what one gets by giving it to kvmha.
@@ -211,6 +212,7 @@ class ClusterSpec:
     libvirt: Libvirt = section("Settings of libvirt on the nodes.", Libvirt)
     vm_defaults: VmDefaults = section("Defaults for all virtual machines.", VmDefaults)
     vms: tuple[Vm, ...] = parts("Virtual machines.", Vm)
+    vm_backups: VmBackups = section("Backups of the virtual machines' data.", VmBackups)
     tiers: tuple[Tier, ...] = parts("Applications that span several VMs.", Tier)
     placement: Placement = section(
         "Placement of VMs, relative to each other and according to host properties.", Placement

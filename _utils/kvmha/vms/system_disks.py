@@ -12,8 +12,8 @@ import json
 import os
 import tempfile
 import uuid
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Mapping
+from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -33,6 +33,7 @@ from kvmha.vms import system_images as images
 from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
+from kvmha.vms.system_lock import vm_lock
 
 _MAKERS = (("xorriso", "-as", "mkisofs"), ("genisoimage",), ("mkisofs",))
 _EPOCH = "315532800"  # 1980: a medium is the same, whenever it is written
@@ -59,18 +60,9 @@ def observe(
     )
 
 
-@contextmanager
-def alone(spec: ClusterSpec, vm: Vm) -> Iterator[None]:
-    """Keep every other run from making ``vm``, on each node that has its filesystem mounted.
-
-    OCFS2 and GFS2 take flock(2) for all nodes; the lock of a node that dies is given back. Raises
-    TimedOut when another run has it for more than some seconds.
-    """
-    path = Path(spec.folder_of(vm)).with_name(f".{vm.name}.lock")
-    with files.opened(path, "append") as stream:
-        busy = f"{vm.name} is being created by another run, on this node or another one"
-        blockdev.lock(stream.fileno(), busy)
-        yield
+def alone(spec: ClusterSpec, vm: Vm) -> AbstractContextManager[None]:
+    """Lock ``vm`` while a deployment makes or changes it; see ``vm_lock``."""
+    return vm_lock(spec.folder_of(vm), "a deployment")
 
 
 def make_block(

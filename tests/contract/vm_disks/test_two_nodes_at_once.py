@@ -10,6 +10,7 @@ import pytest
 
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.vms import system_disks as vm_disks
+from kvmha.vms import system_lock
 from tests.conftest import ROOT
 from tests.contract import disks
 
@@ -37,10 +38,10 @@ def other(pillar):
 
 
 def test_a_node_that_finds_another_one_at_work_writes_nothing(defined, device, other, monkeypatch):
-    monkeypatch.setattr(blockdev, "_LOCK_TIMEOUT", 0.3)
+    monkeypatch.setattr(system_lock, "_WAIT_SECONDS", 0.3)
     ret = defined()
     assert ret["result"] is False
-    assert "web1 is being created by another run, on this node or another one" in ret["comment"]
+    assert "web1 is busy with a deployment" in ret["comment"]
     assert not any(disks.read(device))
     other.kill()  # a node that dies gives its lock back
     other.wait()

@@ -5,13 +5,12 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.vm_restart.system_node import longest
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.rule_helpers import known
 
 
 def apply(
@@ -28,17 +27,13 @@ def apply(
     After a wait for ``window`` it is planned again, and refused if it then stops other VMs than
     those in ``confirm``.
     """
-    vms = [item.name for item in master.cluster(None)[1].vms]
-    if vm not in vms:
-        raise KvmhaError(f"the pillar has no VM {vm!r}", hint=known(vm, vms))
+    vm_named(master.cluster(None)[1], vm)
     work, title = partial(_work, vm=vm, to=to), f"the restart of {vm}"
     return run(master, title, work, confirm=confirm, test=test, node=to, window=window)
 
 
 def _work(job: Job, vm: str, to: str) -> Work:
-    hosts = job.snapshot.hosts(vm)  # its host can read its domain XML
-    others = [node.name for node in job.cluster.nodes if hosts and node.name not in hosts]
-    node = job.leader(without=others)
+    node = job.node_for(vm)  # its host can read its domain XML
     todo = job.plan(node, "restart_vm", vm=vm, to=to)
     stopping = dict.fromkeys([vm, *(name for change in todo.changes for name in change.hits)])
 

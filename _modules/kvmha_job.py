@@ -1,0 +1,58 @@
+"""Perform the steps of the master's jobs on a node. The names of steps are internal.
+
+``spec`` (str) is the digest of the master's pillar, which must equal the minion's.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from kvmha.core.runner import Runner
+from kvmha.jobs import system_node_calls as node_calls
+from kvmha.pillar import load_own
+from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.progress_events import tell
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha_job"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
+
+
+def __virtual__() -> str | tuple[bool, str]:
+    return loadable(__virtualname__, __version__)
+
+
+@user_errors
+def look(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> dict[str, Any]:
+    """Return the ``result`` of the step ``name``. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_job.look operations.vm_list.system_node.details
+    """
+    return node_calls.answer(_here(spec), "look", name, arguments or {})
+
+
+@user_errors
+@disruptive("performs the step {name}")
+def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> dict[str, Any]:
+    """Perform the step ``name``, and return its ``result``.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_job.act operations.vm_power.system_node.start confirm=alpha
+    """
+    return node_calls.answer(_here(spec), "act", name, arguments or {})
+
+
+def _here(spec: str) -> node_calls.Here:
+    """Steps work with the minion's own pillar: a caller's document could name any file."""
+    cluster = load_own(__pillar__, str(spec) if spec else None)
+    node = cluster.name_of_minion(__opts__["id"])
+    return node_calls.Here(Runner(), cluster, node, partial(tell, __salt__, __opts__))

@@ -1,0 +1,1 @@
+"""Backups of the data of VMs, their restore, and the proof that they boot."""

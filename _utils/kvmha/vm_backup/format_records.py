@@ -1,0 +1,73 @@
+"""What is written about backups: the manifest of each, and the history of each VM."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+VERSION = 1
+
+
+@dataclass(frozen=True)
+class SavedDisk:
+    """The disk ``target`` (``vda``) is the file TARGET.qcow2, with ``size`` bytes for the guest.
+
+    ``format`` is that of the VM's own disk. If the disk ``is_incremental``, its backing file is
+    ``../PARENT/TARGET.qcow2``.
+    """
+
+    target: str
+    size: int
+    format: str
+    is_incremental: bool = False
+
+
+@dataclass(frozen=True)
+class Manifest:
+    """``manifest.json`` of a backup, whose ``name`` is its UTC time: ``20261227T020000Z``.
+
+    ``parent`` is the backup that an incremental one builds on. ``checksums`` has the SHA-256 of all
+    other files by relative path: the disks, ``domain.xml``, and the UEFI and TPM state below
+    ``firmware/``, laid out as in the VM's folder. A backup ``is_quiesced`` if the guest had frozen
+    its filesystems, or was off.
+    """
+
+    cluster: str
+    vm: str
+    name: str
+    time: float
+    disks: tuple[SavedDisk, ...]
+    checksums: Mapping[str, str]
+    parent: str = ""
+    is_quiesced: bool = False
+    version: int = VERSION
+
+
+@dataclass(frozen=True)
+class Attempt:
+    """A backup or a proof of ``backup`` at ``time``, in epoch seconds; 0 if there was none."""
+
+    time: float = 0.0
+    backup: str = ""
+    error: str = ""
+
+
+@dataclass(frozen=True)
+class Attempts:
+    """The ``last`` attempt, and the last one that has succeeded."""
+
+    last: Attempt = field(default_factory=Attempt)
+    good: Attempt = field(default_factory=Attempt)
+
+    def after(self, attempt: Attempt) -> Attempts:
+        """Return these with ``attempt`` as the last one."""
+        return Attempts(attempt, self.good if attempt.error else attempt)
+
+
+@dataclass(frozen=True)
+class History:
+    """The backups and proofs of a VM. It lies in the VM's folder, so no status waits for a NAS."""
+
+    backups: Attempts = field(default_factory=Attempts)
+    proofs: Attempts = field(default_factory=Attempts)
+    version: int = VERSION

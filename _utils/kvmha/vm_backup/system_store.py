@@ -1,0 +1,84 @@
+"""The backups on disk: ``DIRECTORY/CLUSTER/VM/NAME/``. A folder gets its name when it is whole."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from typing import TypeVar
+
+from kvmha.core import files, serialize
+from kvmha.core.errors import KvmhaError
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vm_backup.format_records import VERSION, History, Manifest
+from kvmha.vms.schema import Vm
+
+MANIFEST = "manifest.json"
+_NAME = re.compile(r"\d{8}T\d{6}Z")
+Record = TypeVar("Record", Manifest, History)
+
+
+def folder_of(cluster: ClusterSpec, vm: str) -> Path:
+    """Return the folder with the backups of ``vm``; raise KvmhaError without the directory."""
+    directory = cluster.vm_backups.directory
+    if not directory:
+        hint = "set vm_backups.directory: see docs/how-to/vm-backups.md"
+        raise KvmhaError("the pillar names no directory for backups of VMs", hint=hint)
+    if not Path(directory).is_dir():
+        raise KvmhaError(f"{directory} does not exist", hint="mount it on all nodes")
+    return Path(directory, cluster.cluster.first_name, vm)
+
+
+def names(folder: Path) -> list[str]:
+    """Return the backups in the ``folder`` of a VM, oldest first."""
+    return sorted(path.name for path in folder.glob("*") if _NAME.fullmatch(path.name))
+
+
+def manifest(folder: Path, name: str) -> Manifest:
+    """Return the manifest of a backup; raise KvmhaError if it is missing or damaged."""
+    record = _read(Manifest, folder / name / MANIFEST) if _NAME.fullmatch(name) else None
+    if record is None:
+        hint = f"salt-run kvmha.vm_backups {folder.name}"
+        raise KvmhaError(f"{folder / name} is not a backup", hint=hint)
+    return record
+
+
+def chain(folder: Path, name: str) -> list[Manifest]:
+    """Return the backup ``name`` and those that it builds on, the full one last."""
+    manifests = [manifest(folder, name)]
+    while parent := manifests[-1].parent:
+        if parent >= name:
+            raise KvmhaError(f"{folder / name / MANIFEST} is damaged: its parent is not older")
+        manifests.append(manifest(folder, name := parent))
+    return manifests
+
+
+def history(cluster: ClusterSpec, vm: Vm) -> History:
+    """Return the history of ``vm``; raise KvmhaError if it is damaged."""
+    return _read(History, _history_path(cluster, vm)) or History()
+
+
+def write_history(cluster: ClusterSpec, vm: Vm, record: History) -> None:
+    """Replace the history of ``vm``."""
+    write(_history_path(cluster, vm), record)
+
+
+def write(path: Path, record: Manifest | History) -> None:
+    """Write a record atomically."""
+    files.write(path, json.dumps(serialize.to_dict(record), indent=1) + "\n")
+
+
+def _history_path(cluster: ClusterSpec, vm: Vm) -> Path:
+    return Path(cluster.folder_of(vm), ".backups.json")
+
+
+def _read(kind: type[Record], path: Path) -> Record | None:
+    if (text := files.read(path)) is None:
+        return None
+    try:
+        data = json.loads(text)
+        if data["version"] > VERSION:
+            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
+        return serialize.from_dict(kind, data)
+    except (AttributeError, LookupError, TypeError, ValueError) as error:
+        raise KvmhaError(f"{path} is damaged: {error}") from None
