@@ -1,4 +1,4 @@
-"""Command line: ``python -m benchmarks`` with ``cib``, ``vms``, ``lab`` or ``bootstrap``."""
+"""``python -m benchmarks`` with ``cib``, ``vms``, ``lab``, ``bootstrap`` or ``backup``."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "_utils"))
 
-from benchmarks import bootstrap, cib, lab, peers, report, vms
+from benchmarks import backup, bootstrap, cib, lab, peers, report, vms
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from lab.errors import LabError
@@ -28,7 +28,15 @@ def main() -> int:
     # A terminated run ends as Ctrl-C does; a shell's background ignores even that.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    return {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}[args.command](args)
+    commands = {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap, "backup": _backup}
+    return commands[args.command](args)
+
+
+def _backup(args: argparse.Namespace) -> int:
+    results = backup.Measured()
+    return _measured(
+        args, results, lambda: backup.measure(results, args.sizes, args.runs, _say), backup.text
+    )
 
 
 def _cib(args: argparse.Namespace) -> int:
@@ -104,7 +112,10 @@ def _parse_arguments() -> argparse.Namespace:
         "--sizes", type=_numbers, default=(30, 300, 3000), help="numbers of VMs"
     )
     bootstrap_parser = commands.add_parser("bootstrap", help="build a cluster, beside crmsh")
-    for command in (cib_parser, vms_parser, lab_parser, bootstrap_parser):
+    backup_parser = commands.add_parser("backup", help="back up a VM, beside other tools")
+    backup_parser.add_argument("--sizes", type=_numbers, default=(128, 1024), help="MiB of data")
+    backup_parser.add_argument("--runs", type=int, default=1, help="runs for the median")
+    for command in (cib_parser, vms_parser, lab_parser, bootstrap_parser, backup_parser):
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
     args = parser.parse_args()
     if args.command != "cib":

@@ -16,6 +16,7 @@ from kvmha.pacemaker.agents import virtual_domain
 from kvmha.pacemaker.agents.system import install
 from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
+from kvmha.vm_backup import format_libvirt
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.system_processes import guests
 from lab.guest import boot_sector
@@ -118,6 +119,28 @@ def test_a_vm_that_has_lost_its_storage_does_not_migrate_and_is_powered_off(host
     assert host.act("migrate_to", CRM_meta_migrate_target="elsewhere") == 1
     assert host.act("stop") == 0
     assert (host.runs, host.power_was_cut) == (False, True)
+
+
+@pytest.mark.parametrize("job", ["backup", "commit"])
+def test_a_migration_aborts_what_libvirt_would_refuse_it_for(host, job):
+    def virsh(verb, *arguments):
+        uri = f"qemu:///system?socket={host.folder}/libvirt-sock"
+        argv = ["virsh", "--quiet", "--connect", uri, verb, host.vm.name, *arguments]
+        return subprocess.check_output(argv, text=True).strip()
+
+    if job == "backup":
+        xml = format_libvirt.backup(["hda"], f"{host.folder}/nbd", str(host.folder), "", ())
+        (host.folder / "backup.xml").write_text(xml)
+        virsh("backup-begin", host.folder / "backup.xml")
+    else:
+        virsh("snapshot-create-as", "--disk-only", "--no-metadata")
+        virsh("blockcommit", "hda", "--active", "--wait")
+    disks = virsh("domblklist")
+    agent = host.folder / "agents/VirtualDomain"
+    agent.write_text(agent.read_text().replace('exec "$stock" migrate_to', "exit 42"))
+    assert host.act("migrate_to") == 42
+    assert (virsh("domjobinfo").split()[-1], virsh("blockjob", "hda", "--raw")) == ("None", "")
+    assert virsh("domblklist") == disks
 
 
 def test_the_loss_of_other_storage_changes_nothing(host):

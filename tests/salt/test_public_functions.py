@@ -31,6 +31,7 @@ FREE = {
     "kvmha_fault.heal": "ends what a drill did; has to work on a node that has lost its pillar",
     "libvirt_domain.record_host": "writes a small file of its own on each cluster filesystem",
     "salt-run kvmha.backup": "writes a backup on the master",
+    "salt-run kvmha.backup_vm": "writes a backup, and expires old ones as the pillar says",
     "salt-run kvmha.unpack": "writes the folder that it is given a name for",
     "salt-run kvmha.deploy": "only runs states, and those converge plans",
     "salt-run kvmha.init": "writes a new pillar file on the master",

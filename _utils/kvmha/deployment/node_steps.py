@@ -139,6 +139,7 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
     yield Step("Resource agents are installed", "kvmha_agents.installed", "kvmha_agents.plan")
     yield Step("Live migration is configured", "libvirt_migration.ready", "libvirt_migration.plan")
     yield Step("Prometheus metrics are configured", "kvmha_metrics.managed", "kvmha_metrics.plan")
+    yield Step("VM backups are scheduled", "kvmha_vm_backups.scheduled", "kvmha_vm_backups.plan")
 
 
 def needs_lvm_conf(spec: ClusterSpec) -> bool:

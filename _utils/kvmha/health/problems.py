@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from kvmha.core.errors import Problem
 from kvmha.core.printable import short
 from kvmha.health import guests
+from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
 from kvmha.health import problems_vms as vms
@@ -51,6 +52,7 @@ ASPECTS = {
     "vms": Aspect((vms.places,), ("libvirt", "addresses", SCHEDULED, ADOPTED)),
     "adopted": Aspect((vms.adopted_down,)),
     "resources": Aspect((vms.resources,)),
+    "backups": Aspect((backups.failed, backups.overdue)),
     "examination": Aspect(
         (storage.test_files, cluster.files, cluster.faults),
         ("files", "test files", "crm_verify", "fencing devices"),
@@ -126,6 +128,7 @@ def _unobserved(
         known = disks | set(map(storage_at, node.failing_mounts))
         if node.failing_mounts:
             known |= {"heartbeats", "labels", "moves", "proofs", "test files"}  # read from there
+            known |= {"backups", "jobs"}
         for subject, reason in node.errors.items():
             if subject not in known and (needs is None or subject in needs):
                 what = "the node" if subject == EVERYTHING else subject

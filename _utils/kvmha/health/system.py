@@ -29,6 +29,7 @@ from kvmha.disks import system_identity as identity
 from kvmha.fencing import format_log as fencing_log
 from kvmha.fencing import system_fencer as fencer
 from kvmha.fencing import system_sbd as sbd
+from kvmha.health import system_backups as backups
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ADOPTED, SCHEDULED, Disk, Link, ObservedNode, slots_of, storage_at
 from kvmha.health.system_scheduled import scheduled
@@ -114,6 +115,8 @@ def observe(
         readers["proofs"] = lambda: marks.read_proofs(spec)
         readers["restarts"] = lambda: domain_system.pending(runner, spec, planned=planned)
         readers["moves"] = lambda: tuple(vm.name for vm in spec.vms if moves.begun(spec, vm))
+        readers["backups"] = lambda: backups.histories(spec)
+        readers["jobs"] = lambda: backups.jobs(spec, name, guests())
         readers["disks"] = lambda: _disks(spec)
         readers["multipath"] = lambda: storage_health.paths(runner, seconds)
         if selinux.is_enabled():
@@ -122,6 +125,7 @@ def observe(
     links = tuple(Link(*link) for link in results.get("links", ()))
     domains = results.get("libvirt", {})
     used = {item.mount: results.get(storage_at(item.mount)) for item in spec.storage.filesystems}
+    active = results.get("pacemaker", {}).get("resources", {})
     observed = ObservedNode(
         name,
         answered=True,
@@ -153,6 +157,13 @@ def observe(
         adopted=results.get(ADOPTED, {}),
         is_behind=results.get("DRBD", False),
         mislabelled=results.get("labels", {}),
+        backups={
+            vm: history
+            for vm, history in results.get("backups", {}).items()
+            if vm in domains or not active.get(f"vm-{vm}")
+        },
+        backups_since=backups.scheduled_since(),
+        jobs=results.get("jobs", {}),
         errors=errors,
         uptime=results.get("uptime", 0.0),
         **results.get("corosync", {}),

@@ -30,6 +30,7 @@ def text(status: Status) -> str:
         _partitions(status) if len(status.partitions) > 1 else [],
         [*_links(status), *_fencing(status), *_storage(status)],
         _places(status),
+        _backups(status),
         _bulleted("Drift from the pillar", _drift(status), "-"),
         _bulleted("Notes", status.notes, "-"),
     ]
@@ -220,6 +221,22 @@ def _places(status: Status) -> list[str]:
         rows += [(*_row(status, place, place.address), place.name) for place in status.addresses]
         lines += table(rows)
     return ["", *lines] if lines else []
+
+
+def _backups(status: Status) -> list[str]:
+    """Return the age of the last good backup and proof; of many VMs, those with the oldest."""
+    now, found = status.snapshot.time, map(status.snapshot.backups_of, (vm.name for vm in status.vms))
+    times = sorted(
+        (history.backups.good.time, history.proofs.good.time, vm.name)
+        for vm, history in zip(status.vms, found, strict=True)
+        if history
+    )
+    rows = [
+        (f"  {vm}", *(f"{age(now - time)} ago" if time else "never" for time in pair))
+        for *pair, vm in times[:_MOST_PLACES]
+    ]
+    more = [f"  and {len(times) - len(rows)} VMs with later backups"] if times[len(rows) :] else []
+    return ["", *table([("VM", "last backup", "last proof"), *rows]), *more] if rows else []
 
 
 def _row(status: Status, place: Place, name: str) -> tuple[str, str, str]:

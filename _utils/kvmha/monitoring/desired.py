@@ -11,14 +11,15 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.serialize import from_json
 from kvmha.core.values import duration
+from kvmha.host.desired_timer import Timer
 from kvmha.host.platforms import Platform
 from kvmha.spec.cluster import ClusterSpec
 
 CONFIG = "/etc/kvmha/monitoring.json"
-SERVICE = "/etc/systemd/system/kvmha-metrics.service"
-TIMER = "/etc/systemd/system/kvmha-metrics.timer"
-UNIT = "kvmha-metrics.timer"
-_OURS = "# Managed by kvmha.\n"
+METRICS = Timer(
+    "kvmha-metrics", "Figures of the cluster for Prometheus", "kvmha.monitoring.system", CONFIG
+)
+SERVICE, TIMER, UNIT = METRICS.service_path, METRICS.timer_path, METRICS.unit
 
 
 @dataclass(frozen=True)
@@ -61,27 +62,12 @@ def files(here: Here) -> dict[str, str]:
         "sbd_config": here.platform.sbd_config,
         "spec": here.document,
     }
-    documents = {CONFIG: json.dumps(settings, indent=1, sort_keys=True) + "\n"}
-    return documents | ({SERVICE: _service(here), TIMER: _timer(here)} if here.textfile else {})
-
-
-def _service(here: Here) -> str:
+    if not here.textfile:
+        return METRICS.settings(settings)
+    interval = here.spec.monitoring.interval
     # A look that hangs ends before the next: figures that are late tell that by their age.
-    limit = duration(max(here.spec.monitoring.interval, 30_000))
-    return (
-        f"{_OURS}[Unit]\nDescription=Figures of the cluster for Prometheus\n"
-        "[Service]\nType=oneshot\nNice=10\nIOSchedulingClass=idle\n"
-        f"TimeoutStartSec={limit}\nEnvironment=PYTHONPATH={here.library}\n"
-        f"ExecStart={here.python} -m kvmha.monitoring.system\n"
-    )
-
-
-def _timer(here: Here) -> str:
-    return (
-        f"{_OURS}[Unit]\nDescription=Figures of the cluster for Prometheus\n"
-        f"[Timer]\nOnActiveSec=1s\nOnUnitActiveSec={duration(here.spec.monitoring.interval)}\n"
-        "AccuracySec=1s\n[Install]\nWantedBy=timers.target\n"
-    )
+    limits = f"IOSchedulingClass=idle\nTimeoutStartSec={duration(max(interval, 30_000))}\n"
+    return METRICS.settings(settings) | METRICS.units(here.python, here.library, interval, limits)
 
 
 def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:
@@ -89,27 +75,18 @@ def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:
 
     The figures themselves go with the timer that wrote them.
     """
-    desired, changes = files(here), []
-    for path in (CONFIG, SERVICE, TIMER):
-        old, new = existing.get(path), desired.get(path)
-        if old != new:
-            changes.append(Change.between(f"file:{path}", _shown(old), _shown(new)))
+    todo = METRICS.plan(files(here), existing)
+    changes = list(todo.changes)
     former = previous_settings(existing.get(CONFIG))["path"]
     if former and former != here.textfile and existing.get(former) is not None:
         changes.append(Change(Action.DELETE, f"file:{former}", "figures", None))
     notes: tuple[str, ...] = ()
     if here.spec.monitoring.exporter and not here.exporter:
         notes = (f"{here.platform.name} has no ha_cluster_exporter package: skipping the exporter",)
-    base = repr(sorted((path, _shown(text)) for path, text in existing.items() if path != former))
-    return Plan(tuple(changes), _shown(base) or "", notes)
+    return Plan(tuple(changes), todo.base, notes)
 
 
 def previous_settings(config: str | None) -> dict[str, str]:
     """Return ``path`` and ``exporter`` as they were said last; empty where nothing was."""
     settings = from_json(config)
     return {"path": settings.get("path", ""), "exporter": settings.get("exporter", "")}
-
-
-def _shown(text: str | None) -> str | None:
-    """A fingerprint stands for a whole document."""
-    return None if text is None else fingerprint(text)[:8]

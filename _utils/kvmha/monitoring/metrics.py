@@ -14,6 +14,8 @@ from kvmha.health import failover_result
 from kvmha.monitoring.format_prometheus import Metric, Sample
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.format_health import Paths, Unreachable
+from kvmha.vm_backup import schedule
+from kvmha.vm_backup.format_records import BACKUP, PROOF, History
 
 _PHASES = ("seconds", "detection", "fencing", "start")
 
@@ -24,8 +26,8 @@ class Observed:
 
     ``corosync`` and ``pacemaker`` are the answers of their tools' ``status``; ``disks`` are those
     of SBD with (error, slots); ``drift`` is part -> changes that the pillar wants; ``proofs`` are
-    those of VMs whose filesystem is mounted here. ``unreachable``, ``paths`` and ``used`` are as in
-    ``ObservedNode``.
+    those of VMs whose filesystem is mounted here. ``unreachable``, ``paths``, ``used`` and the
+    backups are as in ``ObservedNode``; ``time`` is in epoch seconds.
     """
 
     node: str
@@ -39,6 +41,9 @@ class Observed:
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
     paths: Mapping[str, Paths] = field(default_factory=dict)
     used: Mapping[str, float] = field(default_factory=dict)
+    backups: Mapping[str, History] = field(default_factory=dict)
+    backups_since: float = 0.0
+    time: float = 0.0
 
 
 def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
@@ -48,6 +53,7 @@ def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
         *_pacemaker(spec, observed),
         *_fencing(observed),
         *_storage(observed),
+        *_backups(spec, observed),
         _gauges(
             "kvmha_drift_changes", "Changes needed to match the pillar, by part.", "part",
             observed.drift,
@@ -189,6 +195,23 @@ def _storage(observed: Observed) -> Iterator[Metric]:
     yield _gauges(
         "kvmha_filesystem_used_ratio", "Used share of a filesystem, 0 to 1.", "mount", observed.used
     )
+
+
+def _backups(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
+    times, failed, late = [], [], []
+    for vm, history in observed.backups.items():
+        overdue = schedule.overdue(spec, vm, history, observed.time, observed.backups_since)
+        for kind in (BACKUP, PROOF):
+            attempts, labels = history.of(kind), {"vm": vm, "kind": kind}
+            if attempts.good.time:
+                times.append(Sample(int(attempts.good.time), labels))
+            failed.append(Sample(bool(attempts.last.error), labels))
+            late.append(Sample(kind in overdue, labels))
+    yield Metric(
+        "kvmha_backup_timestamp_seconds", "Time of a VM's last good backup or proof.", tuple(times)
+    )
+    yield Metric("kvmha_backup_failed", "Whether the last backup or proof failed.", tuple(failed))
+    yield Metric("kvmha_backup_overdue", "Whether a backup or proof is overdue.", tuple(late))
 
 
 def _fencing(observed: Observed) -> Iterator[Metric]:

@@ -15,7 +15,6 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-import kvmha
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
@@ -24,7 +23,9 @@ from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_running as corosync_running
 from kvmha.fencing import system_sbd as sbd
+from kvmha.health import system_backups as backups
 from kvmha.host import system_services as services
+from kvmha.host import system_timer as timer
 from kvmha.host.platforms import Platform
 from kvmha.host.system_services import Unit
 from kvmha.monitoring import desired, format_prometheus, metrics
@@ -46,8 +47,7 @@ def here(
     spec: ClusterSpec, document: Mapping[str, Any], platform: Platform, node: str
 ) -> desired.Here:
     """Return this node, with the Python and the library that run now."""
-    library = str(Path(kvmha.__file__).parent.parent)
-    return desired.Here(spec, document, platform, node, sys.executable, library)
+    return desired.Here(spec, document, platform, node, timer.PYTHON, timer.LIBRARY)
 
 
 def plan(runner: Runner, node: desired.Here, root: Path = _ROOT) -> Plan:
@@ -57,7 +57,7 @@ def plan(runner: Runner, node: desired.Here, root: Path = _ROOT) -> Plan:
     """
     config = files.read(files.below(root, desired.CONFIG))
     old = desired.previous_settings(config)
-    paths = [desired.CONFIG, desired.SERVICE, desired.TIMER, *filter(None, [old["path"]])]
+    paths = [*desired.METRICS.paths, *filter(None, [old["path"]])]
     existing = {path: files.read(files.below(root, path)) for path in paths}
     file_plan = desired.plan(node, existing)
     units = _units(node, old["exporter"])
@@ -66,28 +66,7 @@ def plan(runner: Runner, node: desired.Here, root: Path = _ROOT) -> Plan:
 
 def apply(runner: Runner, node: desired.Here, todo: Plan, root: Path = _ROOT) -> None:
     """Do what ``plan`` said: write or remove the files, start or stop timer and exporter."""
-    documents = desired.files(node)
-    changed = {_path(change): change.new for change in todo.changes if _path(change)}
-    if desired.TIMER in changed and desired.TIMER not in documents:
-        runner.run(["systemctl", "disable", "--now", desired.UNIT])
-    for path, new in changed.items():
-        if new is None:
-            files.remove(files.below(root, path))
-        else:
-            # Their names and addresses are nobody else's business.
-            mode = 0o600 if path == desired.CONFIG else 0o644
-            files.write(files.below(root, path), documents[path], mode=mode)
-    if {desired.SERVICE, desired.TIMER} & changed.keys():
-        runner.run(["systemctl", "daemon-reload"])
-        if desired.TIMER in documents:
-            # A timer that runs goes on with the interval that it was started with.
-            runner.run(["systemctl", "try-restart", desired.UNIT])
-    services.apply(runner, todo)
-
-
-def _path(change: Any) -> str:
-    address = str(change.address)
-    return address.removeprefix("file:") if address.startswith("file:") else ""
+    timer.apply(runner, desired.METRICS, desired.files(node), todo, root)
 
 
 def _units(node: desired.Here, exporter: str) -> list[Unit]:
@@ -108,12 +87,7 @@ def write(runner: Runner, config: Path) -> str:
 
     Raises KvmhaError when there is no configuration.
     """
-    text = files.read(config)
-    if text is None:
-        raise KvmhaError(f"{config} does not exist", hint="apply the state kvmha_metrics.managed")
-    settings = json.loads(text)
-    # It was valid when it was saved.
-    spec = without_former(read_cluster(merge(settings["spec"]))[0])
+    spec, settings = timer.saved(config, "kvmha_metrics.managed")
     figures = render(spec, observe(runner, spec, settings))
     files.write(settings["path"], figures, mode=0o644)
     return str(settings["path"])
@@ -155,6 +129,7 @@ def observe(runner: Runner, spec: ClusterSpec, settings: dict[str, Any]) -> metr
         "drift-running": lambda: _running_drift(runner, spec),
         "multipath": lambda: storage.paths(runner, DISK_SECONDS),
         "proofs": lambda: marks.read_proofs(spec) if calm else {},
+        "backups": lambda: backups.histories(spec) if calm else {},
         **{disk: partial(sbd.read_disk, disk) for disk in spec.fencing.disks},
         **{item.mount: partial(storage.used, item, DISK_SECONDS / 2) for item in filesystems},
     }
@@ -172,6 +147,9 @@ def observe(runner: Runner, spec: ClusterSpec, settings: dict[str, Any]) -> metr
         },
         drift={part: count for part, count in drift.items() if count is not None},
         proofs=read.get("proofs", {}),
+        backups=read.get("backups", {}),
+        backups_since=backups.scheduled_since(),
+        time=time.time(),
         unreachable=attempt("storage-watch", storage.unreachable, {}),
         paths=read.get("multipath", {}),
         used={mount: share for mount, share in used.items() if share is not None},

@@ -34,7 +34,7 @@ _FOLLOW_GROUP = (
 # Read on the master alone, so that a run may change them for itself.
 _OF_THE_MASTER = ("drills", "validate")
 # The parts that name disks, images and folders.
-_OF_FILES = ("fencing", "storage", "libvirt", "vms")
+_OF_FILES = ("fencing", "storage", "libvirt", "vms", "vm_backups")
 
 
 class OwnDocument(dict):  # type: ignore[type-arg]

@@ -26,6 +26,7 @@ import kvmha.storage.lvm.validate
 import kvmha.storage.validate
 import kvmha.storage.validate_alone
 import kvmha.storage.validate_san
+import kvmha.vm_backup.validate
 import kvmha.vms.domain.validate
 import kvmha.vms.libvirt.validate
 import kvmha.vms.libvirt.validate_migration

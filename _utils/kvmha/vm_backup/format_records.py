@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from typing import TypeVar
+
+from kvmha.core import serialize
+from kvmha.core.errors import KvmhaError
 
 VERSION = 1
+BACKUP, PROOF = "backup", "proof"
+# In the folder of a VM: its history, and the folder that exists until a backup has cleaned up.
+HISTORY, SCRATCH = ".backups.json", ".backup"
 
 
 @dataclass(frozen=True)
@@ -13,13 +21,15 @@ class SavedDisk:
     """The disk ``target`` (``vda``) is the file TARGET.qcow2, with ``size`` bytes for the guest.
 
     ``format`` is that of the VM's own disk. If the disk ``is_incremental``, its backing file is
-    ``../PARENT/TARGET.qcow2``.
+    ``../PARENT/TARGET.qcow2``. ``tracked_file`` is the VM's image that has the manifest's
+    ``bitmap``, if any.
     """
 
     target: str
     size: int
     format: str
     is_incremental: bool = False
+    tracked_file: str = ""
 
 
 @dataclass(frozen=True)
@@ -29,7 +39,7 @@ class Manifest:
     ``parent`` is the backup that an incremental one builds on. ``checksums`` has the SHA-256 of all
     other files by relative path: the disks, ``domain.xml``, and the UEFI and TPM state below
     ``firmware/``, laid out as in the VM's folder. A backup ``is_quiesced`` if the guest had frozen
-    its filesystems, or was off.
+    its filesystems, or was off. ``bitmap`` marks at least all writes since this backup.
     """
 
     cluster: str
@@ -41,6 +51,11 @@ class Manifest:
     parent: str = ""
     is_quiesced: bool = False
     version: int = VERSION
+    bitmap: str = ""
+
+    def tracks(self, target: str, path: str) -> bool:
+        """Return True if the disk ``target`` was the image ``path``, and had ``bitmap``."""
+        return bool(path) and any((it.target, it.tracked_file) == (target, path) for it in self.disks)
 
 
 @dataclass(frozen=True)
@@ -66,8 +81,35 @@ class Attempts:
 
 @dataclass(frozen=True)
 class History:
-    """The backups and proofs of a VM. It lies in the VM's folder, so no status waits for a NAS."""
+    """The backups and proofs of a VM. It lies in the VM's folder, so no status waits for a NAS.
+
+    ``bitmaps`` are those that its disks may have.
+    """
 
     backups: Attempts = field(default_factory=Attempts)
     proofs: Attempts = field(default_factory=Attempts)
     version: int = VERSION
+    bitmaps: tuple[str, ...] = ()
+
+    def of(self, kind: str) -> Attempts:
+        """Return the attempts of the ``kind`` BACKUP or PROOF."""
+        return self.backups if kind == BACKUP else self.proofs
+
+    def after(self, kind: str, attempt: Attempt) -> History:
+        """Return this history with ``attempt`` as the last one of its ``kind``."""
+        attempts = self.of(kind).after(attempt)
+        return replace(self, backups=attempts) if kind == BACKUP else replace(self, proofs=attempts)
+
+
+Record = TypeVar("Record", Manifest, History)
+
+
+def parse(kind: type[Record], text: str, path: str) -> Record:
+    """Return the record in the file ``path``; raise KvmhaError if it is damaged or newer."""
+    try:
+        data = json.loads(text)
+        if data["version"] > VERSION:
+            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
+        return serialize.from_dict(kind, data)
+    except (AttributeError, LookupError, TypeError, ValueError) as error:
+        raise KvmhaError(f"{path} is damaged: {error}") from None

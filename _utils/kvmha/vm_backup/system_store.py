@@ -5,17 +5,15 @@ from __future__ import annotations
 import json
 import re
 from pathlib import Path
-from typing import TypeVar
 
 from kvmha.core import files, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import VERSION, History, Manifest
+from kvmha.vm_backup.format_records import HISTORY, Attempt, History, Manifest, Record, parse
 from kvmha.vms.schema import Vm
 
 MANIFEST = "manifest.json"
 _NAME = re.compile(r"\d{8}T\d{6}Z")
-Record = TypeVar("Record", Manifest, History)
 
 
 def folder_of(cluster: ClusterSpec, vm: str) -> Path:
@@ -63,22 +61,20 @@ def write_history(cluster: ClusterSpec, vm: Vm, record: History) -> None:
     write(_history_path(cluster, vm), record)
 
 
+def record_attempt(cluster: ClusterSpec, vm: Vm, kind: str, attempt: Attempt) -> None:
+    """Add a backup or a proof, good or failed, to the history. The caller has the VM's lock."""
+    write_history(cluster, vm, history(cluster, vm).after(kind, attempt))
+
+
 def write(path: Path, record: Manifest | History) -> None:
     """Write a record atomically."""
     files.write(path, json.dumps(serialize.to_dict(record), indent=1) + "\n")
 
 
 def _history_path(cluster: ClusterSpec, vm: Vm) -> Path:
-    return Path(cluster.folder_of(vm), ".backups.json")
+    return Path(cluster.folder_of(vm), HISTORY)
 
 
 def _read(kind: type[Record], path: Path) -> Record | None:
-    if (text := files.read(path)) is None:
-        return None
-    try:
-        data = json.loads(text)
-        if data["version"] > VERSION:
-            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
-        return serialize.from_dict(kind, data)
-    except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"{path} is damaged: {error}") from None
+    text = files.read(path)
+    return None if text is None else parse(kind, text, str(path))

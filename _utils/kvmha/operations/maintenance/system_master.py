@@ -23,6 +23,7 @@ from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vm_backup.system_node import make_way
 
 
 def apply(
@@ -125,7 +126,21 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     text = "stop and mask Pacemaker and corosync; SBD releases the watchdog"
     stop = Plan(() if observed.held else (Change(Action.RUN, f"cluster:{node}.stop", None, text),))
     title = f"{node}: stopping the cluster services"
-    return [empty, Step(stop, hold, title, gate="vms" if is_member else "")]
+    return [*_ending_jobs(job, node), empty, Step(stop, hold, title, "vms" if is_member else "")]
+
+
+def busy_vms(job: Job, node: str) -> tuple[str, ...]:
+    """Return a sentence for each VM with a job on ``node``, and what becomes of that."""
+    return tuple(
+        f"{vm} is busy with {work}: a backup is ended, any other job is waited for"
+        for vm, work in job.snapshot.node(node).jobs.items()
+    )
+
+
+def _ending_jobs(job: Job, node: str) -> list[Step]:
+    """libvirt refuses to migrate a VM while it is backed up, or while its disks are merged."""
+    todo, title = Plan(impact=busy_vms(job, node)), f"{node}: ending or waiting for its VMs' jobs"
+    return [Step(todo, lambda: job.ask(node, make_way), title)] if todo.impact else []
 
 
 def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:

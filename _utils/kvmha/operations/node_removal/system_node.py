@@ -21,11 +21,12 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.address import address
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vm_backup.desired import TIMER as BACKUPS
 from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt.system_openssh import Ssh
 
 NODE = "cib:node/"
-_UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", "o2cb", METRICS)
+_UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", "o2cb", METRICS, BACKUPS.unit)
 # Copies of the CIB have the passwords of fence devices.
 _COPIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
 
@@ -55,7 +56,7 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     system_services.release(runner)
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
-    runner.run(["systemctl", "stop", "o2cb", METRICS], ok=None)
+    runner.run(["systemctl", "stop", "o2cb", METRICS, BACKUPS.unit], ok=None)
     _end_trust(runner, migration_user)
     copies = [path for folder in _COPIES for path in Path(folder).glob("*") if path.is_file()]
     for path in (*copies, corosync.AUTHKEY, corosync.CONF):

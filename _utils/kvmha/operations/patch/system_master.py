@@ -91,16 +91,16 @@ def _turns(job: Job) -> dict[str, Plan]:
     leader = job.leader()
     moves = job.call([leader], "turns", hosts=hosts)[leader].get("plans", ())
     return {
-        name: _turn(name, updates[name], plan_of(leader, moved))
+        name: _turn(name, updates[name], plan_of(leader, moved), maintenance.busy_vms(job, name))
         for name, moved in zip(hosts, moves, strict=True)
     }
 
 
-def _turn(node: str, updates: Plan, moves: Plan) -> Plan:
+def _turn(node: str, updates: Plan, moves: Plan, busy: tuple[str, ...]) -> Plan:
     """Return one change for all that is done to ``node``, at the price of its ``moves``."""
     hits = tuple(sorted({name for change in moves.changes for name in change.hits}))
     change = Change(Action.RUN, f"host:{node}", None, _summary(updates), moves.disruption, hits)
-    return Plan((change,), impact=tuple(f"for {node}: {line}" for line in moves.impact))
+    return Plan((change,), impact=tuple(f"for {node}: {line}" for line in (*busy, *moves.impact)))
 
 
 def _summary(updates: Plan) -> str:

@@ -21,6 +21,7 @@ _COMMON = r"""#!/bin/bash
 #  * Stop and monitor do not depend on the shared filesystem, or on an answer from libvirt.
 #  * A VM that has lost its storage is powered off at once.
 #  * UEFI variables and TPM state lie in the VM's folder.
+#  * A migration first aborts a backup or a block job.
 # Installed by kvmha, which overwrites changes.
 export LC_ALL=C
 readonly FAILED=1 NOT_RUNNING=7 HUNG=137
@@ -244,8 +245,27 @@ stop() {
     return 0
 }
 
+ask() { within 20 virsh --quiet --connect "${OCF_RESKEY_hypervisor:-qemu:///system}" "$@"; }
+
+# libvirt refuses to migrate during a backup or a block job, and Pacemaker would restart the VM.
+# Without a pivot, the guest keeps the files that its XML names.
+abort_jobs() {
+    local disk tries=100
+    if ask backup-dumpxml "$name" &> /dev/null; then
+        log "aborting the backup of $name for its migration"
+        ask domjobabort "$name"
+        while ((tries--)) && ask backup-dumpxml "$name" &> /dev/null; do sleep 0.2; done
+    fi
+    for disk in $(ask domblklist "$name" | while read -r disk _; do echo "$disk"; done); do
+        [[ $(ask blockjob "$name" "$disk" --raw 2> /dev/null) == *type=* ]] || continue
+        log "aborting the job on disk $disk of $name for its migration"
+        ask blockjob "$name" "$disk" --abort
+    done
+}
+
 migrate_to() {
     ! storage_is_lost || fail "$name cannot migrate: this host has lost $lost"
+    abort_jobs
     exec "$stock" migrate_to
 }
 

@@ -1,0 +1,60 @@
+"""Set up the timer that runs the scheduled backups of VMs on each node.
+
+``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
+"""
+
+from collections.abc import Mapping
+from typing import Any
+
+from kvmha.core.runner import Runner
+from kvmha.jobs.system_node_calls import Here
+from kvmha.pillar import load
+from kvmha.pillar.document import own_document
+from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.vm_backup import system_timer as timer
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha_vm_backups"
+__opts__: dict[str, Any]
+__pillar__: dict[str, Any]
+
+
+def __virtual__() -> str | tuple[bool, str]:
+    return loadable(__virtualname__, __version__)
+
+
+@user_errors
+def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Return the changes needed for this node to match ``vm_backups``. Changes nothing.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' kvmha_vm_backups.plan
+    """
+    return timer.plan(*_here(spec)).to_dict()
+
+
+@user_errors
+def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
+    """Apply the plan: set up the timer, or remove it. Backups are kept.
+
+    ``expect`` (string, optional) is the digest of the approved plan. The call fails if the current
+    plan differs.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' kvmha_vm_backups.apply
+    """
+    here, document = _here(spec)
+    plan = timer.plan(here, document)
+    return plan.carry_out(expect, lambda: timer.apply(here, document, plan)).to_dict()
+
+
+def _here(spec: dict[str, Any] | None) -> tuple[Here, Mapping[str, Any]]:
+    document = own_document(__pillar__, spec)
+    cluster = load(document)
+    return Here(Runner(), cluster, cluster.name_of_minion(__opts__["id"])), document

@@ -1,0 +1,31 @@
+"""Manage the scheduled backups of VMs on a node."""
+
+from collections.abc import Callable
+from typing import Any
+
+from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.states import converged
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha_vm_backups"
+__opts__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
+
+
+def __virtual__() -> str | tuple[bool, str]:
+    return loadable(__virtualname__, __version__)
+
+
+def scheduled(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
+    """Ensure that this node runs the backups and proofs that are set in ``vm_backups``.
+
+    Safe at any time. Without ``vm_backups.directory``, the timer is removed.
+
+    .. code-block:: yaml
+
+        VM backups are scheduled:
+          kvmha_vm_backups.scheduled: []
+    """
+    return converged(__salt__, __opts__, name, "kvmha_vm_backups.plan", spec, allow=allow)

@@ -1,0 +1,59 @@
+"""What the folders of the VMs tell about their backups and other jobs. No NAS is touched."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.host import system as host
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage import system_answers as answers
+from kvmha.vm_backup import schedule
+from kvmha.vm_backup.desired import TIMER
+from kvmha.vm_backup.format_records import BACKUP, HISTORY, SCRATCH, Attempt, History, parse
+from kvmha.vms.system_lock import holder
+
+
+def histories(spec: ClusterSpec) -> dict[str, History]:
+    """Return the history of each VM that has one or is on the schedule; a damaged one has failed."""
+    found = {}
+    for vm, folder in _folders(spec) if spec.vm_backups.directory else ():
+        try:
+            if (text := files.read(folder / HISTORY)) is not None:
+                found[vm] = parse(History, text, str(folder / HISTORY))
+            elif schedule.intervals(spec, vm):
+                found[vm] = History()
+        except KvmhaError as error:
+            found[vm] = History().after(BACKUP, Attempt(error=str(error)))
+    return found
+
+
+def scheduled_since() -> float:
+    """Return when this node's schedule was last deployed, in epoch seconds; 0 without one."""
+    try:
+        return Path(TIMER.config).stat().st_mtime
+    except OSError:
+        return 0.0
+
+
+def jobs(spec: ClusterSpec, node: str, running: Collection[str]) -> dict[str, str]:
+    """Return VM -> job, for the VMs that are ``running`` here and the jobs that run on ``node``."""
+    found = {}
+    for vm, folder in _folders(spec):
+        job = holder(str(folder))
+        if not job and vm in running and (folder / SCRATCH).exists():
+            job = "an interrupted backup"
+        if job and (vm in running or node in job.split()):
+            found[vm] = job
+    return found
+
+
+def _folders(spec: ClusterSpec) -> Iterator[tuple[str, Path]]:
+    """Yield each VM whose filesystem is mounted here, with its folder."""
+    for filesystem in spec.storage.filesystems:
+        vms = [vm for vm in spec.vms if spec.filesystem_of(vm) is filesystem]
+        if vms and filesystem.mount in host.mounts():
+            answers.before_reading(spec, filesystem)
+            yield from ((vm.name, Path(spec.folder_of(vm))) for vm in vms)

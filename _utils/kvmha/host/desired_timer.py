@@ -1,0 +1,71 @@
+"""A systemd timer that runs a module of this library on a node, without Salt."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from kvmha.core.plan import Change, Plan
+from kvmha.core.secrets import fingerprint
+from kvmha.core.values import duration
+
+_OURS = "# Managed by kvmha.\n"
+
+
+@dataclass(frozen=True)
+class Timer:
+    """The units ``name``.timer and .service, which run ``module``; that reads ``config``."""
+
+    name: str
+    description: str
+    module: str
+    config: str
+
+    @property
+    def unit(self) -> str:
+        """The timer's name for systemctl."""
+        return f"{self.name}.timer"
+
+    @property
+    def service_path(self) -> str:
+        """The service's file."""
+        return f"/etc/systemd/system/{self.name}.service"
+
+    @property
+    def timer_path(self) -> str:
+        """The timer's file."""
+        return f"/etc/systemd/system/{self.unit}"
+
+    @property
+    def paths(self) -> tuple[str, str, str]:
+        """All of its files."""
+        return self.config, self.service_path, self.timer_path
+
+    def settings(self, settings: Mapping[str, Any]) -> dict[str, str]:
+        """Return path -> text of ``config``; ``settings`` have the pillar's document as ``spec``."""
+        return {self.config: json.dumps(settings, indent=1, sort_keys=True) + "\n"}
+
+    def units(self, python: str, library: str, interval: int, more: str = "") -> dict[str, str]:
+        """Return path -> text of the units; ``more`` are lines for the service."""
+        head = f"{_OURS}[Unit]\nDescription={self.description}\n"
+        return {
+            self.service_path: f"{head}[Service]\nType=oneshot\nNice=10\n{more}"
+            f"Environment=PYTHONPATH={library}\nExecStart={python} -m {self.module}\n",
+            self.timer_path: f"{head}[Timer]\nOnActiveSec=1s\nOnUnitActiveSec={duration(interval)}\n"
+            "AccuracySec=1s\n[Install]\nWantedBy=timers.target\n",
+        }
+
+    def plan(self, desired: Mapping[str, str], existing: Mapping[str, str | None]) -> Plan:
+        """Return which of its files differ; both map paths to texts."""
+        texts = {path: (_shown(existing.get(path)), _shown(desired.get(path))) for path in self.paths}
+        changes = (
+            Change.between(f"file:{path}", old, new) for path, (old, new) in texts.items() if old != new
+        )
+        return Plan(tuple(changes), _shown(repr([old for old, _ in texts.values()])) or "")
+
+
+def _shown(text: str | None) -> str | None:
+    """A fingerprint stands for a whole document."""
+    return None if text is None else fingerprint(text)[:8]

@@ -1,0 +1,72 @@
+"""The disks in a domain XML, and libvirt's documents for backups and checkpoints.
+
+Sources: https://libvirt.org/formatbackup.html and formatcheckpoint.html.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+
+from lxml.builder import E
+
+from kvmha.core import xml_text
+from kvmha.vms.domain.format import Element
+
+
+@dataclass(frozen=True)
+class Disk:
+    """A disk that the guest can write. ``path`` is empty if it is neither a file nor a device."""
+
+    target: str
+    format: str
+    path: str
+    is_block: bool
+
+
+def disks(root: Element) -> list[Disk]:
+    """Return the disks of a domain that a backup contains."""
+    return [
+        Disk(
+            str(disk.xpath("string(target/@dev)")),
+            str(disk.xpath("string(driver/@type)")) or "raw",
+            str(disk.xpath("string(source/@file | source/@dev)")),
+            disk.get("type") == "block",
+        )
+        for disk in root.xpath("devices/disk[source][not(readonly)][not(@device != 'disk')]")
+    ]
+
+
+def passed_through(root: Element) -> list[str]:
+    """Return the targets of the LUNs that the guest drives itself: QEMU cannot back them up."""
+    return [str(target) for target in root.xpath("devices/disk[@device='lun']/target/@dev")]
+
+
+def has_agent(root: Element) -> bool:
+    """Return True if the guest agent of a running domain listens."""
+    return bool(root.xpath("devices/channel/target[@name=$agent][@state='connected']", agent=_AGENT))
+
+
+_AGENT = "org.qemu.guest_agent.0"
+
+
+def backup(
+    targets: Sequence[str], socket: str, scratch: str, bitmap: str, incremental: Collection[str]
+) -> str:
+    """Return a backup that is read from ``socket``; the ``incremental`` disks export ``bitmap``."""
+    elements = []
+    for target in targets:
+        mode = {"backupmode": "full"}
+        if target in incremental:
+            mode = {"backupmode": "incremental", "incremental": bitmap}
+        file = E.scratch(file=f"{scratch}/{target}.qcow2")
+        elements.append(E.disk(file, name=target, backup="yes", type="file", **mode))
+    server = E.server(transport="unix", socket=socket)
+    return xml_text.text_of(E.domainbackup(server, E.disks(*elements), mode="pull"))
+
+
+def checkpoint(bitmap: str, targets: Collection[str]) -> str:
+    """Return a checkpoint that stands for ``bitmap`` in the disks ``targets``."""
+    elements = (E.disk(name=target, checkpoint="bitmap", bitmap=bitmap) for target in targets)
+    root = E.domaincheckpoint(E.name(bitmap), E.creationTime("1"), E.disks(*elements))
+    return xml_text.text_of(root)

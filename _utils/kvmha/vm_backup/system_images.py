@@ -1,0 +1,112 @@
+"""Copying a disk into a qcow2 file with QEMU's tools: all of it, or what a bitmap marks."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from kvmha.core.errors import CommandFailed
+from kvmha.core.runner import Runner
+from kvmha.core.values import MIB
+from kvmha.vm_backup.format_libvirt import Disk
+
+Options = Mapping[str, Any]  # of QEMU's block layer
+Extents = Sequence[tuple[int, int]]  # offset and length
+_SECONDS = 7 * 86_400.0
+_READ_BYTES, _READS = 8 * MIB, 512  # of one read, and of one qemu-io
+
+
+@dataclass(frozen=True)
+class Source:
+    """``disk`` at one instant, as the read-only ``image``.
+
+    ``changes`` covers all writes since the previous backup; None if they are not known. A disk that
+    ``is_tracked`` has a bitmap for the next backup.
+    """
+
+    disk: Disk
+    image: Options
+    changes: Extents | None = None
+    is_tracked: bool = False
+
+
+@dataclass(frozen=True)
+class Instant:
+    """All disks of a VM at one instant; the tracked ones have ``bitmap``."""
+
+    sources: tuple[Source, ...]
+    bitmap: str
+    is_quiesced: bool
+
+
+def over_nbd(socket: str, export: str) -> Options:
+    """Return the image that an NBD server offers."""
+    return {"driver": "nbd", "server": {"type": "unix", "path": socket}, "export": export}
+
+
+def name_of(image: Options) -> str:
+    """Return ``image`` as QEMU's tools take it in the place of a file name."""
+    return f"json:{json.dumps(image)}"
+
+
+def info(runner: Runner, image: Options) -> dict[str, Any]:
+    """Return what ``qemu-img info`` says."""
+    return dict(json.loads(runner.run(["qemu-img", "info", "--output=json", name_of(image)]).stdout))
+
+
+def marked(runner: Runner, image: Options, bitmap: str) -> Extents:
+    """Return what ``bitmap`` of an NBD ``image`` marks. QEMU reports that as if it had no data."""
+    asked = name_of({**image, "x-dirty-bitmap": f"qemu:dirty-bitmap:{bitmap}"})
+    extents = json.loads(runner.run(["qemu-img", "map", "--output=json", asked], timeout=600).stdout)
+    return [(extent["start"], extent["length"]) for extent in extents if not extent["data"]]
+
+
+def copy_all(runner: Runner, image: Options, path: Path, on_percent: Callable[[int], None]) -> None:
+    """Write all data of ``image`` to ``path``."""
+
+    def on_output(text: str) -> None:
+        if percents := re.findall(r"\((\d+)\.\d+/100%\)", text):
+            on_percent(int(percents[-1]))
+
+    argv = ["qemu-img", "convert", "-p", "-O", "qcow2", name_of(image), str(path)]
+    runner.follow(argv, on_output, timeout=_SECONDS)
+
+
+def create_on(runner: Runner, path: Path, parent: str, size: int) -> None:
+    """Make ``path`` an empty image on top of its namesake in the backup ``parent``."""
+    backing = ["-u", "-F", "qcow2", "-b", f"../{parent}/{path.name}"]
+    runner.run(["qemu-img", "create", "-q", "-f", "qcow2", *backing, str(path), str(size)])
+
+
+def copy_changes(
+    runner: Runner, source: Source, path: Path, on_percent: Callable[[int], None]
+) -> None:
+    """Copy the changes of ``source`` into the empty image ``path``.
+
+    The source stands in for its backing file, and qemu-io stores whatever it reads from there.
+    """
+    file = {"driver": "file", "filename": str(path)}
+    image = name_of({"driver": "qcow2", "file": file, "backing": source.image})
+    reads = [
+        f"--cmd=read -q {offset} {min(_READ_BYTES, start + length - offset)}"
+        for start, length in source.changes or ()
+        for offset in range(start, start + length, _READ_BYTES)
+    ]
+    for done in range(0, len(reads), _READS):
+        on_percent(100 * done // len(reads))
+        argv = ["qemu-io", "--copy-on-read", *reads[done : done + _READS], "--cmd=flush", image]
+        said: list[str] = []
+        try:
+            runner.follow(argv, said.append, timeout=_SECONDS)
+        except CommandFailed as error:  # qemu-io prints its errors on standard output
+            reason = "".join(said).partition("\n")[0] or error.output
+            raise CommandFailed(argv[:1], error.returncode, reason) from None
+
+
+def check(runner: Runner, path: Path) -> None:
+    """Raise CommandFailed unless the metadata of ``path`` is whole, and its backing files open."""
+    runner.run(["qemu-img", "check", "-q", "-f", "qcow2", str(path)], timeout=_SECONDS)

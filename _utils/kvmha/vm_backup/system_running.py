@@ -1,0 +1,185 @@
+"""The disks of a running VM at one instant, exported by libvirt. See ADR 53.
+
+QEMU saves what the guest overwrites meanwhile in scratch files in the VM's folder, and never
+touches the backups' directory. libvirt knows a checkpoint only for as long as a call needs it.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core.wait import eventually
+from kvmha.jobs.system_node_calls import Here
+from kvmha.vm_backup import format_libvirt
+from kvmha.vm_backup import system_images as images
+from kvmha.vm_backup import system_store as store
+from kvmha.vm_backup.format_libvirt import Disk
+from kvmha.vm_backup.format_records import SCRATCH, Manifest
+from kvmha.vm_backup.system_images import Instant, Source
+from kvmha.vms.domain import format as domain
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.libvirt.system_virsh import Virsh
+from kvmha.vms.schema import Vm
+
+# libvirt has a private folder for each domain here; AppArmor and SELinux let QEMU listen in it.
+PRIVATE = Path("/var/lib/libvirt/qemu")
+_SOCKET, _PREFIX = "kvmha.nbd", "kvmha-"
+_QCOW2_V3 = b"QFI\xfb\0\0\0\3"  # earlier versions cannot keep bitmaps
+
+
+class Running:
+    """A VM that may run on this node. Except for ``abort``, the caller has its lock."""
+
+    def __init__(self, here: Here, vm: Vm) -> None:
+        self._here, self._vm, self._name = here, vm, vm.name
+        self._virsh = Virsh(here.runner, here.uri).run
+        self.scratch = Path(here.cluster.folder_of(vm), SCRATCH)
+        self._frozen = self.scratch / "frozen"  # exists while the guest may be
+
+    def is_active(self) -> bool:
+        """Return True if the VM runs here, be it paused."""
+        found = Libvirt(self._here.runner, self._here.uri).domains().get(self._name)
+        return found is not None and found.active
+
+    def xml(self) -> domain.Element:
+        """Return the domain as it runs."""
+        return domain.parse(self._virsh("dumpxml", self._name))
+
+    @contextmanager
+    def exported(self, name: str, previous: Manifest | None) -> Iterator[Instant]:
+        """Yield the disks for the backup ``name``, with their changes since ``previous``."""
+        root, new, old = self.xml(), f"{_PREFIX}{name}", previous.bitmap if previous else ""
+        disks, socket = format_libvirt.disks(root), self._socket(root)
+        tracked = [disk.target for disk in disks if _can_track(disk)]
+        known = [disk.target for disk in disks if previous and previous.tracks(disk.target, disk.path)]
+        self._remember(new)
+        files.make_folder(self.scratch, mode=0o711)
+        try:
+            known = known if known and self._is_intact(old, known) else []
+            targets = [disk.target for disk in disks]
+            backup = format_libvirt.backup(targets, socket, str(self.scratch), old, known)
+            checkpoint = format_libvirt.checkpoint(new, tracked) if tracked else ""
+            is_quiesced = self._begin(backup, checkpoint, freeze=format_libvirt.has_agent(root))
+            sources = []
+            for disk in disks:
+                source = Source(disk, images.over_nbd(socket, disk.target))
+                if disk.target in known:
+                    marked = images.marked(self._here.runner, source.image, f"backup-{disk.target}")
+                    source = replace(source, changes=marked)
+                sources.append(replace(source, is_tracked=disk.target in tracked))
+            yield Instant(tuple(sources), new if tracked else "", is_quiesced)
+            # Once the job has ended, the last reads may have seen later writes.
+            if not self._is_exporting():
+                raise KvmhaError(f"libvirt has ended the backup of {self._name} early")
+        finally:
+            self.clean_up()
+
+    def abort(self) -> None:
+        """End our export, if there is one; whoever reads it gets an error."""
+        if self._is_exporting():
+            with suppress(CommandFailed):  # somebody else may be faster
+                self._virsh("domjobabort", self._name)
+            still = f"libvirt still exports the disks of {self._name}"
+            eventually(lambda: still if self._is_exporting() else "", timeout=60, interval=0.05)
+
+    def clean_up(self) -> None:
+        """Remove what a backup has in libvirt, in the guest and in the VM's folder."""
+        if self.is_active():
+            if self._frozen.exists():
+                with suppress(CommandFailed):
+                    self._virsh("domfsthaw", self._name)
+            self.abort()
+            for name in self._virsh("checkpoint-list", self._name, "--name").split():
+                if name.startswith(_PREFIX):
+                    self._virsh("checkpoint-delete", self._name, name, "--metadata")
+        files.remove_folder(self.scratch)
+
+    def drop_bitmaps(self, keep: str) -> None:
+        """Remove our bitmaps but ``keep``. One that resists is tried again next time."""
+        history = store.history(self._here.cluster, self._vm)
+        if others := [bitmap for bitmap in history.bitmaps if bitmap != keep]:
+            targets = [it.target for it in format_libvirt.disks(self.xml()) if it.format == "qcow2"]
+            gone = {name for name in others if all(self._drop(name, it) for it in targets)}
+            left = tuple(bitmap for bitmap in history.bitmaps if bitmap not in gone)
+            store.write_history(self._here.cluster, self._vm, replace(history, bitmaps=left))
+
+    def _remember(self, bitmap: str) -> None:
+        """libvirt cannot list bitmaps, so each is noted before it is made."""
+        history = store.history(self._here.cluster, self._vm)
+        bitmaps = (*history.bitmaps, bitmap)
+        store.write_history(self._here.cluster, self._vm, replace(history, bitmaps=bitmaps))
+
+    def _drop(self, bitmap: str, target: str) -> bool:
+        """One disk at a time: libvirt removes none if one of them lacks the bitmap."""
+        self._redefine(bitmap, [target])
+        try:
+            self._virsh("checkpoint-delete", self._name, bitmap)
+        except CommandFailed as error:
+            self._virsh("checkpoint-delete", self._name, bitmap, "--metadata")
+            return "not found in backing chain" in error.output
+        return True
+
+    def _is_intact(self, bitmap: str, targets: Collection[str]) -> bool:
+        try:
+            self._redefine(bitmap, targets, "--redefine-validate")
+        except CommandFailed:
+            return False
+        return True
+
+    def _redefine(self, bitmap: str, targets: Collection[str], *options: str) -> None:
+        xml = format_libvirt.checkpoint(bitmap, targets)
+        self._virsh("checkpoint-create", self._name, "/dev/stdin", "--redefine", *options, xml=xml)
+
+    def _begin(self, backup: str, checkpoint: str, *, freeze: bool) -> bool:
+        """Begin the export; return True if the guest's filesystems were frozen for that.
+
+        One virsh freezes, begins and thaws. It outlives this process and its signals.
+        """
+        commands = [["backup-begin", self._name]]
+        for file, text in (("backup.xml", backup), ("checkpoint.xml", checkpoint)):
+            if text:
+                files.write(self.scratch / file, text, mode=0o600)
+                commands[0].append(str(self.scratch / file))
+        if freeze:
+            files.write(self._frozen, "")
+            commands = [["domfsfreeze", self._name], *commands, ["domfsthaw", self._name]]
+        alone = ["setsid", "--fork", "--wait", "sh", "-c", 'trap "" HUP INT PIPE TERM; exec "$@"']
+        virsh = ["sh", "virsh", "--connect", self._here.uri, "; ".join(map(shlex.join, commands))]
+        done = self._here.runner.run([*alone, *virsh], ok=None, timeout=600)
+        is_quiesced = "Froze " in done.stdout
+        if is_quiesced and "Thawed " not in done.stdout:
+            hint = f"on {self._here.node}: virsh domfsthaw {self._name}"
+            raise KvmhaError(f"{self._name} may be frozen: {done.stderr.strip()}", hint=hint)
+        files.remove(self._frozen)
+        if "Backup started" not in done.stdout:
+            text = f"libvirt does not export the disks of {self._name}: {done.stderr.strip()}"
+            raise KvmhaError(text, hint=f"on {self._here.node}: virsh domjobinfo {self._name}")
+        return is_quiesced
+
+    def _is_exporting(self) -> bool:
+        """The backup job of another tool is not ours to end."""
+        try:
+            return f"/{_SOCKET}" in self._virsh("backup-dumpxml", self._name)
+        except CommandFailed as error:
+            if "no domain backup job" in error.output or not self.is_active():
+                return False
+            raise
+
+    def _socket(self, root: domain.Element) -> str:
+        for folder in PRIVATE.glob(f"domain-{root.get('id')}-{self._name[:1]}*"):
+            if self._name.startswith(folder.name.split("-", 2)[2]):  # libvirt cuts long names
+                return str(folder / _SOCKET)
+        raise KvmhaError(f"libvirt has no directory for {self._name} in {PRIVATE}")
+
+
+def _can_track(disk: Disk) -> bool:
+    if disk.format != "qcow2" or not disk.path:
+        return False
+    with Path(disk.path).open("rb") as stream:
+        return stream.read(len(_QCOW2_V3)) == _QCOW2_V3

@@ -1,0 +1,85 @@
+"""The disks of a stopped VM. They are neither written nor locked, so the VM can start at any time."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.runner import Runner
+from kvmha.disks.sources import key
+from kvmha.jobs.system_node_calls import Here
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import path, volumes
+from kvmha.vm_backup import format_libvirt
+from kvmha.vm_backup import system_images as images
+from kvmha.vm_backup.format_libvirt import Disk
+from kvmha.vm_backup.format_records import Manifest
+from kvmha.vm_backup.system_images import Instant, Options, Source
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired import xml_path
+from kvmha.vms.schema import Vm
+
+_STARTS = "//lrm_resource[@id=$id]/*[@operation!='monitor']/@transition-key"
+
+
+def xml(cluster: ClusterSpec, vm: Vm) -> domain.Element:
+    """Return the domain as it would start; raise KvmhaError if a disk cannot be read meanwhile."""
+    file = xml_path(cluster, vm)
+    root = domain.parse(files.read(file) or "", where=file)
+    # Pacemaker fences a node on which it cannot deactivate a volume, because that is open.
+    managed = {key(cluster, path(volume)) for volume in volumes(cluster)}
+    for disk in format_libvirt.disks(root):
+        if not disk.path or key(cluster, disk.path) in managed:
+            text = f"disk {disk.target} of {vm.name} is a volume: it needs a running VM for a backup"
+            raise KvmhaError(text, hint="start the VM, or add it to vm_backups.exclude")
+    return root
+
+
+@contextmanager
+def opened(here: Here, vm: Vm, previous: Manifest | None) -> Iterator[Instant]:
+    """Yield the disks, with their changes since ``previous``; raise Refused if the VM ran."""
+    disks = format_libvirt.disks(xml(here.cluster, vm))
+    before = _signs_of_life(here.runner, vm, disks)
+    try:
+        sources = tuple(_source(here.runner, disk, previous) for disk in disks)
+        is_tracked = any(source.is_tracked for source in sources)
+        yield Instant(sources, previous.bitmap if previous and is_tracked else "", is_quiesced=True)
+    finally:
+        if _signs_of_life(here.runner, vm, disks) - before:
+            raise Refused(f"{vm.name} was started during its backup", hint="repeat the backup")
+
+
+def _signs_of_life(runner: Runner, vm: Vm, disks: list[Disk]) -> set[str]:
+    """Return what changes when the VM runs on any node: its last operations, and its files."""
+    text = pacemaker.query(runner)
+    signs = set(cib.parse(text).xpath(_STARTS, id=f"vm-{vm.name}")) if text else set()
+    times = (Path(disk.path).stat().st_mtime_ns for disk in disks if not disk.is_block)
+    return {*signs, *map(str, times)}
+
+
+def _source(runner: Runner, disk: Disk, previous: Manifest | None) -> Source:
+    """The bitmap of ``previous`` stays in use: to begin a new one would be a write."""
+    file = {"driver": "host_device" if disk.is_block else "file", "filename": disk.path}
+    image: Options = {
+        "driver": disk.format,
+        "file": file,
+        "force-share": True,
+        "cache": {"direct": disk.is_block},  # this host's cache of a LUN may be stale
+    }
+    if not (previous and previous.tracks(disk.target, disk.path)):
+        return Source(disk, image)
+    bitmaps = images.info(runner, image).get("format-specific", {}).get("data", {}).get("bitmaps", ())
+    if not any((it["name"], it["flags"]) == (previous.bitmap, ["auto"]) for it in bitmaps):
+        return Source(disk, image)
+    with tempfile.TemporaryDirectory() as folder:
+        socket = f"{folder}/nbd"
+        serve = ["qemu-nbd", "--fork", "--read-only", f"--socket={socket}", "--export-name=disk"]
+        runner.run([*serve, f"--bitmap={previous.bitmap}", images.name_of(image)])  # for one client
+        changes = images.marked(runner, images.over_nbd(socket, "disk"), previous.bitmap)
+    return Source(disk, image, changes, is_tracked=True)

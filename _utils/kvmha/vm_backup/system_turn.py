@@ -1,0 +1,85 @@
+"""Whether this node may back up a VM now: Pacemaker, maintenance, and the cluster's limit."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import files
+from kvmha.core.errors import Refused
+from kvmha.core.wait import pause
+from kvmha.jobs.system_node_calls import Here
+from kvmha.pacemaker import system as pacemaker
+from kvmha.vms.domain.desired import xml_path
+from kvmha.vms.schema import Vm
+from kvmha.vms.system_lock import vm_lock
+
+PAUSED = Path("/run/kvmha/backups-paused")
+_PAUSE_SECONDS = 300  # by then the node is in standby
+_POLL_SECONDS = 5
+
+
+def pause_backups() -> None:
+    """End the backups on this node, and keep new ones from beginning for some minutes."""
+    files.write(PAUSED, "")
+
+
+def refuse_paused(here: Here) -> None:
+    """Raise Refused while backups are paused."""
+    if PAUSED.exists() and time.time() < PAUSED.stat().st_mtime + _PAUSE_SECONDS:
+        text = f"backups on {here.node} have been ended for its maintenance"
+        raise Refused(text, hint="repeat the backup in five minutes")
+
+
+def hosts_of(status: Mapping[str, Any], vm: str) -> list[str] | None:
+    """Return where Pacemaker's ``status`` has ``vm``; None if it has no such resource."""
+    found = [resource for resource in status["resources"] if resource["id"] == f"vm-{vm}"]
+    return [node for it in found if it["active"] for node in it["nodes"]] if found else None
+
+
+def require(here: Here, vm: Vm) -> bool:
+    """Raise Refused unless it is this node's turn; return True if Pacemaker runs ``vm`` here."""
+    refuse_paused(here)
+    status = pacemaker.status(here.runner)
+    hosts, reason = hosts_of(status, vm.name) or [], ""
+    if status["running"] and not status["quorate"]:
+        reason = f"{here.node} has no quorum"
+    elif status["nodes"].get(here.node, {}).get("standby"):
+        reason = f"{here.node} is in standby"
+    elif f"vm-{vm.name}" in status["transitions"]:
+        reason = f"it is {status['transitions'][f'vm-{vm.name}']['state']}"
+    elif set(hosts) - {here.node}:
+        reason = f"it runs on {', '.join(hosts)} now"
+    elif not Path(xml_path(here.cluster, vm)).exists():
+        reason = f"{xml_path(here.cluster, vm)} does not exist on {here.node}"
+    if reason:
+        hint = "see salt-run kvmha.status, then repeat the backup"
+        raise Refused(f"{vm.name} is not backed up: {reason}", hint=hint)
+    return bool(hosts)
+
+
+@contextmanager
+def slot(here: Here, vm: Vm) -> Iterator[None]:
+    """Wait for one of the cluster's ``at_once`` lock files, and hold it."""
+    shared = (item.mount for item in here.cluster.storage.filesystems if item.is_shared)
+    mount = next(shared, Path(here.cluster.folder_of(vm)).parent)
+    limit, is_told = here.cluster.vm_backups.at_once, False
+    with ExitStack() as held:
+        while not any(_take(held, f"{mount}/backup@{n + 1}", vm) for n in range(limit)):
+            if not is_told:
+                here.tell(f"{vm.name}: waiting for other backups; vm_backups.at_once is {limit}")
+                is_told = True
+            pause(_POLL_SECONDS)
+            require(here, vm)  # an open file must not keep the filesystem from being unmounted
+        yield
+
+
+def _take(held: ExitStack, name: str, vm: Vm) -> bool:
+    try:
+        held.enter_context(vm_lock(name, f"a backup of {vm.name}", wait=False))
+    except Refused:
+        return False
+    return True

@@ -1,0 +1,30 @@
+"""Rules for the schedule of the VMs' backups."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kvmha.core.errors import Problem
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known
+from kvmha.spec.rules import rule
+
+
+@rule("vm_backups.directory")
+def scheduled_backups_have_a_directory(spec: ClusterSpec) -> Iterator[Problem]:
+    """Require a directory for scheduled backups and proofs."""
+    settings = spec.vm_backups
+    if (settings.every or settings.prove_every) and not settings.directory:
+        message, hint = "is missing, but there is a schedule", "name a directory on a mounted NAS"
+        yield Problem("vm_backups.directory", message, hint, "BACKUP_DIRECTORY_MISSING")
+
+
+@rule("vms[].name", "vm_backups.vms", "vm_backups.exclude")
+def scheduled_backups_name_vms(spec: ClusterSpec) -> Iterator[Problem]:
+    """Require the schedule to name VMs of the pillar: a misspelt one would get no backup."""
+    names = [vm.name for vm in spec.vms]
+    for key, listed in (("vms", spec.vm_backups.vms), ("exclude", spec.vm_backups.exclude)):
+        for index, name in enumerate(listed):
+            if name not in names:
+                place, message = f"vm_backups.{key}[{index}]", f"there is no VM {name!r}"
+                yield Problem(place, message, known(name, names), "BACKUP_VM_UNKNOWN")

@@ -1,0 +1,1 @@
+vm_backups: {every: 1d}

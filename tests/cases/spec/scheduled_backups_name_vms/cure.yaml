@@ -1,0 +1,1 @@
+vm_backups.exclude: [ap1]

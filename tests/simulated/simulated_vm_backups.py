@@ -1,0 +1,30 @@
+"""How a simulated node backs up the data of VMs."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.jobs import system_lock
+from kvmha.vm_backup.system_node import Outcome
+from tests.simulated.cluster_model import Violation
+from tests.simulated.simulated_node import Node
+
+
+class NodeWithVmBackups(Node):
+    """A node that backs up only the VMs that run on it."""
+
+    def _own(self, hosts: Mapping[str, str]) -> list[str]:
+        vms = [vm for vm, node in hosts.items() if node == self.host.name]
+        if not vms or set(vms) - self.host.domains:
+            raise Violation(f"{self.host.name} is asked to back up {hosts}")
+        return vms
+
+    def vm_backup__plan(self, hosts: Mapping[str, str], **_: bool) -> Plan:
+        changes = (Change(Action.RUN, f"vm_backup:{vm}", None, "full") for vm in self._own(hosts))
+        return Plan(tuple(changes))
+
+    def vm_backup__back_up(self, hosts: Mapping[str, str], **_: bool) -> dict[str, Outcome]:
+        if system_lock._held:
+            raise Violation("the master keeps the cluster locked during a backup")
+        return {vm: Outcome("full") for vm in self._own(hosts)}
