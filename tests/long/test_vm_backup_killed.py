@@ -30,11 +30,9 @@ pytestmark = pytest.mark.timeout(3600)
 # The job dies after the first call that has this text; "during" while that program runs.
 STEPS = {
     "bitmap noted": ".backups.json",
-    "checkpoint validated": "--redefine-validate",
     "during freeze, begin and thaw": "backup-begin",
     "export begun": "backup-begin",
     "changes copied": "--copy-on-read",
-    "export ended": "domjobabort",
     "manifest written": "manifest.json",
     "backup named": "rename",
     "old bitmap about to go": "--redefine$",

@@ -13,6 +13,8 @@ from lxml.builder import E
 from kvmha.core import xml_text
 from kvmha.vms.domain.format import Element
 
+_AGENT = "org.qemu.guest_agent.0"
+
 
 @dataclass(frozen=True)
 class Disk:
@@ -45,9 +47,6 @@ def passed_through(root: Element) -> list[str]:
 def has_agent(root: Element) -> bool:
     """Return True if the guest agent of a running domain listens."""
     return bool(root.xpath("devices/channel/target[@name=$agent][@state='connected']", agent=_AGENT))
-
-
-_AGENT = "org.qemu.guest_agent.0"
 
 
 def backup(

@@ -186,8 +186,9 @@ def _save(here: Here, vm: Vm, source: Source, draft: Draft, base: Base) -> Saved
 
     try:
         if previous and is_incremental:
-            images.create_on(runner, path, previous.name, size)
+            images.create(runner, path, size)
             images.copy_changes(runner, source, path, on_percent)
+            images.put_on(runner, path, previous.name)
         else:
             images.copy_all(runner, source.image, path, on_percent)
         images.check(runner, path)

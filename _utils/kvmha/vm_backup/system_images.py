@@ -76,10 +76,15 @@ def copy_all(runner: Runner, image: Options, path: Path, on_percent: Callable[[i
     runner.follow(argv, on_output, timeout=_SECONDS)
 
 
-def create_on(runner: Runner, path: Path, parent: str, size: int) -> None:
-    """Make ``path`` an empty image on top of its namesake in the backup ``parent``."""
-    backing = ["-u", "-F", "qcow2", "-b", f"../{parent}/{path.name}"]
-    runner.run(["qemu-img", "create", "-q", "-f", "qcow2", *backing, str(path), str(size)])
+def create(runner: Runner, path: Path, size: int) -> None:
+    """Make ``path`` an empty image."""
+    runner.run(["qemu-img", "create", "-q", "-f", "qcow2", str(path), str(size)])
+
+
+def put_on(runner: Runner, path: Path, parent: str) -> None:
+    """Give ``path`` its namesake in the backup ``parent`` as its backing file."""
+    backing = ["-F", "qcow2", "-b", f"../{parent}/{path.name}"]
+    runner.run(["qemu-img", "rebase", "-u", "-f", "qcow2", *backing, str(path)])
 
 
 def copy_changes(

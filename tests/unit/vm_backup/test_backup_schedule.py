@@ -94,7 +94,7 @@ def test_a_failed_or_overdue_run_is_a_problem_and_a_metric(cluster):
     assert schedule.overdue(cluster, "off1", History(), at(22, 0), since) == [BACKUP]
     assert "ap1 2 h ago never" in " ".join(text.text(status).split())
     seen = metrics.Observed("ha-host1", backups=histories, backups_since=since, time=now)
-    lines = monitoring.render(cluster, seen).replace('cluster="alpha",', "").splitlines()
+    lines = monitoring.render(cluster, seen).replace('cluster="gamma",', "").splitlines()
     assert {
         f'kvmha_backup_timestamp_seconds{{vm="ap1",kind="backup"}} {at(19, 22):.0f}',
         'kvmha_backup_failed{vm="ap1",kind="proof"} 1',
