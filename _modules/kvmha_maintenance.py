@@ -39,7 +39,9 @@ def __virtual__() -> str | tuple[bool, str]:
 
 
 @user_errors
-def restart_vm_plan(vm: str, to: str = "", spec: dict[str, Any] | None = None) -> dict[str, Any]:
+def restart_vm_plan(
+    vm: str, to: str = "", spec: dict[str, Any] | None = None, force: bool = False
+) -> dict[str, Any]:
     """Return the plan and impact of restarting ``vm``. Changes nothing.
 
     ``to`` (str) is the node to start on. Fails if the pillar has undeployed changes for the VM,
@@ -51,14 +53,20 @@ def restart_vm_plan(vm: str, to: str = "", spec: dict[str, Any] | None = None) -
 
         salt ha-host1 kvmha_maintenance.restart_vm_plan web1
     """
-    return _restart(vm, to, spec).to_dict()
+    return _restart(vm, to, spec, force).to_dict()
 
 
 @user_errors
 def restart_vm_apply(
-    vm: str, to: str = "", spec: dict[str, Any] | None = None, expect: str | None = None
+    vm: str,
+    to: str = "",
+    spec: dict[str, Any] | None = None,
+    expect: str | None = None,
+    force: bool = False,
 ) -> dict[str, Any]:
     """Shut down ``vm`` through Pacemaker and start it again, on the node ``to`` if specified.
+
+    On the VM's host, ``force`` (bool) cuts its power instead.
 
     CLI Example:
 
@@ -66,11 +74,11 @@ def restart_vm_apply(
 
         salt ha-host1 kvmha_maintenance.restart_vm_apply web1 expect=0123456789abcdef
     """
-    cluster, plan = load_own(__pillar__, spec), _restart(vm, to, spec)
+    cluster, plan = load_own(__pillar__, spec), _restart(vm, to, spec, force)
     plan.refuse_stale(expect)
     limit = vm_restart.longest(cluster, plan) or gate("vms").deadline(cluster) / 1000
     began = time.monotonic()
-    host = vm_restart.apply(Runner(), vm, plan, limit)
+    host = vm_restart.apply(Runner(), vm, plan, limit, force=force)
     return plan.noted(f"{vm} runs on {host} after {time.monotonic() - began:.0f} s").to_dict()
 
 
@@ -351,8 +359,8 @@ def _switch(
     return plan.to_dict()
 
 
-def _restart(vm: str, to: str, spec: dict[str, Any] | None) -> Plan:
-    plan = vm_restart.plan(Runner(), vm, to)
+def _restart(vm: str, to: str, spec: dict[str, Any] | None, force: bool) -> Plan:
+    plan = vm_restart.plan(Runner(), vm, to, force=force)
     missing = Plan.from_dict(__salt__["libvirt_domain.plan"](spec, vm))
     if plan.disruption and missing:
         lines = "; ".join(change.text() for change in missing.changes)

@@ -23,6 +23,7 @@ from kvmha.drills import system_readiness
 from kvmha.first_pillar import system as first_pillar
 from kvmha.health import system as health
 from kvmha.health import system_explain
+from kvmha.health.guests import stopped_by_pillar
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
 from kvmha.host import platforms
@@ -128,7 +129,8 @@ def _with_marks(observed: ObservedNode, document: Mapping[str, Any]) -> dict[str
         if isinstance(left_behind, dict):
             data["errors"]["marks"] = left_behind["error"]
         else:
-            data["marks"] = left_behind
+            stopped = stopped_by_pillar(load_own(__pillar__, document), observed)
+            data["marks"] = [*left_behind, *stopped]
     return data
 
 
@@ -237,8 +239,9 @@ def node(  # noqa: PLR0917 - Salt fills arguments by their names
     """
     if settle:
         health.await_transitions(Runner(), settle)
+    busy = None if light else at_work(__salt__)
     with one_look():
-        return _node(spec, drift, seconds, light=light, thorough=thorough)
+        return _node(spec, drift, seconds, light=light, thorough=thorough) | {"busy": busy}
 
 
 def _node(

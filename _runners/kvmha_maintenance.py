@@ -3,13 +3,12 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job
+from kvmha.jobs.system_salt_run import job, names_in
 from kvmha.operations.key_rotation import system_master as system_rotation
 from kvmha.operations.maintenance import system_master as system_maintenance
 from kvmha.operations.patch import system_master as system_patch
 from kvmha.operations.shutdown import system_master as system_shutdown
 from kvmha.operations.vm_deletion import system_master as vm_deletion
-from kvmha.operations.vm_restart import system_master as vm_restart
 from kvmha.salt_adapter.modules import loadable, typed
 
 __version__ = "0.1.0"
@@ -20,38 +19,6 @@ __opts__: dict[str, Any]
 
 def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
-
-
-@typed
-def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
-    name: str,
-    confirm: str = "",
-    to: str = "",
-    window: str = "",
-    test: bool = False,
-    minion: str = "",
-) -> dict[str, Any]:
-    """Shut down a VM and start it again, so that its pending changes take effect.
-
-    Exits with 1 if the restart is refused, or if the VM is not running afterwards.
-
-    :param str name: Name of the VM.
-    :param str confirm: The VM's name, followed by the VMs that stop with it: ``db1,ap1``.
-    :param str to: Node to start the VM on. Default: its current node.
-    :param str window: Wait until the restart fits into this period of the master's local time,
-        such as ``22:00-02:00``. Default: restart now.
-    :param bool test: Only show the plan. Default: False.
-    :param str minion: A node whose pillar is used; needed with several clusters.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt-run kvmha.restart_vm web1 test=True
-        salt-run kvmha.restart_vm web1 confirm=web1 to=ha-host2 window=22:00-23:00
-    """
-    options = {"vm": name, "to": to, "window": window, "confirm": confirm}
-    return _job("restart_vm", vm_restart.apply, minion, test=test, **options)
 
 
 @typed
@@ -199,8 +166,7 @@ def delete_disks(
 
         salt-run kvmha.delete_disks old1,old2 test=True
     """
-    names = name.replace(",", " ").split() if isinstance(name, str) else name
-    options = {"vms": list(dict.fromkeys(names)), "allow": allow, "confirm": confirm}
+    options = {"vms": names_in(name), "allow": allow, "confirm": confirm}
     return _job("delete_disks", vm_deletion.apply, minion, test=test, **options)
 
 

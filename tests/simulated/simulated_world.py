@@ -7,6 +7,7 @@ import inspect
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 from unittest.mock import patch
 
@@ -22,6 +23,7 @@ from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_world import Replies
+from kvmha.vms import system_lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
@@ -167,7 +169,11 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any]) -
     if stand_in := getattr(node, f"{folder}__{function}", None):
         result = stand_in(**arguments)
         return {"result": result.to_dict() if isinstance(result, Plan) else to_dict(result)}
-    return node_calls.answer(here, entry, name, arguments)
+    with (
+        TemporaryDirectory() as locks,
+        patch.object(system_lock, "_path", lambda vm: Path(locks, Path(vm).name)),
+    ):
+        return node_calls.answer(here, entry, name, arguments)
 
 
 def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:

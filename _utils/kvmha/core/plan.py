@@ -167,6 +167,12 @@ class Plan:
         """The worst disruption among the changes."""
         return max((change.disruption for change in self.changes), default=Disruption.NONE)
 
+    @property
+    def interrupted(self) -> tuple[str, ...]:
+        """The names of all that the changes stop or restart."""
+        costly = (change for change in self.changes if change.disruption > Disruption.RELOAD)
+        return tuple(dict.fromkeys(name for change in costly for name in change.hits))
+
     def consequences(self) -> tuple[str, ...]:
         """Return a sentence for each host and each VM that has to do with the changes."""
         return (*self.impact, *map(at_next_start, self.pending))

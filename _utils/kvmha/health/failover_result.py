@@ -90,7 +90,7 @@ def _name(value: Any) -> str:
 
 def vm_to_prove(spec: ClusterSpec) -> str:
     """Return the VM whose failover is proven; empty where there is none."""
-    return spec.validate.vm or next((vm.name for vm in spec.vms), "")
+    return spec.validate.vm or next((vm.name for vm in spec.vms if not vm.stopped), "")
 
 
 def command(spec: ClusterSpec) -> str:

@@ -11,7 +11,8 @@ from collections.abc import Iterable, Iterator
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Change
 from kvmha.core.values import utc
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.pacemaker.cib.marks import STOPPED
 from kvmha.spec.cluster import ClusterSpec
 
 ANSWERS, UNCHECKED = "guest answers", "guest not checked"
@@ -65,6 +66,15 @@ def summary(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> list[str]:
 
 def _off(snapshot: Snapshot, vm: str) -> str:
     return "stopped on purpose" if snapshot.is_stopped(snapshot.resource_of(vm)) else "not running"
+
+
+def stopped_by_pillar(spec: ClusterSpec, dc: ObservedNode) -> list[dict[str, str]]:
+    """Return a mark like an operator's for each VM that is off and has ``stopped: true``."""
+    return [
+        {"code": STOPPED, "about": f"vm-{vm.name}", "text": f"the pillar keeps {vm.name} stopped"}
+        for vm in spec.vms
+        if vm.stopped and dc.resources.get(f"vm-{vm.name}") == ()
+    ]
 
 
 def state(snapshot: Snapshot, vm: str, serial: str) -> str:

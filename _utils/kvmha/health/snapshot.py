@@ -57,7 +57,8 @@ class ObservedNode:
     whether ``sbd`` runs, and ``heartbeats`` ({VM: count}) are facts of this host alone. ``slots``
     are the SBD slots ({disk: {node: message}}). ``errors`` ({what: why}) is what could not be seen;
     ``uptime`` is in seconds. A node is ``held`` while its cluster services are masked, and
-    ``switching`` while corosync has not read the new key on its disk.
+    ``switching`` while corosync has not read the new key on its disk. ``busy`` are the Salt jobs
+    that were changing the node when the look began; None if that was not checked.
 
     ``needed`` are the votes that make quorum, ``quorum_flags`` votequorum's words (2Node, Qdevice,
     WaitForAll). ``troubles`` ({resource: (failed, blocked, unmanaged, orphaned)}), ``failures`` (a
@@ -121,6 +122,7 @@ class ObservedNode:
     moving: tuple[str, ...] = ()
     sbd: bool | None = None
     held: bool = False
+    busy: tuple[str, ...] | None = None
     switching: bool = False
     disks: Mapping[str, Disk] = field(default_factory=dict)
     initiator: str = ""

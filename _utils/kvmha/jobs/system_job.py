@@ -65,9 +65,11 @@ class Job:
             master.progress("plan: checking the cluster")
         forget_power_cuts(master)  # a job begins again after its wait for a window
         job = cls(master, pillar, cluster, observe(master, cluster, pillar))
-        answering = [node.name for node in job.snapshot.nodes if node.answered]
-        if not test and lock.wait_until_idle(master, cluster, lambda: job.activity(answering)):
-            job.look()
+        busy = [node.name for node in job.snapshot.nodes if node.answered and node.busy != ()]
+        if busy and not test:
+            waited = lock.wait_until_idle(master, cluster, lambda: job.activity(busy))
+            if waited or any(node.busy for node in job.snapshot.nodes):
+                job.look()
         job._refuse_blind()
         return job
 

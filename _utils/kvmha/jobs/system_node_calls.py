@@ -10,7 +10,7 @@ import importlib
 import inspect
 import re
 import typing
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, TypeVar
@@ -50,6 +50,13 @@ def vm_named(cluster: ClusterSpec, name: str) -> Vm:
     if name not in vms:
         raise KvmhaError(f"the pillar has no VM {name!r}", hint=known(name, list(vms)))
     return vms[name]
+
+
+def vms_named(cluster: ClusterSpec, names: Sequence[str]) -> list[Vm]:
+    """Return the VMs ``names``; raise KvmhaError unless there are some, and the pillar has all."""
+    if not names:
+        raise KvmhaError("no VM was named", hint="salt-run kvmha.vms lists them")
+    return [vm_named(cluster, name) for name in names]
 
 
 def looks(function: F) -> F:

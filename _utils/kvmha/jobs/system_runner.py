@@ -39,10 +39,11 @@ class Step:
 class Work:
     """The steps of a job, in order. Without steps there is nothing to do, and ``notes`` say why.
 
-    The user must type ``confirm`` to cause ``effect`` ("stops db1"). A job that takes ``allow``
-    has a ``command``: its runner function and arguments, for hints. ``backup`` is the reason for a
-    backup before the first step. ``notes`` and ``proceed`` end the preview, ``closing`` the result.
-    ``seconds`` is the longest that the work may take, for a maintenance window.
+    The user must type ``confirm``, if any, to cause ``effect`` ("stops db1").
+    A job that takes ``allow`` has a ``command``: its runner function and arguments, for hints.
+    ``backup`` is the reason for a backup before the first step. ``notes`` and ``proceed`` end the
+    preview, ``closing`` the result. ``seconds`` is the longest that the work may take, for a
+    maintenance window.
     """
 
     steps: Sequence[Step] = ()
@@ -85,8 +86,10 @@ def run(
         job.command = command_line(*work.command, f"confirm={work.confirm}")
         _permit(job, todo, allow, test=test)
     if test:
-        return todo.noted(work.proceed or f"to proceed, add confirm={work.confirm}").to_dict()
-    refuse_unconfirmed(confirm, work.confirm, work.effect)
+        how = f"add confirm={work.confirm}" if work.confirm else "leave out test=True"
+        return todo.noted(work.proceed or f"to proceed, {how}").to_dict()
+    if work.confirm:
+        refuse_unconfirmed(confirm, work.confirm, work.effect)
     if window:
         master.progress(f"{title} {when[0]}")
         master.world.pause(max(start.timestamp() - master.world.now(), 0))

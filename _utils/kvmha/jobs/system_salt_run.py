@@ -53,6 +53,27 @@ def job(
     return status | {title: Plan.from_dict(answer).text()}
 
 
+def view(
+    opts: Mapping[str, Any],
+    context: dict[str, Any],
+    function: str,
+    shown: tuple[Callable[..., dict[str, Any]], Callable[[Mapping[str, Any]], str]],
+    minion: str,
+    **options: Any,
+) -> dict[str, Any]:
+    """Return the data that the first of ``shown`` returns; for people, the text of the second."""
+    look, text = shown
+    answer = answer_of(opts, look, None, minion, **options)
+    status = exit_status(context, "problems" not in answer)
+    is_text = "problems" not in answer and is_for_people(opts, function)
+    return status | ({"text": text(answer)} if is_text else answer)
+
+
+def names_in(given: str | list[str]) -> list[str]:
+    """Return the names in an argument, each once: a list, or a text with commas."""
+    return list(dict.fromkeys(given.replace(",", " ").split() if isinstance(given, str) else given))
+
+
 def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:
     """Return the master with the document that is asked for; ``pillar`` may bring one."""
     keep_quiet(opts)

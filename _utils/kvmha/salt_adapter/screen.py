@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-_TEXTS = ("plan", "status", "explanation", "drift", "diff")
+_TEXTS = ("plan", "status", "explanation", "drift", "diff", "text")
 _OPTIONAL = ("problems", "warnings")
 
 

@@ -132,6 +132,13 @@ class Vm(Removable):
         "kept.",
         example="present",
     )
+    stopped: bool = field(
+        "boolean",
+        "Keep the virtual machine in the cluster, but switched off. After you remove this key, "
+        "`kvmha.start_vm` starts it.",
+        default=False,
+        example=True,
+    )
     memory: int = field("size", "Memory size. Not needed with `state: absent`.", example="2GiB")
     vcpus: int = field("integer", "Number of virtual CPUs.", default=1, minimum=1, example=2)
     filesystem: str = field(

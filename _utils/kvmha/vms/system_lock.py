@@ -31,8 +31,7 @@ def vm_lock(folder: str, job: str, *, wait: bool = True) -> Iterator[None]:
                 lambda: "" if _take(stream.fileno()) else "locked", timeout=seconds, interval=0.2
             )
         except TimedOut:
-            text = f"{Path(folder).name} is busy with {_job(path)}"
-            raise Refused(text, hint="repeat the command when that has finished") from None
+            raise _busy(folder, _job(path)) from None
         stream.truncate(0)
         stream.write(job.encode())
         stream.flush()
@@ -47,6 +46,17 @@ def holder(folder: str) -> str:
             return "" if _take(stream.fileno(), fcntl.LOCK_SH) else _job(path)
     except FileNotFoundError:
         return ""
+
+
+def refuse_busy(folder: str) -> None:
+    """Raise Refused if a job has locked the VM of ``folder``: for a preview."""
+    if job := holder(folder):
+        raise _busy(folder, job)
+
+
+def _busy(folder: str, job: str) -> Refused:
+    hint = "repeat the command when that has finished"
+    return Refused(f"{Path(folder).name} is busy with {job}", hint=hint)
 
 
 def _take(descriptor: int, kind: int = fcntl.LOCK_EX) -> bool:

@@ -8,7 +8,6 @@ import sys
 
 import pytest
 
-from kvmha.disks import system_blockdev as blockdev
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_lock
 from tests.conftest import ROOT

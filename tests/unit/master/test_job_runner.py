@@ -164,7 +164,7 @@ JOBS = {
         ],
     ),
     "restart_vm": (
-        lambda master, **more: vm_restart.apply(master, "web1", **more),
+        lambda master, **more: vm_restart.apply(master, ["web1"], **more),
         "web1",
         ["restart_vm_apply ha-host1 web1"],
     ),
@@ -197,7 +197,7 @@ def test_a_window_is_waited_for_before_anything_changes(master, nodes, monkeypat
     monkeypatch.setattr(SaltWorld, "pause", lambda _, left: nodes.done.append(round(left / 3600)))
     hour = time.localtime(time.time() + 5.5 * 3600).tm_hour
     window = f"{hour}:00-{(hour + 2) % 24}:00"
-    vm_restart.apply(master(), "web1", window=window, confirm="web1")
+    vm_restart.apply(master(), ["web1"], window=window, confirm="web1")
     assert 3 <= nodes.done[0] <= 7 and nodes.done[1:] == ["restart_vm_apply ha-host1 web1"]
 
 

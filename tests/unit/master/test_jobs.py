@@ -85,5 +85,5 @@ class Restarting:
 def test_a_restart_tells_its_own_power_cut_only(make_master, example, healthy, cuts, count):
     healthy["ha-host1"]["power_cuts"] = {"web1": 5}
     master = make_master(Restarting(healthy, cuts), {"kvmha": example("lab")})
-    notes = vm_restart.apply(master, "web1", confirm="web1")["notes"]
+    notes = vm_restart.apply(master, ["web1"], confirm="web1")["notes"]
     assert sum("web1 did not shut down: its power was cut" in note for note in notes) == count

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Any
 
 from lxml.builder import E
@@ -17,8 +18,8 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
-from kvmha.core.values import utc
-from kvmha.pacemaker import consequences, retries, services, transitions
+from kvmha.operations.vm_power.system_node import cut_power
+from kvmha.pacemaker import consequences, retries, services, steering, transitions
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
@@ -28,14 +29,14 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 
 
-def plan(runner: Runner, vm: str, to: str = "") -> Plan:
+def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
     """Return the restart of ``vm`` on the node ``to``, by default where it runs.
 
     The change ``hits`` every VM that stops with it. Raises Refused where Pacemaker would not stop
     the VM, not start it there, or not leave it there.
     """
     root, resource = cib.parse(pacemaker.require_cib(runner)), f"vm-{vm}"
-    leftovers = _leftovers(root, resource)
+    leftovers = steering.leftovers(root, resource)
     base, why = xml_text.text_of(root), f"salt-run kvmha.explain {vm}"
     status = pacemaker.status(runner)
     hosts = retries.hosts(status, resource)
@@ -64,7 +65,9 @@ def plan(runner: Runner, vm: str, to: str = "") -> Plan:
     known = services.of_cib(root)
     hit = {name: known[name] for name in (resource, *sorted(stopped)) if name in known}
     names = tuple(service.name for service in hit.values() if service.is_machine)
-    text = f"shut down on {hosts[0]}, start on {target}"
+    if force:
+        hit[resource] = replace(hit[resource], is_forced=True)
+    text = f"{'power off' if force else 'shut down'} on {hosts[0]}, start on {target}"
     return Plan(
         (Change(Action.RUN, f"vm:{vm}", None, text, Disruption.RESOURCE_RESTART, names),),
         placement={resource: (tuple(hosts), (target,))},
@@ -81,7 +84,7 @@ def _rehearse(
 ) -> Iterator[tuple[Consequence, ...]]:
     """Yield what the cluster does with both constraints, then with one, then with none."""
     soon = time.time() + 600
-    stop, start = _stop(resource, soon), _start_on(resource, target, soon)
+    stop, start = steering.nowhere(resource, soon), steering.on_node(resource, target, soon)
     for constraints in ([stop, start], [start], []):
         new = _with_only(text, resource, constraints)
         yield consequences.compare(crm_simulate.actions(simulation.simulate(runner, new)), ())
@@ -90,9 +93,7 @@ def _rehearse(
 
 def _with_only(text: str, resource: str, constraints: list[Any]) -> str:
     root = cib.parse(text)
-    for constraint in _leftovers(root, resource):
-        constraint.getparent().remove(constraint)
-    root.find("configuration/constraints").extend(constraints)
+    steering.replace(root, [resource], constraints)
     return xml_text.text_of(root)
 
 
@@ -107,19 +108,21 @@ def longest(spec: ClusterSpec, todo: Plan) -> float:
     return sum(stop_time.of_vm(vm) + vm.start_timeout for vm in vms) / 1000
 
 
-def apply(runner: Runner, vm: str, todo: Plan, seconds: float) -> str:
+def apply(runner: Runner, vm: str, todo: Plan, seconds: float, *, force: bool = False) -> str:
     """Carry out ``todo``; return the node on which ``vm`` runs then.
 
-    ``seconds`` is the limit for stopping, and again for starting. Raises KvmhaError when the VM did
-    not stop or did not start.
+    ``seconds`` is the limit for stopping, and again for starting. ``force`` cuts the VM's power, if
+    it runs here. Raises KvmhaError when the VM did not stop or did not start.
     """
     resource, why = f"vm-{vm}", f"salt-run kvmha.explain {vm}"
     try:
         if todo.placement:
             _clear(runner, resource)
             (target,), now = todo.placement[resource][1], time.time()
-            _edit(runner, "--create", _stop(resource, now + seconds))
-            _edit(runner, "--create", _start_on(resource, target, now + 2 * seconds))
+            _edit(runner, "--create", steering.nowhere(resource, now + seconds))
+            _edit(runner, "--create", steering.on_node(resource, target, now + 2 * seconds))
+            if force:
+                cut_power(runner, [vm], seconds)
             pacemaker.settle(runner, seconds)
             if retries.hosts(pacemaker.status(runner), resource):
                 raise KvmhaError(f"{vm} did not stop", hint=why)
@@ -133,32 +136,8 @@ def apply(runner: Runner, vm: str, todo: Plan, seconds: float) -> str:
     return ", ".join(hosts)
 
 
-def _stop(resource: str, until: float) -> Any:
-    return _location(f"kvmha-stop-{resource}", resource, "-INFINITY", until, operation="defined")
-
-
-def _start_on(resource: str, node: str, until: float) -> Any:
-    name = f"kvmha-start-{resource}"
-    return _location(name, resource, "INFINITY", until, operation="eq", value=node)
-
-
-def _location(name: str, resource: str, score: str, until: float, **node: str) -> Any:
-    rule = E.rule(
-        E.expression(id=f"{name}.node", attribute="#uname", **node),
-        E.date_expression(id=f"{name}.end", operation="lt", end=utc(until, "%Y-%m-%d %H:%M:%SZ")),
-        id=f"{name}.rule",
-        score=score,
-    )
-    return E.rsc_location(rule, id=name, rsc=resource)
-
-
-def _leftovers(root: Any, resource: str) -> list[Any]:
-    ours = (f"kvmha-stop-{resource}", f"kvmha-start-{resource}")
-    return [item for item in root.iter("rsc_location") if item.get("id") in ours]
-
-
 def _clear(runner: Runner, resource: str) -> None:
-    for constraint in _leftovers(cib.parse(pacemaker.require_cib(runner)), resource):
+    for constraint in steering.leftovers(cib.parse(pacemaker.require_cib(runner)), resource):
         _edit(runner, "--delete", constraint)
 
 

@@ -56,6 +56,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
         meta=values(
             {
                 "allow-migrate": "true" if vm.migrate else "false",
+                **({"target-role": "Stopped"} if vm.stopped else {}),
                 **({} if vm.priority is None else {"priority": str(vm.priority)}),
             }
         ),

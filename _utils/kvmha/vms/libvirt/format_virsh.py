@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import ipaddress
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 
 from kvmha.core import values
@@ -47,6 +49,16 @@ def _domains(text: str) -> Iterator[tuple[str, dict[str, str]]]:
     for block in text.split("Domain: '")[1:]:
         head, _, lines = block.partition("\n")
         yield head.rstrip().removesuffix("'"), values.pairs(lines)
+
+
+def addresses(text: str) -> tuple[str, ...]:
+    """Return the addresses in ``virsh domifaddr`` that others can reach. The guest chooses them."""
+    found = []
+    for word in re.findall(r"ipv[46]\s+(\S+)/\d+", text):
+        with suppress(ValueError):
+            address = ipaddress.ip_address(word)
+            found += [] if address.is_loopback or address.is_link_local else [str(address)]
+    return tuple(found)
 
 
 def volumes(text: str) -> dict[str, str]:

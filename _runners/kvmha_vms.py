@@ -1,0 +1,169 @@
+"""List, start, stop, restart and move VMs, and reach their consoles."""
+
+from collections.abc import Callable
+from typing import Any
+
+from kvmha.jobs.system_salt_run import job, names_in, view
+from kvmha.operations.vm_console import system_master as vm_console
+from kvmha.operations.vm_list import system_master as vm_list
+from kvmha.operations.vm_move import system_master as vm_move
+from kvmha.operations.vm_power import system_master as vm_power
+from kvmha.operations.vm_restart import system_master as vm_restart
+from kvmha.salt_adapter.modules import loadable, typed
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+
+
+def __virtual__() -> str | tuple[bool, str]:
+    return loadable(__virtualname__, __version__)
+
+
+@typed
+def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
+    """List VMs with state, host, addresses, memory, disk use and last backup. Changes nothing.
+
+    Returns a table, or structured data with ``--out=json`` and over salt-api.
+
+    :param name: Name of a VM, or several separated by commas. Default: all in the pillar.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.vms
+    """
+    shown = (vm_list.listing, vm_list.text)
+    return view(__opts__, __context__, "vms", shown, minion, vms=names_in(name))
+
+
+@typed
+def start_vm(
+    name: str | list[str], confirm: str = "", test: bool = False, minion: str = ""
+) -> dict[str, Any]:
+    """Start VMs that were stopped or that have failed, and wait until they run.
+
+    :param name: Name of the VM, or several separated by commas.
+    :param str confirm: Needed only if other VMs must make room: their names.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.start_vm web1
+    """
+    return _job("start_vm", vm_power.start, minion, vms=names_in(name), confirm=confirm, test=test)
+
+
+@typed
+def stop_vm(
+    name: str | list[str],
+    confirm: str = "",
+    force: bool = False,
+    test: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Shut down VMs, and keep them stopped until ``kvmha.start_vm``.
+
+    :param name: Name of the VM, or several separated by commas.
+    :param str confirm: The same names. Required to stop a running VM.
+    :param bool force: Cut the power without a shutdown. Default: False.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.stop_vm web1 confirm=web1
+    """
+    options = {"vms": names_in(name), "force": force, "confirm": confirm}
+    return _job("stop_vm", vm_power.stop, minion, test=test, **options)
+
+
+@typed
+def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
+    name: str | list[str],
+    confirm: str = "",
+    to: str = "",
+    window: str = "",
+    test: bool = False,
+    minion: str = "",
+    force: bool = False,
+) -> dict[str, Any]:
+    """Shut down VMs and start them again, one after the other. Pending changes take effect.
+
+    Exits with 1 if the restart is refused, or if a VM is not running afterwards.
+
+    :param name: Name of the VM, or several separated by commas.
+    :param str confirm: The same names, followed by the VMs that stop with them: ``db1,ap1``.
+    :param str to: Node to start the VMs on. Default: their current nodes.
+    :param str window: Wait until the restart fits into this period of the master's local time,
+        such as ``22:00-02:00``. Default: restart now.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+    :param bool force: Cut the power without a shutdown. Default: False.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.restart_vm web1 test=True
+        salt-run kvmha.restart_vm web1 confirm=web1 to=ha-host2 window=22:00-23:00
+    """
+    options = {"vms": names_in(name), "to": to, "window": window, "confirm": confirm}
+    return _job("restart_vm", vm_restart.apply, minion, force=force, test=test, **options)
+
+
+@typed
+def move_vm(
+    name: str | list[str], to: str, confirm: str = "", test: bool = False, minion: str = ""
+) -> dict[str, Any]:
+    """Move VMs to another node: live if they have ``migrate``, else by a restart.
+
+    Leaves no constraint. Refused if a live migration would fail, or if the VM would move back.
+
+    :param name: Name of the VM, or several separated by commas.
+    :param str to: The node.
+    :param str confirm: Names of the VMs that restart, if any.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.move_vm web1 to=ha-host2
+    """
+    options = {"vms": names_in(name), "to": to, "confirm": confirm}
+    return _job("move_vm", vm_move.apply, minion, test=test, **options)
+
+
+@typed
+def console(name: str, screenshot: str = "", minion: str = "") -> dict[str, Any]:
+    """Show a VM's last serial output, and the ssh commands for its consoles. Changes nothing.
+
+    :param str name: Name of the VM.
+    :param str screenshot: PNG file to write the VM's screen to. Not available over salt-api.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.console web1
+        salt-run kvmha.console web1 screenshot=/tmp/web1.png
+    """
+    shown = (vm_console.console, vm_console.text)
+    return view(__opts__, __context__, "console", shown, minion, vm=name, screenshot=screenshot)
+
+
+def _job(
+    function: str, work: Callable[..., dict[str, Any]], minion: str, **options: Any
+) -> dict[str, Any]:
+    return job(__opts__, __context__, function, work, minion, **options)

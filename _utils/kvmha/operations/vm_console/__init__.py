@@ -1,0 +1,1 @@
+"""The serial console and the screen of a VM."""

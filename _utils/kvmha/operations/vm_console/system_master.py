@@ -1,0 +1,72 @@
+"""How to reach the consoles of a VM: ``salt-run kvmha.console``.
+
+Salt carries no terminal and no screen, so the administrator's own ssh does.
+"""
+
+from __future__ import annotations
+
+import base64
+import shlex
+from collections.abc import Mapping
+from typing import Any
+
+from kvmha.core import files, printable
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_node_calls import vm_named
+from kvmha.operations.vm_console.format_screenshot import as_png
+from kvmha.operations.vm_console.system_node import Consoles, consoles
+from kvmha.salt_adapter.modules import own_path
+from kvmha.salt_adapter.system_salt_master import Master
+
+_PURPOSES = {
+    "serial": "serial console (leave it with Ctrl-])",
+    "log": "serial output (this VM's console takes no input)",
+    "viewer": "screen",
+    "tunnel": "screen, for any viewer at localhost:5900",
+}
+
+
+def console(master: Master, vm: str, screenshot: str = "") -> dict[str, Any]:
+    """Return the ``host`` of ``vm``, its serial ``output``, and the ``commands`` to connect."""
+    vm_named(master.cluster(None)[1], vm)
+    path = own_path(master.opts, screenshot)
+    job = Job.begin(master, f"the console of {vm}", test=True)
+    if not (hosts := job.snapshot.hosts(vm)):
+        raise Refused(f"{vm} is not running", hint=f"salt-run kvmha.explain {vm}")
+    found = job.ask(hosts[0], consoles, vm, bool(path))
+    if path:
+        try:
+            files.write(path, as_png(base64.b64decode(found.png)), mode=0o600)
+        except ValueError as error:
+            raise KvmhaError(f"{hosts[0]}: invalid response: {error}") from None
+    output = [printable.line(line) for line in found.output]
+    return {
+        "host": hosts[0],
+        "output": output,
+        "commands": commands(vm, hosts[0], found),
+        "screenshot": path,
+    }
+
+
+def commands(vm: str, host: str, found: Consoles) -> dict[str, str]:
+    """Return what to type. What the node has answered is quoted for both shells."""
+    ssh, words = f"root@{host}", {}
+    if found.is_interactive:
+        words["serial"] = ["ssh", "-t", ssh, "virsh", "console", vm]
+    elif found.log:
+        words["log"] = ["ssh", ssh, shlex.join(["tail", "-f", "--", found.log])]
+    if found.screen:
+        words["viewer"] = ["virt-viewer", "--connect", f"qemu+ssh://{ssh}/system", vm]
+        words["tunnel"] = ["ssh", "-N", "-L", f"5900:{found.address}", ssh]
+    return {purpose: printable.line(shlex.join(argv)) for purpose, argv in words.items()}
+
+
+def text(answer: Mapping[str, Any]) -> str:
+    """Return the answer of ``console`` for people."""
+    if answer["screenshot"]:
+        return f"wrote {answer['screenshot']}"
+    lines = [f"| {line}" for line in answer["output"]]
+    for purpose, command in answer["commands"].items():
+        lines += [f"{_PURPOSES[purpose]}:", f"  {command}"]
+    return "\n".join(lines) or "This VM has neither a serial console nor a screen."

@@ -1,0 +1,72 @@
+"""The consoles of a VM that runs on this host."""
+
+from __future__ import annotations
+
+import base64
+import os
+import tempfile
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import Refused
+from kvmha.jobs.system_node_calls import Here, looks
+from kvmha.operations.vm_console.format_screenshot import as_png
+from kvmha.vms.domain import format as domain
+from kvmha.vms.libvirt.system_virsh import Virsh
+
+_LINES, _BYTES = 10, 4096
+
+
+@dataclass(frozen=True)
+class Consoles:
+    """The serial console ``is_interactive`` or not; ``output`` is the end of its ``log``.
+
+    ``screen`` is ``vnc``, ``spice`` or empty, and listens on ``address``: a socket or HOST:PORT.
+    ``png`` is in base64.
+    """
+
+    is_interactive: bool = False
+    log: str = ""
+    output: tuple[str, ...] = ()
+    screen: str = ""
+    address: str = ""
+    png: str = ""
+
+
+@looks
+def consoles(here: Here, vm: str, screenshot: bool = False) -> Consoles:
+    """Return the consoles of ``vm``, with a picture of its screen on request."""
+    virsh = Virsh(here.runner, here.uri)
+    root = domain.parse(virsh.run("dumpxml", here.vm(vm).name))
+
+    def first(path: str) -> str:
+        return str(next(iter(root.xpath(f"devices/{path}")), ""))
+
+    if screenshot and root.find("devices/video") is None:
+        raise Refused(f"{vm} has no screen", hint="see docs/how-to/vms.md#open-a-console")
+    log = first("serial[1]/log/@file") or first("serial[1][@type='file']/source/@path")
+    port = first("graphics[1]/@port")
+    address = f"{first('graphics[1]/listen/@address') or 'localhost'}:{port}" if port else ""
+    return Consoles(
+        is_interactive=first("serial[1]/@type") == "pty",
+        log=log,
+        output=_last_lines(log) if log else (),
+        screen=first("graphics[1]/@type"),
+        address=first("graphics[1]/listen/@socket") or address,
+        png=_screenshot(virsh, vm) if screenshot else "",
+    )
+
+
+def _last_lines(path: str) -> tuple[str, ...]:
+    with suppress(FileNotFoundError), files.reading(path) as stream:
+        stream.seek(max(stream.seek(0, os.SEEK_END) - _BYTES, 0))
+        return tuple(stream.read().decode(errors="replace").splitlines()[-_LINES:])
+    return ()
+
+
+def _screenshot(virsh: Virsh, vm: str) -> str:
+    with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
+        virsh.run("screenshot", vm, f"{folder}/screen")
+        return base64.b64encode(as_png(Path(folder, "screen").read_bytes())).decode()

@@ -1,0 +1,1 @@
+"""Moving VMs to another node."""

@@ -1,0 +1,1 @@
+"""Switching VMs off and on."""

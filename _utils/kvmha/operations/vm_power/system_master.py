@@ -1,0 +1,71 @@
+"""Stopping and starting VMs on request."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
+
+from kvmha.core.plan import Plan
+from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_node_calls import vms_named
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.operations.maintenance.system_master import failing_moves
+from kvmha.operations.vm_power import system_node
+from kvmha.salt_adapter.system_salt_master import Master
+
+
+def stop(
+    master: Master, vms: Sequence[str], *, force: bool, confirm: str, test: bool
+) -> dict[str, Any]:
+    """Stop ``vms`` and keep them stopped; see ``salt-run kvmha.stop_vm``."""
+    vms_named(master.cluster(None)[1], vms)
+    work = partial(_stop, vms=tuple(vms), force=force)
+    return run(master, f"the stop of {', '.join(vms)}", work, confirm=confirm, test=test)
+
+
+def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
+    leader, names = job.leader(), ", ".join(vms)
+    todo = job.ask(leader, system_node.plan_stop, vms, force)
+    hosts = {host for vm in vms for host in job.snapshot.hosts(vm)}
+
+    def act() -> Plan:
+        nodes = sorted(hosts) if force and hosts else [leader]
+        done = job.ask_each(nodes, system_node.stop, vms, force)
+        if not force:
+            job.look()  # for power cuts
+        return Plan(todo.changes, notes=done[nodes[0]].notes)
+
+    if not todo:
+        return Work(notes=[f"{vm} is stopped already" for vm in vms])
+    return Work(
+        [Step(todo, act, f"stopping {names}")],
+        confirm=",".join(vms) if todo.disruption else "",
+        effect=f"{'cuts the power of' if force else 'stops'} {names}",
+    )
+
+
+def start(master: Master, vms: Sequence[str], *, confirm: str, test: bool) -> dict[str, Any]:
+    """Start ``vms``; see ``salt-run kvmha.start_vm``."""
+    hint = "(hint: remove the key, and repeat the command)"
+    named = vms_named(master.cluster(None)[1], vms)
+    refuse([f"{vm.name} has stopped: true in the pillar {hint}" for vm in named if vm.stopped])
+    work = partial(_start, vms=tuple(vms))
+    return run(master, f"the start of {', '.join(vms)}", work, confirm=confirm, test=test)
+
+
+def _start(job: Job, vms: tuple[str, ...]) -> Work:
+    leader = job.leader()
+    todo = job.ask(leader, system_node.plan_start, vms)
+    if not todo:
+        return Work(notes=[f"{vm} runs already" for vm in vms])
+    refuse(failing_moves(job, todo))
+
+    def act() -> Plan:
+        return Plan(todo.changes, notes=job.ask(leader, system_node.start, vms).notes)
+
+    return Work(
+        [Step(todo, act, f"starting {', '.join(vms)}")],
+        confirm=",".join(todo.interrupted),
+        effect=f"interrupts {', '.join(todo.interrupted)}",
+    )

@@ -1,0 +1,47 @@
+"""Location constraints with which a job stops a resource, or takes it to a node.
+
+They expire, so the cluster recovers by itself when the job or its node dies half-way.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from lxml.builder import E
+
+from kvmha.core.values import utc
+
+
+def nowhere(resource: str, until: float) -> Any:
+    """Return the constraint that keeps ``resource`` off all nodes ``until`` an epoch time."""
+    return _location(f"kvmha-stop-{resource}", resource, "-INFINITY", until, operation="defined")
+
+
+def on_node(resource: str, node: str, until: float) -> Any:
+    """Return the constraint that draws ``resource`` to ``node`` ``until`` an epoch time."""
+    name = f"kvmha-start-{resource}"
+    return _location(name, resource, "INFINITY", until, operation="eq", value=node)
+
+
+def leftovers(root: Any, *resources: str) -> list[Any]:
+    """Return such constraints of ``resources`` in the CIB ``root``."""
+    ours = {f"kvmha-{verb}-{name}" for verb in ("stop", "start") for name in resources}
+    return [item for item in root.iter("rsc_location") if item.get("id") in ours]
+
+
+def replace(root: Any, resources: Iterable[str], constraints: Iterable[Any] = ()) -> None:
+    """Put ``constraints`` in the place of the ``leftovers`` of ``resources``."""
+    for constraint in leftovers(root, *resources):
+        constraint.getparent().remove(constraint)
+    root.find("configuration/constraints").extend(constraints)
+
+
+def _location(name: str, resource: str, score: str, until: float, **node: str) -> Any:
+    rule = E.rule(
+        E.expression(id=f"{name}.node", attribute="#uname", **node),
+        E.date_expression(id=f"{name}.end", operation="lt", end=utc(until, "%Y-%m-%d %H:%M:%SZ")),
+        id=f"{name}.rule",
+        score=score,
+    )
+    return E.rsc_location(rule, id=name, rsc=resource)
