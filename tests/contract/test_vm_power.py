@@ -1,0 +1,79 @@
+"""Stopping, starting and moving VMs, as Pacemaker's own scheduler and daemons answer."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.jobs.system_node_calls import Here
+from kvmha.operations.vm_move import system_node as move
+from kvmha.operations.vm_power import system_node as power
+from kvmha.pacemaker import retries
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.desired import of_words
+from kvmha.pillar import load, load_part
+from kvmha.vms.system_lock import vm_lock
+from tests.contract.cluster_of_one import Inside, started
+from tests.contract.simulated import Simulated
+from tests.contract.test_vm_leaves import Reading
+
+WEB1 = ("web1",)
+
+
+@pytest.fixture
+def scheduled(example, changed, tmp_path):
+    """Return a function that gives a node of the example with tiers, where all VMs run."""
+
+    def make(changes):
+        mount = {"storage.filesystems[0].mount": str(tmp_path)}
+        spec = load(changed(example("ap_db"), mount | changes))
+        cluster = Simulated(spec, tmp_path)
+        cluster.happens()
+        (tmp_path / "cib.xml").write_text(cluster.text)
+        return Here(Reading(tmp_path / "cib.xml"), spec, "ha-host1")
+
+    return make
+
+
+def test_dependent_vms_stop_only_when_they_are_named(scheduled):
+    here = scheduled({})
+    with pytest.raises(Refused, match="cannot run without db1") as refusal:
+        power.plan_stop(here, ("db1",))
+    named = tuple(str(refusal.value).split("kvmha.stop_vm ")[1].split()[0].split(","))
+    assert len(named) > 1
+    assert power.plan_stop(here, named).interrupted == named
+
+
+def test_a_move_is_refused_to_an_avoided_node_and_during_a_backup(scheduled, tmp_path):
+    here = scheduled({"vms[1].avoid": ["ha-host3"], "vms[1].prefer": []})
+    vm = here.cluster.vms[1].name
+    with pytest.raises(Refused, match=f"would not run {vm} on ha-host3"):
+        move.plan(here, (vm,), "ha-host3")
+    (other,) = {"ha-host1", "ha-host2"} - {
+        *retries.hosts(pacemaker.status(here.runner), f"vm-{vm}")
+    }
+    with (
+        vm_lock(f"{tmp_path}/{vm}", "a backup"),
+        pytest.raises(Refused, match="busy with a backup"),
+    ):
+        move.plan(here, (vm,), other)
+
+
+def test_a_stop_a_failed_start_and_a_start_with_a_real_pacemaker(example):
+    """Its Dummy agent stands in for VirtualDomain, and cannot start without its folder."""
+    resource = {"id": "vm-web1", "agent": "ocf:pacemaker:Dummy", "params": {"state": "/run/vm/on"}}
+    cib = {"properties": {"stonith-enabled": False}, "resources": [resource]}
+    with started() as pid:
+        here = Here(Inside(pid), load(example("lab")), "ha-host1")
+        here.runner.run(["mkdir", "/run/vm"])
+        pacemaker.apply(here.runner, of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        power.start(here, WEB1)
+        power.stop(here, WEB1)
+        assert not power.plan_stop(here, WEB1)
+        here.runner.run(["rmdir", "/run/vm"])
+        with pytest.raises(KvmhaError, match="web1 has not started"):
+            power.start(here, WEB1)
+        here.runner.run(["mkdir", "/run/vm"])
+        assert "clear its failures, and start on ha-host1" in power.plan_start(here, WEB1).text()
+        assert power.start(here, WEB1).notes == ("web1 runs on ha-host1",)
+        assert not power.plan_start(here, WEB1)

@@ -1,0 +1,60 @@
+"""The daily commands in the lab: web1 is the Linux guest, and db1 migrates live."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from tests.long.day_two import edited, lived_in, run, starts, undisturbed
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory):
+    with lived_in("commands", tmp_path_factory.mktemp("commands"), linux=True) as deployed:
+        yield deployed
+
+
+def listed(story, vm):
+    return json.loads(story.lab.master.run("salt-run --out=json kvmha.vms").stdout)["vms"][vm]
+
+
+def test_a_guest_is_listed_with_its_address_and_seen_on_its_consoles(story, tmp_path):
+    story.guest("web1").wait()
+    assert listed(story, "web1")["addresses"] == ["192.168.56.201"]
+    assert f"ssh -t root@{story.host_of('web1')} virsh console web1" in run(story, "console web1")
+    run(story, f"console web1 screenshot={tmp_path}/web1.png")
+    assert (tmp_path / "web1.png").read_bytes().startswith(b"\x89PNG")
+
+
+def test_a_live_move_disturbs_nothing_and_leaves_no_constraint(story):
+    target = next(node.name for node in story.nodes if node.name != story.host_of("db1"))
+    with undisturbed(story, "db1"):
+        run(story, f"move_vm db1 to={target}")
+    assert story.host_of("db1") == target
+    assert not story.succeeds(target, "cibadmin --query --scope constraints | grep kvmha-start")
+
+
+def test_a_forced_restart_is_no_failure_and_loses_no_write(story):
+    written, before = story.guest("web1").wait(), starts(story, "web1")
+    run(story, "restart_vm web1 confirm=web1 force=True")
+    story.guest("web1").wait()
+    assert not story.guest("web1").losses(written)
+    assert starts(story, "web1") == before + 1
+    assert "failed" not in run(story, "status silent=20")
+
+
+def test_a_stopped_vm_stays_stopped_until_it_is_started(story):
+    run(story, "stop_vm web1 confirm=web1")
+    with edited(story) as pillar:
+        pillar["vms"][0]["stopped"] = True
+    story.deploy()
+    assert "stopped: true in the pillar" in run(story, "start_vm web1", status=1)
+    with edited(story) as pillar:
+        del pillar["vms"][0]["stopped"]
+    story.deploy()
+    assert listed(story, "web1")["state"] == "stopped"
+    run(story, "start_vm web1")
+    story.guest("web1").wait()

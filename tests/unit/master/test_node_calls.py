@@ -1,0 +1,58 @@
+"""What the entry for the steps of jobs lets through, in both directions."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.runner import Runner
+from kvmha.jobs import system_node_calls as node_calls
+from kvmha.operations.vm_console.system_node import consoles
+from kvmha.operations.vm_list.system_node import details
+from kvmha.operations.vm_power.system_node import stop
+from kvmha.pillar import load
+
+
+@pytest.fixture
+def here(example):
+    return node_calls.Here(Runner(), load(example("lab")), "ha-host1")
+
+
+def test_a_request_names_its_entry_and_arrives(here):
+    assert node_calls.request(stop, ("web1",), force=True) == (
+        "kvmha_job.act",
+        {
+            "name": "operations.vm_power.system_node.stop",
+            "arguments": {"vms": ["web1"], "force": True},
+        },
+    )
+    _, request = node_calls.request(details, {"web1": "ha-host2"})
+    assert node_calls.answer(here, "look", **request) == {"result": {}}
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "operations.vm_power.system_node.stop",  # it acts
+        "operations.vm_power.system_node.cut_power",  # it is not marked
+        "operations.vm_power.system_node.pacemaker",
+        "operations.nothing.system_node.stop",
+        "core.files.read",
+        "",
+    ],
+)
+def test_look_reaches_only_what_is_marked_as_looking(here, name):
+    with pytest.raises(KvmhaError, match="has no step"):
+        node_calls.answer(here, "look", name, {})
+
+
+@pytest.mark.parametrize("arguments", [{}, {"vms": "web1"}, {"vms": [1]}, {"vms": [], "more": 1}])
+def test_arguments_of_another_shape_are_refused(here, arguments):
+    with pytest.raises(KvmhaError, match="invalid arguments"):
+        node_calls.answer(here, "act", "operations.vm_power.system_node.stop", arguments)
+
+
+@pytest.mark.parametrize("response", [{}, {"result": []}, {"result": {"output": "text"}}])
+def test_a_response_of_another_shape_names_its_node(response):
+    with pytest.raises(KvmhaError, match="ha-host2: invalid response"):
+        node_calls.result(consoles, "ha-host2", response)

@@ -1,0 +1,34 @@
+"""Screenshots, the commands for consoles, and the addresses that a guest reports."""
+
+from __future__ import annotations
+
+import shlex
+import zlib
+
+from kvmha.operations.vm_console.format_screenshot import as_png
+from kvmha.operations.vm_console.system_master import commands
+from kvmha.operations.vm_console.system_node import Consoles
+from kvmha.vms.libvirt.format_virsh import addresses
+
+DOMIFADDR = """\
+DOMIFADDR
+"""
+
+
+def test_a_ppm_becomes_a_png_with_the_same_pixels():
+    png = as_png(b"P6\n2 2\n255\n" + bytes(range(10, 22)))
+    assert png[12:24] == b"IHDR\0\0\0\2\0\0\0\2"
+    rows = zlib.decompress(png[png.index(b"IDAT") + 4 : png.index(b"IEND") - 8])
+    assert rows == bytes([0, *range(10, 16), 0, *range(16, 22)])
+    assert as_png(png) == png
+
+
+def test_a_path_from_a_node_stays_one_word_in_both_shells():
+    path = "/srv/a b/$(reboot);'"
+    _, _, remote = shlex.split(commands("web1", "ha-host1", Consoles(log=path))["log"])
+    assert shlex.split(remote) == ["tail", "-f", "--", path]
+
+
+def test_only_addresses_that_others_can_reach_are_listed():
+    assert addresses(DOMIFADDR) == ("192.168.56.202",)
+    assert addresses("eth0 - ipv4 \x1b[2J/24") == ()
