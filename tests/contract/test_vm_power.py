@@ -36,7 +36,7 @@ def scheduled(example, changed, tmp_path):
 
 
 def test_dependent_vms_stop_only_when_they_are_named(scheduled):
-    here = scheduled({})
+    here = scheduled({"placement.together": [{"vms": ["db1", "ap1"], "strict": True}]})
     with pytest.raises(Refused, match="cannot run without db1") as refusal:
         power.plan_stop(here, ("db1",))
     named = tuple(str(refusal.value).split("kvmha.stop_vm ")[1].split()[0].split(","))

@@ -163,7 +163,7 @@ def validation_names_a_vm(spec: ClusterSpec) -> Iterator[Problem]:
 def failover_needs_a_vm(spec: ClusterSpec) -> Iterator[Problem]:
     """Require a VM if the failover test is enabled."""
     if spec.validate.failover and not any(vm.present and not vm.stopped for vm in spec.vms):
-        hint = "add a VM to vms, or remove validate.failover"
+        hint = "add a VM that is not stopped to vms, or remove validate.failover"
         yield Problem(
             "validate.failover", "there is no VM for the failover test", hint, "FAILOVER_WITHOUT_VM"
         )
