@@ -42,6 +42,7 @@ def test_preview_of_bare_nodes_says_what_would_change_and_changes_nothing(story:
     assert story.fingerprint() == before
 
 
+@pytest.mark.slow
 def test_init_finds_the_nodes_and_disks_of_the_lab(story: Story) -> None:
     sbd, (store,) = story.spec["fencing"]["sbd"], story.spec["storage"]["filesystems"]
     minions = ",".join(node.name for node in story.nodes)
@@ -66,6 +67,7 @@ def test_pillar_with_mistakes_is_refused_before_any_node_is_asked(story: Story) 
     assert "Stage: plan" not in said
 
 
+@pytest.mark.slow
 def test_preflight_names_all_that_is_wrong_with_the_hosts_at_once(story: Story) -> None:
     silent, odd, late = story.nodes
     link = f"{SAN}vmstore"
@@ -155,6 +157,7 @@ def test_highstate_of_a_converged_cluster_changes_nothing(story: Story) -> None:
     assert (story.fingerprint(), story.daemons()) == before
 
 
+@pytest.mark.slow
 def test_highstate_mends_what_is_the_nodes_own(story: Story) -> None:
     node = story.nodes[2]
     node.run("sed -i '/ha-host1/d' /etc/hosts; rm /etc/modules-load.d/kvmha-watchdog.conf")
