@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import answer_of, job
-from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, typed
+from kvmha.jobs.system_salt_run import job, names_in, view
+from kvmha.salt_adapter.modules import loadable, typed
 from kvmha.vm_backup import system_master as vm_backup
 
 __version__ = "0.1.0"
@@ -36,7 +36,7 @@ def backup_vm(
 
         salt-run kvmha.backup_vm web1,db1 test=True
     """
-    options = {"vms": _names(name), "full": full, "test": test}
+    options = {"vms": names_in(name), "full": full, "test": test}
     return job(__opts__, __context__, "backup_vm", vm_backup.apply, minion, **options)
 
 
@@ -54,12 +54,8 @@ def vm_backups(name: str | list[str] = "", cluster: str = "", minion: str = "") 
 
         salt-run kvmha.vm_backups web1
     """
-    answer = answer_of(__opts__, vm_backup.listing, None, minion, vms=_names(name), cluster=cluster)
-    status = exit_status(__context__, "backups" in answer)
-    if "backups" in answer and is_for_people(__opts__, "vm_backups"):
-        return status | {"status": vm_backup.text(answer)}
-    return status | answer
-
-
-def _names(name: str | list[str]) -> list[str]:
-    return list(dict.fromkeys(name.replace(",", " ").split() if isinstance(name, str) else name))
+    shown, options = (
+        (vm_backup.listing, vm_backup.text),
+        {"vms": names_in(name), "cluster": cluster},
+    )
+    return view(__opts__, __context__, "vm_backups", shown, minion, **options)

@@ -128,13 +128,19 @@ def text(results: Measured) -> str:
         seconds = median(size, way)
         figures = (seconds, ratio(seconds, median(size, CONVERT)))
         more = (median(size, way, "peak"), median(size, way, "read"))
-        rows.append([way, str(size), *(f"{it:.2f}" for it in figures), *(f"{it:.1f}" for it in more)])
+        rows.append(
+            [way, str(size), *(f"{it:.2f}" for it in figures), *(f"{it:.1f}" for it in more)]
+        )
     sizes = sorted({size for size, _ in results.runs}) or [0]
     least, most = sizes[0], sizes[-1]
     peaks = median(most, FULL, "peak"), median(least, FULL, "peak")
     targets = [
-        Target(f"a full backup, to {CONVERT}", 1.2, ratio(median(most, FULL), median(most, CONVERT))),
-        Target("a full backup, to virtnbdbackup", 1, ratio(median(most, FULL), median(most, PEER_FULL))),
+        Target(
+            f"a full backup, to {CONVERT}", 1.2, ratio(median(most, FULL), median(most, CONVERT))
+        ),
+        Target(
+            "a full backup, to virtnbdbackup", 1, ratio(median(most, FULL), median(most, PEER_FULL))
+        ),
         Target("read without changes", 1, median(most, UNCHANGED, "read"), unit=" MiB"),
         Target(f"memory for {most} MiB, to that for {least} MiB", 1.1, ratio(*peaks)),
     ]

@@ -90,7 +90,9 @@ class Site:
 @contextmanager
 def site(vm: dict[str, Any], nas: str = "64m") -> Iterator[Site]:
     """Yield the VM ``vm``, stopped and without disks. ``nas`` is a size; empty for a real disk."""
-    with tempfile.TemporaryDirectory(prefix="kb", dir="/tmp") as name:  # a socket needs a short path
+    with tempfile.TemporaryDirectory(
+        prefix="kb", dir="/tmp"
+    ) as name:  # a socket needs a short path
         folder = Path(name)
         document = yaml.safe_load(EXAMPLE.read_text())["kvmha"]
         del document["validate"]

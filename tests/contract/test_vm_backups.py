@@ -69,7 +69,10 @@ def test_changes_are_saved_while_the_vm_runs_and_while_it_is_stopped(vm):
     write(vm, "write -z 2M 64k")
     assert f"incremental on {first.name}" in system_backup.plan(vm.here, "saved").text()
     second = vm.back_up()
-    assert (second.parent, [it.is_incremental for it in second.disks]) == (first.name, [True, False])
+    assert (second.parent, [it.is_incremental for it in second.disks]) == (
+        first.name,
+        [True, False],
+    )
     assert (vm.backups / second.name / "vda.qcow2").stat().st_size < 2**19
     assert_equal(vm, second)
     assert vm.leftovers() == []
@@ -81,7 +84,12 @@ def test_changes_are_saved_while_the_vm_runs_and_while_it_is_stopped(vm):
     assert_equal(vm, third)
     assert bitmaps(vm.files / "a.qcow2") == [second.bitmap] == list(vm.history().bitmaps)
     assert len(vm.verify()) == 3
-    assert set(third.checksums) == {"vda.qcow2", "vdb.qcow2", "domain.xml", "firmware/saved_VARS.fd"}
+    assert set(third.checksums) == {
+        "vda.qcow2",
+        "vdb.qcow2",
+        "domain.xml",
+        "firmware/saved_VARS.fd",
+    }
     for path in (vm.backups, *(vm.backups / third.name / file for file in third.checksums)):
         assert not stat.S_IMODE(path.stat().st_mode) & 0o077, path
 
@@ -94,7 +102,9 @@ def test_after_a_snapshot_the_backup_is_full_and_no_bitmap_stays_below(vm):
     write(vm, "write -P 1 0 1M")
     vm.back_up()
     specs = [f"vda,file={vm.files}/top.qcow2", "vdb,snapshot=no"]
-    vm.virsh("snapshot-create-as", "--disk-only", "--no-metadata", *(f"--diskspec={it}" for it in specs))
+    vm.virsh(
+        "snapshot-create-as", "--disk-only", "--no-metadata", *(f"--diskspec={it}" for it in specs)
+    )
     write(vm, "write -P 2 2M 64k")
     after = vm.back_up()
     assert not after.parent

@@ -17,7 +17,7 @@ from kvmha.vms.system_lock import holder
 
 
 def histories(spec: ClusterSpec) -> dict[str, History]:
-    """Return the history of each VM that has one or is on the schedule; a damaged one has failed."""
+    """Return the history of each VM that has one or is scheduled; a damaged one has failed."""
     found = {}
     for vm, folder in _folders(spec) if spec.vm_backups.directory else ():
         try:

@@ -225,7 +225,10 @@ def _places(status: Status) -> list[str]:
 
 def _backups(status: Status) -> list[str]:
     """Return the age of the last good backup and proof; of many VMs, those with the oldest."""
-    now, found = status.snapshot.time, map(status.snapshot.backups_of, (vm.name for vm in status.vms))
+    now, found = (
+        status.snapshot.time,
+        map(status.snapshot.backups_of, (vm.name for vm in status.vms)),
+    )
     times = sorted(
         (history.backups.good.time, history.proofs.good.time, vm.name)
         for vm, history in zip(status.vms, found, strict=True)

@@ -44,7 +44,7 @@ class Timer:
         return self.config, self.service_path, self.timer_path
 
     def settings(self, settings: Mapping[str, Any]) -> dict[str, str]:
-        """Return path -> text of ``config``; ``settings`` have the pillar's document as ``spec``."""
+        """Return path -> text of ``config``; ``spec`` in ``settings`` is the pillar."""
         return {self.config: json.dumps(settings, indent=1, sort_keys=True) + "\n"}
 
     def units(self, python: str, library: str, interval: int, more: str = "") -> dict[str, str]:
@@ -53,15 +53,19 @@ class Timer:
         return {
             self.service_path: f"{head}[Service]\nType=oneshot\nNice=10\n{more}"
             f"Environment=PYTHONPATH={library}\nExecStart={python} -m {self.module}\n",
-            self.timer_path: f"{head}[Timer]\nOnActiveSec=1s\nOnUnitActiveSec={duration(interval)}\n"
-            "AccuracySec=1s\n[Install]\nWantedBy=timers.target\n",
+            self.timer_path: f"{head}[Timer]\nOnActiveSec=1s\n"
+            f"OnUnitActiveSec={duration(interval)}\nAccuracySec=1s\n[Install]\nWantedBy=timers.target\n",
         }
 
     def plan(self, desired: Mapping[str, str], existing: Mapping[str, str | None]) -> Plan:
         """Return which of its files differ; both map paths to texts."""
-        texts = {path: (_shown(existing.get(path)), _shown(desired.get(path))) for path in self.paths}
+        texts = {
+            path: (_shown(existing.get(path)), _shown(desired.get(path))) for path in self.paths
+        }
         changes = (
-            Change.between(f"file:{path}", old, new) for path, (old, new) in texts.items() if old != new
+            Change.between(f"file:{path}", old, new)
+            for path, (old, new) in texts.items()
+            if old != new
         )
         return Plan(tuple(changes), _shown(repr([old for old, _ in texts.values()])) or "")
 

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.core.secrets import fingerprint
 from kvmha.core.serialize import from_json
 from kvmha.core.values import duration
 from kvmha.host.desired_timer import Timer

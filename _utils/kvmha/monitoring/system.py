@@ -6,7 +6,6 @@ starting that each minute costs more than all the looks together.
 
 from __future__ import annotations
 
-import json
 import sys
 import time
 from collections.abc import Callable, Mapping
@@ -33,9 +32,7 @@ from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.schema.form_yaml import merge
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.reader import read_cluster, without_former
 from kvmha.storage import system_health as storage
 from kvmha.storage import system_marks as marks
 

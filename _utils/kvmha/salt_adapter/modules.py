@@ -37,7 +37,7 @@ _AT_WORK = (
     "kvmha_cluster_wide.",
     "kvmha_backup.restore",
 )
-# Steps of jobs that may take hours, and need only the lock of their VM: no other job waits for them.
+# Steps that may take hours, and need only the lock of their VM: no other job waits for them.
 _BESIDE_OTHERS = ("vm_backup.system_node.back_up",)
 Name = TypeVar("Name", str, str | None)
 

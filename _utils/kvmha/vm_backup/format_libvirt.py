@@ -46,7 +46,9 @@ def passed_through(root: Element) -> list[str]:
 
 def has_agent(root: Element) -> bool:
     """Return True if the guest agent of a running domain listens."""
-    return bool(root.xpath("devices/channel/target[@name=$agent][@state='connected']", agent=_AGENT))
+    return bool(
+        root.xpath("devices/channel/target[@name=$agent][@state='connected']", agent=_AGENT)
+    )
 
 
 def backup(

@@ -55,7 +55,9 @@ class Manifest:
 
     def tracks(self, target: str, path: str) -> bool:
         """Return True if the disk ``target`` was the image ``path``, and had ``bitmap``."""
-        return bool(path) and any((it.target, it.tracked_file) == (target, path) for it in self.disks)
+        return bool(path) and any(
+            (it.target, it.tracked_file) == (target, path) for it in self.disks
+        )
 
 
 @dataclass(frozen=True)

@@ -41,10 +41,10 @@ def due(spec: ClusterSpec, vm: str, history: History, now: float) -> list[str]:
         last = history.of(kind).last
         is_tried = is_same_interval(spec.vm_backups, interval, last.time, now)
         if kind == BACKUP:
-            is_due = not is_tried or (last.error and now >= last.time + _RETRY_SECONDS)
+            is_due = not is_tried or bool(last.error and now >= last.time + _RETRY_SECONDS)
         else:
             latest = history.backups.good.time
-            is_due = latest and (not is_tried or (last.error and latest > last.time))
+            is_due = latest > 0 and (not is_tried or bool(last.error and latest > last.time))
         if is_due:
             kinds.append(kind)
     return kinds

@@ -29,7 +29,7 @@ from kvmha.vm_backup.system_images import Source
 from kvmha.vm_backup.system_running import Running
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.system_lock import refuse_busy, vm_lock
 
 _NAME = "%Y%m%dT%H%M%SZ"
 _INCREMENTALS = "docs/how-to/vm-backups.md#get-incremental-backups"
@@ -47,6 +47,7 @@ class Base:
 def plan(here: Here, name: str, *, full: bool = False) -> Plan:
     """Return what ``back_up`` would do; raise KvmhaError for what speaks against it."""
     vm = here.vm(name)
+    refuse_busy(here.cluster.folder_of(vm))
     running, base = Running(here, vm), _base(here, vm, full=full)
     root = running.xml() if _runs(here, vm, running) else stopped.xml(here.cluster, vm)
     disks, previous = format_libvirt.disks(root), base.previous
@@ -175,7 +176,10 @@ def _beside_disks(here: Here, vm: Vm) -> Iterator[tuple[str, bytes]]:
 
 def _save(here: Here, vm: Vm, source: Source, draft: Draft, base: Base) -> SavedDisk:
     disk, runner, previous = source.disk, here.runner, base.previous
-    path, size = draft.add(f"{disk.target}.qcow2"), images.info(runner, source.image)["virtual-size"]
+    path, size = (
+        draft.add(f"{disk.target}.qcow2"),
+        images.info(runner, source.image)["virtual-size"],
+    )
     sizes = {it.target: it.size for it in previous.disks} if previous and not base.why_full else {}
     is_incremental = source.changes is not None and sizes.get(disk.target) == size
     tell = percents(here.tell, f"{vm.name}: copying {disk.target}")

@@ -55,13 +55,17 @@ def name_of(image: Options) -> str:
 
 def info(runner: Runner, image: Options) -> dict[str, Any]:
     """Return what ``qemu-img info`` says."""
-    return dict(json.loads(runner.run(["qemu-img", "info", "--output=json", name_of(image)]).stdout))
+    return dict(
+        json.loads(runner.run(["qemu-img", "info", "--output=json", name_of(image)]).stdout)
+    )
 
 
 def marked(runner: Runner, image: Options, bitmap: str) -> Extents:
     """Return what ``bitmap`` of an NBD ``image`` marks. QEMU reports that as if it had no data."""
     asked = name_of({**image, "x-dirty-bitmap": f"qemu:dirty-bitmap:{bitmap}"})
-    extents = json.loads(runner.run(["qemu-img", "map", "--output=json", asked], timeout=600).stdout)
+    extents = json.loads(
+        runner.run(["qemu-img", "map", "--output=json", asked], timeout=600).stdout
+    )
     return [(extent["start"], extent["length"]) for extent in extents if not extent["data"]]
 
 

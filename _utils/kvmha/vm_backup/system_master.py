@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
@@ -14,7 +14,7 @@ from kvmha.health.snapshot import Snapshot
 from kvmha.health.text import table
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import vm_named
+from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup import system_node as node
@@ -25,10 +25,9 @@ def apply(
     master: Master, vms: Sequence[str], *, full: bool = False, test: bool = False
 ) -> dict[str, Any]:
     """Back up ``vms``, and return what was done, as a plan; see ``salt-run kvmha.backup_vm``."""
-    cluster = master.cluster(None)[1]
-    names = [vm_named(cluster, name).name for name in vms or [""]]
-    work = partial(_work, vms=names, full=full)
-    return run(master, f"the backup of {', '.join(names)}", work, confirm="", test=test)
+    vms_named(master.cluster(None)[1], vms)
+    work = partial(_work, vms=vms, full=full)
+    return run(master, f"the backup of {', '.join(vms)}", work, confirm="", test=test)
 
 
 def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
@@ -39,7 +38,7 @@ def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
     def back_up() -> Plan:
         lock.release()  # this may take hours, and each VM has its own lock
         answers = job.ask_each(nodes, node.back_up, hosts, full)
-        outcomes = {vm: answers[host].get(vm, node.Outcome(error=vm)) for vm, host in hosts.items()}
+        outcomes = {vm: outcome for answer in answers.values() for vm, outcome in answer.items()}
         changes = (
             Change(Action.RUN, f"vm_backup:{vm}", None, outcome.text)
             for vm, outcome in outcomes.items()
@@ -69,7 +68,7 @@ def listing(master: Master, vms: Sequence[str], cluster: str = "") -> dict[str, 
     raise KvmhaError("\n".join(errors))
 
 
-def text(answer: dict[str, Any]) -> str:
+def text(answer: Mapping[str, Any]) -> str:
     """Return what ``listing`` has returned as a table."""
     found = serialize.from_dict(Listing, answer)
     rows = [_row(entry, answer["time"]) for entry in found.backups]
@@ -83,5 +82,8 @@ def text(answer: dict[str, Any]) -> str:
 def _row(entry: Entry, now: float) -> tuple[str, ...]:
     if entry.error:
         return entry.vm, entry.name, "", "", "", f"damaged: {entry.error}"
-    kind, remark = "incremental" if entry.parent else "full", "" if entry.is_quiesced else "not frozen"
+    kind, remark = (
+        "incremental" if entry.parent else "full",
+        "" if entry.is_quiesced else "not frozen",
+    )
     return entry.vm, entry.name, age(now - entry.time), kind, rounded_size(entry.size), remark

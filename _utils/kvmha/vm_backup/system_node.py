@@ -62,7 +62,9 @@ def plan(here: Here, hosts: Mapping[str, str], full: bool = False) -> Plan:
     todo = Plan.joined(backup.plan(here, vm, full=full) for vm in names)
     resources = pacemaker.status(here.runner)["resources"]
     stock = {it["id"] for it in resources if it["agent"].replace("::", ":") == STOCK}
-    text = "has the distribution's agent until a deployment: a migration during its backup restarts it"
+    text = (
+        "has the distribution's agent until a deployment: a migration during its backup restarts it"
+    )
     return todo.noted(*(f"{vm} {text}" for vm in names if f"vm-{vm}" in stock))
 
 
@@ -75,7 +77,9 @@ def back_up(here: Here, hosts: Mapping[str, str], full: bool = False) -> Mapping
             done = backup.back_up(here, vm, full=full)
             outcomes[vm] = Outcome(done.changes[0].new, done.notes)
         except (KvmhaError, OSError) as error:
-            outcomes[vm] = Outcome(error=str(of_system(error) if isinstance(error, OSError) else error))
+            outcomes[vm] = Outcome(
+                error=str(of_system(error) if isinstance(error, OSError) else error)
+            )
     return outcomes
 
 
@@ -90,7 +94,9 @@ def make_way(here: Here) -> Plan:
         for vm in jobs(here.cluster, here.node, running).keys() & running:
             Running(here, here.vm(vm)).abort()
             clean_up(here, vm)
-        left = [f"{vm} is busy with {job}" for vm, job in jobs(here.cluster, here.node, running).items()]
+        left = [
+            f"{vm} is busy with {job}" for vm, job in jobs(here.cluster, here.node, running).items()
+        ]
         for line in set(left) - told:
             here.tell(f"waiting: {line}")
         told.update(left)

@@ -57,8 +57,11 @@ class Running:
         root, new, old = self.xml(), f"{_PREFIX}{name}", previous.bitmap if previous else ""
         disks, socket = format_libvirt.disks(root), self._socket(root)
         tracked = [disk.target for disk in disks if _can_track(disk)]
-        known = [disk.target for disk in disks if previous and previous.tracks(disk.target, disk.path)]
-        self._remember(new)
+        known = [
+            disk.target for disk in disks if previous and previous.tracks(disk.target, disk.path)
+        ]
+        if tracked:
+            self._remember(new)
         files.make_folder(self.scratch, mode=0o711)
         try:
             known = known if known and self._is_intact(old, known) else []

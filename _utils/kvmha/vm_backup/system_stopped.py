@@ -1,4 +1,4 @@
-"""The disks of a stopped VM. They are neither written nor locked, so the VM can start at any time."""
+"""The disks of a stopped VM. They are neither written nor locked, so it can always start."""
 
 from __future__ import annotations
 
@@ -33,10 +33,12 @@ def xml(cluster: ClusterSpec, vm: Vm) -> domain.Element:
     file = xml_path(cluster, vm)
     root = domain.parse(files.read(file) or "", where=file)
     # Pacemaker fences a node on which it cannot deactivate a volume, because that is open.
-    managed = {key(cluster, path(volume)) for volume in volumes(cluster)}
+    managed = {key(cluster, path(volume.name)) for volume in volumes(cluster)}
     for disk in format_libvirt.disks(root):
         if not disk.path or key(cluster, disk.path) in managed:
-            text = f"disk {disk.target} of {vm.name} is a volume: it needs a running VM for a backup"
+            text = (
+                f"disk {disk.target} of {vm.name} is a volume: it needs a running VM for a backup"
+            )
             raise KvmhaError(text, hint="start the VM, or add it to vm_backups.exclude")
     return root
 
@@ -74,7 +76,9 @@ def _source(runner: Runner, disk: Disk, previous: Manifest | None) -> Source:
     }
     if not (previous and previous.tracks(disk.target, disk.path)):
         return Source(disk, image)
-    bitmaps = images.info(runner, image).get("format-specific", {}).get("data", {}).get("bitmaps", ())
+    bitmaps = (
+        images.info(runner, image).get("format-specific", {}).get("data", {}).get("bitmaps", ())
+    )
     if not any((it["name"], it["flags"]) == (previous.bitmap, ["auto"]) for it in bitmaps):
         return Source(disk, image)
     with tempfile.TemporaryDirectory() as folder:

@@ -73,7 +73,7 @@ def slot(here: Here, vm: Vm) -> Iterator[None]:
                 here.tell(f"{vm.name}: waiting for other backups; vm_backups.at_once is {limit}")
                 is_told = True
             pause(_POLL_SECONDS)
-            require(here, vm)  # an open file must not keep the filesystem from being unmounted
+            require(here, vm)
         yield
 
 

@@ -19,8 +19,9 @@ from kvmha.monitoring import system as monitoring
 from kvmha.pillar import load
 from kvmha.salt_adapter.modules import at_work
 from kvmha.storage import system_answers
-from kvmha.vm_backup import schedule, system_node, system_store, system_timer
+from kvmha.vm_backup import schedule, system_node, system_stopped, system_store, system_timer
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History
+from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.system_lock import vm_lock
 
 SETTINGS = {"directory": "/mnt/nas", "every": "1d", "hour": 22, "prove_every": "7d"}
@@ -72,7 +73,9 @@ def test_what_is_due(cluster, attempts, now, expected):
 
 
 def test_only_the_chosen_vms_are_scheduled(document, changed):
-    chosen = load(changed(document, {"vm_backups.vms": ["ap1", "db1"], "vm_backups.exclude": ["db1"]}))
+    chosen = load(
+        changed(document, {"vm_backups.vms": ["ap1", "db1"], "vm_backups.exclude": ["db1"]})
+    )
     assert [vm.name for vm in chosen.vms if schedule.intervals(chosen, vm.name)] == ["ap1"]
 
 
@@ -108,7 +111,10 @@ def test_a_node_reads_histories_and_jobs_from_the_folders(cluster, tmp_path, mon
     monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
     (tmp_path / "db1/.backup").mkdir(parents=True)
     (tmp_path / "db1/.backups.json").write_text("{")
-    assert "db1/.backups.json is damaged" in system_backups.histories(cluster)["db1"].backups.last.error
+    assert (
+        "db1/.backups.json is damaged"
+        in system_backups.histories(cluster)["db1"].backups.last.error
+    )
     with (
         vm_lock(f"{tmp_path}/off1", "a restore on ha-host1"),
         vm_lock(f"{tmp_path}/other1", "a backup on ha-host2"),
@@ -155,3 +161,15 @@ def test_other_jobs_do_not_wait_for_a_backup():
         return at_work({"saltutil.is_running": lambda _: [job]})
 
     assert (busy(system_node.back_up, {}), busy(system_node.make_way)) == ([], ["kvmha_job.act"])
+
+
+def test_the_volume_of_a_stopped_vm_is_not_opened(document, changed, tmp_path):
+    group = {"name": "vg", "devices": ["/dev/disk/by-id/scsi-vg"]}
+    group |= {"volumes": [{"name": "ap1", "size": "1GiB"}]}
+    disks = [{"volume": "vg/ap1", "size": "1GiB"}]
+    cluster = load(changed(document, {"storage.volume_groups": [group], "vms[0].disks": disks}))
+    path = Path(xml_path(cluster, cluster.vms[0]))
+    path.parent.mkdir()
+    path.write_text(desired_xml(cluster, cluster.vms[0], Observed()))
+    with pytest.raises(KvmhaError, match="disk vda of ap1 is a volume"):
+        system_stopped.xml(cluster, cluster.vms[0])
