@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock
 from kvmha.vm_backup.system_node import Outcome
 from tests.simulated.cluster_model import Violation
@@ -12,7 +14,14 @@ from tests.simulated.simulated_node import Node
 
 
 class NodeWithVmBackups(Node):
-    """A node that backs up only the VMs that run on it."""
+    """A node that backs up only the VMs that run on it. With a schedule, it is always at it."""
+
+    def _observed(self) -> ObservedNode:
+        busy = self.host.domains if self.spec.vm_backups.every else ()
+        return replace(super()._observed(), jobs=dict.fromkeys(sorted(busy), "a backup"))
+
+    def vm_backup__make_way(self) -> Plan:
+        return Plan()
 
     def _own(self, hosts: Mapping[str, str]) -> list[str]:
         vms = [vm for vm, node in hosts.items() if node == self.host.name]
