@@ -79,7 +79,8 @@ def back_up(here: Here, name: str, *, full: bool = False) -> Plan:
         began, running = time.time(), Running(here, vm)
         try:
             runs = _runs(here, vm, running)
-            running.clean_up()
+            if running.scratch.exists():
+                running.clean_up()
             base = _base(here, vm, full=full)
             manifest = _take(here, vm, base, running if runs else None)
         except Refused:
