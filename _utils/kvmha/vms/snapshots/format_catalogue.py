@@ -1,0 +1,71 @@
+"""What is written about the snapshots of a VM."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+VERSION = 1
+CREATE, DELETE, REVERT = "snapshot_vm", "delete_snapshot", "revert_vm"  # the commands
+
+
+@dataclass(frozen=True)
+class Saved:
+    """One snapshot: what the disks hold below their overlays with the number ``layer``.
+
+    It ``is_quiesced`` if the guest had frozen its filesystems, or was off.
+    """
+
+    name: str
+    layer: int
+    time: float
+    description: str = ""
+    is_quiesced: bool = False
+
+
+@dataclass(frozen=True)
+class Begun:
+    """A command that has not ended, with the overlays that it creates or merges.
+
+    A revert that has stopped the VM ``starts`` it again.
+    """
+
+    command: str
+    name: str
+    layer: int
+    starts: bool = False
+
+    def command_line(self, vm: str) -> str:
+        """Return what to type to finish it."""
+        confirm = "" if self.command == CREATE else f" confirm={vm}"
+        return f"salt-run kvmha.{self.command} {vm} {self.name}{confirm}"
+
+
+@dataclass(frozen=True)
+class Catalogue:
+    """The snapshots of a VM, oldest first. Each builds on the one before it."""
+
+    snapshots: tuple[Saved, ...] = ()
+    begun: Begun | None = None
+    version: int = VERSION
+
+    def find(self, name: str) -> Saved | None:
+        """Return the snapshot ``name``, or None."""
+        return next((saved for saved in self.snapshots if saved.name == name), None)
+
+    def without(self, name: str) -> tuple[Saved, ...]:
+        """Return all snapshots but ``name``."""
+        return tuple(saved for saved in self.snapshots if saved.name != name)
+
+    def after(self, saved: Saved) -> tuple[Saved, ...]:
+        """Return the snapshots that are newer than ``saved``."""
+        return self.snapshots[self.snapshots.index(saved) + 1 :]
+
+
+@dataclass(frozen=True)
+class Usage:
+    """A catalogue with the bytes that each snapshot takes, and the size of the disks below."""
+
+    catalogue: Catalogue
+    sizes: Mapping[str, int] = field(default_factory=dict)
+    capacity: int = 0

@@ -1,0 +1,78 @@
+"""The catalogue of a VM's snapshots, in its folder."""
+
+from __future__ import annotations
+
+import json
+from contextlib import suppress
+from pathlib import Path
+
+from kvmha.core import files, serialize
+from kvmha.core.errors import KvmhaError
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms import system_images as images
+from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain import overlays
+from kvmha.vms.domain.desired import xml_path
+from kvmha.vms.schema import Vm
+from kvmha.vms.snapshots.format_catalogue import VERSION, Catalogue, Usage
+
+_SECTOR = 512  # the unit of st_blocks
+
+
+def names(cluster: ClusterSpec, vm: Vm) -> tuple[str, ...]:
+    """Return the snapshots of ``vm``, oldest first, with one that is being created or deleted."""
+    return tuple(saved.name for saved in read(cluster, vm).snapshots)
+
+
+def read(cluster: ClusterSpec, vm: Vm) -> Catalogue:
+    """Return the catalogue of ``vm``; raise KvmhaError if it is damaged."""
+    path = _path(cluster, vm)
+    if (text := files.read(path)) is None:
+        return Catalogue()
+    try:
+        data = json.loads(text)
+        if data["version"] > VERSION:
+            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
+        return serialize.from_dict(Catalogue, data)
+    except (AttributeError, LookupError, TypeError, ValueError) as error:
+        hint = "repair it: see docs/how-to/snapshots.md#files"
+        raise KvmhaError(f"{path} is damaged: {error}", hint=hint) from None
+
+
+def write(cluster: ClusterSpec, vm: Vm, catalogue: Catalogue) -> None:
+    """Replace the catalogue of ``vm``; an empty one has no file."""
+    if catalogue == Catalogue():
+        files.remove(_path(cluster, vm))
+    else:
+        files.write(_path(cluster, vm), json.dumps(serialize.to_dict(catalogue), indent=1) + "\n")
+
+
+def usages(cluster: ClusterSpec) -> dict[str, Usage]:
+    """Return the VMs that have snapshots. Runs no program."""
+    catalogues = ((vm, read(cluster, vm)) for vm in cluster.vms)
+    return {vm.name: usage(cluster, vm, it) for vm, it in catalogues if it != Catalogue()}
+
+
+def usage(cluster: ClusterSpec, vm: Vm, catalogue: Catalogue) -> Usage:
+    """Return ``catalogue`` with the sizes of its files."""
+    path = xml_path(cluster, vm)
+    disks = overlays.disks(domain_format.parse(files.read(path) or "<domain/>", where=path))
+    sizes = {
+        saved.name: sum(_used(overlays.at_layer(base, saved.layer)) for base in disks)
+        for saved in catalogue.snapshots
+    }
+    tops = (
+        images.inspect(overlays.file_of(disk), format=overlays.format_of(disk))
+        for disk in disks.values()
+    )
+    return Usage(catalogue, sizes, sum(image.size for image in tops if image))
+
+
+def _used(path: str) -> int:
+    with suppress(FileNotFoundError):  # the disk is newer than the snapshot
+        return Path(path).stat().st_blocks * _SECTOR
+    return 0
+
+
+def _path(cluster: ClusterSpec, vm: Vm) -> Path:
+    return Path(cluster.folder_of(vm), ".snapshots.json")

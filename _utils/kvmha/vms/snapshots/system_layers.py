@@ -1,0 +1,103 @@
+"""The files of one disk, its base and overlays, and what ``qemu-img`` does to them."""
+
+from __future__ import annotations
+
+import glob
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import Refused
+from kvmha.core.runner import Runner
+from kvmha.vms import system_images as images
+from kvmha.vms.domain import overlays
+from kvmha.vms.domain.format import Element
+
+LONGEST_SECONDS = 24 * 3600
+
+
+@dataclass(frozen=True)
+class Layer:
+    """One file: the guest sees ``size`` bytes, and ``used`` bytes of the filesystem are taken."""
+
+    path: str
+    format: str
+    size: int
+    used: int
+    bitmaps: tuple[str, ...] = ()
+
+
+def existing(path: str) -> list[str]:
+    """Return the files that exist of the disk that has the file ``path``: base first, top last."""
+    base = overlays.base_of(path)
+    beside = map(str, Path(base).parent.glob(f"{glob.escape(Path(base).name)}*"))
+    return sorted((it for it in beside if overlays.base_of(it) == base), key=overlays.layer_of)
+
+
+def passed_over(root: Element) -> Iterator[str]:
+    """Yield the overlays that are newer than the files that the domain ``root`` names."""
+    for path in map(overlays.file_of, overlays.disks(root).values()):
+        yield from (it for it in existing(path) if overlays.layer_of(it) > overlays.layer_of(path))
+
+
+def chain(runner: Runner, path: str, format: str = overlays.FORMAT) -> list[Layer]:
+    """Return ``path`` and the files that it stands on, down to its base. Safe while a VM runs."""
+    argv = ["qemu-img", "info", "-U", "--backing-chain", "--output=json", "-f", format, path]
+    layers = []
+    for info in json.loads(runner.run(argv).stdout):
+        bitmaps = info.get("format-specific", {}).get("data", {}).get("bitmaps", ())
+        sizes = info["virtual-size"], info.get("actual-size", 0)
+        names = tuple(bitmap["name"] for bitmap in bitmaps)
+        layers.append(Layer(info["filename"], info["format"], *sizes, names))
+    return [layer for layer in layers if overlays.base_of(layer.path) == overlays.base_of(path)]
+
+
+def create(runner: Runner, path: str, below: Layer, size: int = 0) -> None:
+    """Make the empty overlay ``path`` on the file beside it that has the name of ``below``."""
+    files.opened(path, "create").close()
+    argv = ["qemu-img", "create", "-q", "-f", overlays.FORMAT, *_backing(below), path]
+    runner.run([*argv, str(size or below.size)])
+    files.sync(path)
+    files.sync(Path(path).parent)
+
+
+def drop_bitmaps(runner: Runner, layers: Sequence[Layer]) -> None:
+    """Make the next backup a full one. From the top: a bitmap counts while the top has it."""
+    for layer in layers:
+        for name in layer.bitmaps:
+            runner.run(["qemu-img", "bitmap", "--remove", "-f", layer.format, layer.path, name])
+
+
+def merge(runner: Runner, layers: Sequence[Layer], index: int) -> None:
+    """Write ``layers[index]`` into the next file, and put the one above it there. No VM may run."""
+    drop_bitmaps(runner, layers)
+    below = layers[index + 1]
+    argv = ["qemu-img", "commit", "-q", "-d", "-f", overlays.FORMAT, layers[index].path]
+    runner.follow(argv, lambda _: None, timeout=LONGEST_SECONDS)
+    files.sync(below.path)
+    if index:
+        above = layers[index - 1].path
+        runner.run(["qemu-img", "rebase", "-f", overlays.FORMAT, *_backing(below), above])
+
+
+def copy_below(runner: Runner, old: str, new: str) -> None:
+    """Copy all that the overlay ``old`` stands on, and make the empty overlay ``new`` on that."""
+    top, *below = chain(runner, old)
+    base = images.inspect(below[-1].path, format=below[-1].format)
+    if base and base.refers:
+        text = f"cannot move {below[-1].path} with its snapshots: it refers to {base.refers}"
+        raise Refused(text, hint="delete the snapshots first: salt-run kvmha.snapshots")
+    for layer in below:
+        copy = overlays.at_layer(new, overlays.layer_of(layer.path))
+        files.opened(copy, "create").close()
+        argv = ["cp", "--sparse=always", layer.path, copy]
+        runner.follow(argv, lambda _: None, timeout=LONGEST_SECONDS)
+        files.sync(copy)
+    create(runner, new, below[0], top.size)
+
+
+def _backing(below: Layer) -> list[str]:
+    """The name is relative, so that the files can move together."""
+    return ["-u", "-F", below.format, "-b", Path(below.path).name]
