@@ -36,6 +36,7 @@ FREE = {
     "salt-run kvmha.init": "writes a new pillar file on the master",
     "salt-run kvmha.report": "writes the files that it is given names for",
     "salt-run kvmha.schema": "writes the file that it is given a name for",
+    "salt-run kvmha.snapshot_vm": "adds files to a VM's folder; the guest keeps running",
     "salt-run kvmha.support": "writes the file that it is given a name for",
 }
 # Runners whose work is done by states: tests/unit/master tries those.

@@ -40,6 +40,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_disks import FILLED, STARTED
+from kvmha.vms.snapshots import system_layers as layers
 
 _OF_ALL = re.compile(
     r"corosync\.conf:(nodelist\.node\[|quorum\.device|totem\.crypto_(cipher|hash))"
@@ -108,11 +109,18 @@ def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
     if kind == "sbd":
         _refuse_other_sbd(here.spec, text)
     if kind == "domain":
-        if any(moves.begun(here.spec, vm) for vm in here.spec.vms if name == f"domain/{vm.name}"):
-            raise Refused("a disk move has not finished", hint="salt-run kvmha.deploy")
-        _refuse_lost_disks(text)
-        return Plan(changes, notes=(f"{name} takes effect when the VM next starts",))
+        return _domain(here.spec, name, text, changes)
     return Plan(changes)
+
+
+def _domain(spec: ClusterSpec, name: str, text: str, changes: tuple[Change, ...]) -> Plan:
+    if any(moves.begun(spec, vm) for vm in spec.vms if name == f"domain/{vm.name}"):
+        raise Refused("a disk move has not finished", hint="salt-run kvmha.deploy")
+    if newer := next(layers.passed_over(domain.parse(text)), ""):
+        why = f"it would skip {newer}, where a snapshot has put the newest data"
+        return Plan(notes=(f"{name} differs, and is not restored: {why}",))
+    _refuse_lost_disks(text)
+    return Plan(changes, notes=(f"{name} takes effect when the VM next starts",))
 
 
 def _refuse_other_cluster(runner: Runner, spec: ClusterSpec, text: str) -> None:

@@ -95,6 +95,7 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
         *dict.fromkeys(marks),
         *vms.past_failures(status),
         *vms.restarts_pending(status),
+        *vms.snapshots(status.snapshot),
         *_unproven(status),
         *_locks_on_one_link(status),
         *guests.unchecked(spec, status.snapshot),
@@ -126,6 +127,7 @@ def _unobserved(
         known = disks | set(map(storage_at, node.failing_mounts))
         if node.failing_mounts:
             known |= {"heartbeats", "labels", "moves", "proofs", "test files"}  # read from there
+            known |= {"snapshots"}
         for subject, reason in node.errors.items():
             if subject not in known and (needs is None or subject in needs):
                 what = "the node" if subject == EVERYTHING else subject

@@ -7,8 +7,10 @@ from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import restart_command
+from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.snapshots import listing
 
 if TYPE_CHECKING:
     from kvmha.health.status import Place, Status
@@ -64,6 +66,9 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             if status.snapshot.node(place.nodes[0]).domains[place.name] == "pmsuspended":
                 text = f"{label} is asleep on {place.nodes[0]}"
                 hint = f"run virsh dompmwakeup {place.name} there, and turn off sleep in the guest"
+            usage = status.snapshot.node(place.nodes[0]).vm_snapshots.get(place.name)
+            if usage and (begun := usage.catalogue.begun):
+                hint = f"do not resume it by hand: {begun.command_line(place.name)}"
             yield Problem("", text, hint, "VM_PAUSED")
 
 
@@ -161,6 +166,13 @@ def restarts_pending(status: Status) -> Iterator[Problem]:
             text = f"restart pending: the next start of {vm} applies: {', '.join(changes)}"
             hint = restart_command(vm)
             yield Problem("", text, hint, "RESTART_PENDING")
+
+
+def snapshots(snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield the snapshots that are unfinished, old or large."""
+    usages = {vm: it for node in snapshot.nodes for vm, it in node.vm_snapshots.items()}
+    for vm, usage in usages.items():
+        yield from listing.notes(vm, usage, snapshot.time)
 
 
 def _outlooks(status: Status) -> dict[str, tuple[str, str]]:

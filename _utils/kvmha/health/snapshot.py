@@ -15,6 +15,7 @@ from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup.format_records import History
+from kvmha.vms.snapshots.format_catalogue import Usage
 
 # The key of ``errors`` where nothing at all could be seen.
 EVERYTHING = "look"
@@ -69,6 +70,7 @@ class ObservedNode:
     changes}) is there where it was asked for. ``proofs`` ({VM: what its last failover showed}) are
     read from the shared filesystems, and ``pending`` ({VM: changes}) is what a VM that runs here
     takes when it next starts. VMs that are ``moving`` a disk can neither migrate nor be resumed.
+    ``vm_snapshots`` has the VMs with snapshots.
 
     ``transitions`` ({resource: Transition}) are Pacemaker's; only the DC has those that have not
     begun, and not in a light look. ``monitored`` are the VMs here whose guest Pacemaker checks, and
@@ -120,6 +122,7 @@ class ObservedNode:
     proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     moving: tuple[str, ...] = ()
+    vm_snapshots: Mapping[str, Usage] = field(default_factory=dict)
     sbd: bool | None = None
     held: bool = False
     busy: tuple[str, ...] | None = None

@@ -51,6 +51,7 @@ from kvmha.vms import system_move as moves
 from kvmha.vms.domain import system as domain_system
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.system_processes import guests
 
 _POLL_SECONDS = 5.0
@@ -114,6 +115,7 @@ def observe(
         readers["proofs"] = lambda: marks.read_proofs(spec)
         readers["restarts"] = lambda: domain_system.pending(runner, spec, planned=planned)
         readers["moves"] = lambda: tuple(vm.name for vm in spec.vms if moves.begun(spec, vm))
+        readers["snapshots"] = lambda: catalogues.usages(spec)
         readers["disks"] = lambda: _disks(spec)
         readers["multipath"] = lambda: storage_health.paths(runner, seconds)
         if selinux.is_enabled():
@@ -142,6 +144,7 @@ def observe(
         proofs=results.get("proofs", {}),
         pending=results.get("restarts", {}),
         moving=results.get("moves", ()),
+        vm_snapshots=results.get("snapshots", {}),
         sbd=results.get("sbd"),
         held=services.is_masked("pacemaker"),
         switching=results.get("key", False),

@@ -19,6 +19,7 @@ from kvmha.spec.rule_helpers import known
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.snapshots import system_layers as layers
 
 
 def folders(spec: ClusterSpec) -> list[Path]:
@@ -44,7 +45,8 @@ def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
     if not homes:
         names = [folder.name for folder in folders(spec)]
         return Plan(notes=(f"no leftover directory found for {vm}; {known(vm, names)}",))
-    disks = [Path(path) for home in homes for path in _sources(files.read(_xml(home)) or "")]
+    named = [path for home in homes for path in _sources(files.read(_xml(home)) or "")]
+    disks = [Path(path) for name in named for path in layers.existing(name)]
     annexes = [Path(item.mount, vm) for item in spec.storage.filesystems]
     doomed = [path for path in disks if path.parent in annexes and path.parent not in homes]
     doomed += [path for home in homes for path in sorted(home.rglob("*")) if not path.is_dir()]

@@ -29,16 +29,21 @@ from kvmha.pacemaker.schema import Cib
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain import overlays
 from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
+from kvmha.vms.snapshots import system_layers as layers
 
 
 def current_path(spec: ClusterSpec, vm: Vm, disk: Disk, used: Collection[str]) -> str:
-    """Return which of the ``used`` files is ``disk``: it may be on another filesystem still."""
-    wanted = path_of(spec, vm, disk)
+    """Return which of the ``used`` files is ``disk``: it may be on another filesystem still.
+
+    Of a disk with snapshots, this is the base.
+    """
+    wanted, used = path_of(spec, vm, disk), set(map(overlays.base_of, used))
     namesakes = {path for path in used if disk.file and path.endswith(f"/{vm.name}/{disk.file}")}
     if wanted in used or not namesakes:
         return wanted
@@ -71,13 +76,13 @@ def begun(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
 
 def refuse_unfit(spec: ClusterSpec, vm: Vm, old: str, new: str) -> None:
     """Raise Refused where the file ``new`` is taken, or its filesystem has no room for ``old``."""
-    if new in begun(spec, vm).values():
+    if new in map(overlays.base_of, begun(spec, vm).values()):
         return
-    if Path(new).exists():
-        raise Refused(
-            f"cannot move {old}: {new} already exists", hint="rename or remove the existing file"
-        )
-    mount, needed = _mount_of(spec, new), Path(old).stat().st_size
+    if taken := layers.existing(new):
+        hint = "rename or remove the existing file"
+        raise Refused(f"cannot move {old}: {taken[0]} already exists", hint=hint)
+    mount = _mount_of(spec, new)
+    needed = sum(Path(path).stat().st_size for path in layers.existing(old))
     if mount and (free := shutil.disk_usage(mount).free) < needed:
         sizes = (
             f"{values.rounded_size(free)} free, but the disk may need {values.rounded_size(needed)}"
@@ -102,17 +107,21 @@ def move(
     on_percent: Callable[[int], None],
     runner: Runner,
 ) -> float:
-    """Move ``block`` to the file ``new``; return for how many seconds the guest was paused."""
+    """Move ``block`` and its snapshots to ``new``; return the seconds of the guest's pause."""
     if not _mount_of(spec, new):
         raise KvmhaError(f"the filesystem of {new} is not mounted", hint="salt-run kvmha.status")
     if blocks.is_paused(vm.name):
         raise Refused(f"{vm.name} is paused", hint=f"virsh resume {vm.name}")
     refuse_unfit(spec, vm, block.path, new)
+    layer = overlays.layer_of(block.path)
+    new = overlays.at_layer(new, layer)
     files.write(
         _record(spec, vm), json.dumps({"target": block.target, "old": block.path, "new": new})
     )
     try:
         files.make_folder(Path(new).parent)
+        if layer:
+            layers.copy_below(runner, block.path, new)
         blocks.mirror(vm.name, block.target, new, on_percent)
         files.sync(Path(new).parent)
         # Written now, so that a full filesystem cannot keep the guest paused.
@@ -146,7 +155,8 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
     blocks.resume(vm.name)
     resumed = time.monotonic()
     files.remove(_draft(spec, vm))
-    files.remove(spare)
+    for path in layers.existing(spare):
+        files.remove(path)
     if Path(spare).parent.is_dir() and not any(Path(spare).parent.iterdir()):
         files.remove_folder(Path(spare).parent)
     if as_placed(spec, vm) == vm:

@@ -16,10 +16,14 @@ from kvmha.spec.volumes import volumes
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_move as moves
+from kvmha.vms.domain import overlays
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
+from kvmha.vms.snapshots import system as snapshots
+from kvmha.vms.snapshots.system_guest import Guest
+from kvmha.vms.snapshots.system_machine import Machine
 from kvmha.vms.system_images import OnProgress
 
 _LIVE = Disruption.RELOAD
@@ -37,16 +41,16 @@ def plan(blocks: Blocks, spec: ClusterSpec) -> Plan:
 
 
 def _plan(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
-    changes, impact = [], []
+    changes, impact = list(snapshots.unfinished(spec, vm).changes), []
     if record := moves.begun(spec, vm):
         text = f"clean up after an interrupted move to {record['new']}"
         changes.append(Change(Action.RUN, f"domain:{vm.name}:move", None, text, _LIVE))
     for disk, block in _pairs(spec, vm, used):
         address, path = f"domain:{vm.name}:disk[{block.target}]", path_of(spec, vm, disk)
-        if block.path != path:
-            moves.refuse_unfit(spec, vm, block.path, path)
-            leftovers.refuse_shared(Runner(), spec, vm.name, block.path)
-            changes.append(Change(Action.UPDATE, f"{address}.file", block.path, path, _LIVE))
+        if (old := overlays.base_of(block.path)) != path:
+            moves.refuse_unfit(spec, vm, old, path)
+            leftovers.refuse_shared(Runner(), spec, vm.name, old)
+            changes.append(Change(Action.UPDATE, f"{address}.file", old, path, _LIVE))
             impact.append(
                 f"{vm.name} cannot migrate while {disk.file} is copied, and pauses briefly at the "
                 "end"
@@ -68,10 +72,12 @@ def apply(
     notes, running = [], blocks.listed()
     for vm in (vm for vm in spec.vms if vm.name in running and _plan(spec, vm, running[vm.name])):
         with vm_disks.alone(spec, vm):
+            guest = Guest(runner, blocks.uri, vm.name)
+            notes += snapshots.finish(Machine(runner, spec, vm, guest, percents))
             if moves.begun(spec, vm):
                 moves.finish(runner, blocks, spec, vm)
             for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
-                if block.path != (path := path_of(spec, vm, disk)):
+                if overlays.base_of(block.path) != (path := path_of(spec, vm, disk)):
                     moves.bind_filesystems(runner, spec, vm)
                     report = percents(f"disk {disk.file} of {vm.name}")
                     seconds = moves.move(
@@ -87,7 +93,7 @@ def apply(
 
 def _pairs(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Iterator[tuple[Disk, Block]]:
     """Yield the pillar's disks that the guest has, by path: targets follow the order."""
-    by_path = {block.path: block for block in used}
+    by_path = {overlays.base_of(block.path): block for block in used}
     for disk in vm.disks:
         if block := by_path.get(moves.current_path(spec, vm, disk, by_path)):
             yield disk, block

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from lxml import etree
 
 from kvmha.core import values
-from kvmha.core.errors import InvalidInput, Problem
+from kvmha.core.errors import InvalidInput, Problem, Refused
 from kvmha.core.memo import derived
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
@@ -19,7 +19,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import desired_monitor
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import desired_hardware, pci
+from kvmha.vms.domain import desired_hardware, overlays, pci
 from kvmha.vms.domain import desired_xml as domain_desired_xml
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
@@ -237,7 +237,9 @@ def desired_xml(
 def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str]) -> list[Change]:
     named = set()
     if observed.xml is not None and len(observed.images) < len(domain_disks.file_disks(vm)):
-        named = set(domain.disk_files(_parse(spec, vm, observed.xml)).values())
+        named = set(
+            map(overlays.base_of, domain.disk_files(_parse(spec, vm, observed.xml)).values())
+        )
     changes = []
     for disk in domain_disks.file_disks(vm):
         image = observed.images.get(disk.file)
@@ -274,6 +276,13 @@ def _xml_changes(spec: ClusterSpec, vm: Vm, observed: Observed, advice: list[str
         return [Change(Action.CREATE, f"domain:{vm.name}", None, summary)]
     if etree.tostring(old) == etree.tostring(new):
         return []
+    if lost := sorted(overlays.in_use(old) - overlays.in_use(new)):
+        raise Refused(
+            f"{overlays.base_of(lost[0][0])} cannot leave {vm.name} while it has snapshots: its "
+            f"newest data is in {lost[0][0]}",
+            hint="put the disk back in the pillar, and delete the snapshots first; see "
+            f"salt-run kvmha.snapshots {vm.name}",
+        )
     changes = domain.diff(vm.name, old, new)
     if changes:  # only now, when the VM needs a restart anyway
         advice += desired_hardware.advice(vm, new)

@@ -16,6 +16,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.memo import derived
 from kvmha.disks import sources as disk_sources
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.merge import owned
 from kvmha.vms.domain.schema_devices import Devices
@@ -24,6 +25,7 @@ from kvmha.vms.schema_disks import Disk
 
 _MOST_CARDS = 64  # more than a PCI bus holds
 _NO_DEVICES = Devices()
+_PATH = "source/@file | source/@dev"
 
 
 def derived_mac(cluster: str, vm: str, index: int) -> str:
@@ -68,7 +70,7 @@ def _assign(given: list[str], *passes: Callable[[int], Iterator[str] | list[str]
 
 def _kept_targets(spec: ClusterSpec, vm: Vm, stored: Element, by_position: list[str]) -> list[str]:
     paths = {
-        disk.find("target").get("dev"): "".join(disk.xpath("source/@file | source/@dev"))
+        disk.find("target").get("dev"): overlays.base_of("".join(disk.xpath(_PATH)))
         for disk in stored.xpath("devices/disk[target/@dev]")
     }
     recorded = owned(stored)

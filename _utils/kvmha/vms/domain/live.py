@@ -13,7 +13,7 @@ from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import match as domain_match
 from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain import pci
+from kvmha.vms.domain import overlays, pci
 from kvmha.vms.domain.desired_disks import SEED
 
 # Buses on which QEMU plugs disks while the guest runs.
@@ -188,10 +188,12 @@ def _hot_devices(
 
     A disk that only gets another bus or target waits for the next start: the guest is using it.
     """
-    names, paths = domain.devices_by_name(other), set(other.xpath(f"devices/disk/{_PATH}"))
+    names = domain.devices_by_name(other)
+    paths = set(map(overlays.base_of, other.xpath(f"devices/disk/{_PATH}")))
     devices, own = domain.devices_by_name(root).items(), f"self::disk/{_PATH}"
     for name, device in sorted(devices, key=lambda item: item[1].tag != "controller"):
-        if name not in names and _is_hot(device) and paths.isdisjoint(device.xpath(own)):
+        is_new = name not in names and paths.isdisjoint(map(overlays.base_of, device.xpath(own)))
+        if is_new and _is_hot(device):
             yield name, device
 
 

@@ -17,6 +17,7 @@ from lxml import etree
 from kvmha.core import xml_text
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import match as domain_match
+from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import NAMESPACE, OWNED, Element, Value, devices_by_name, walk
 
 Place: TypeAlias = tuple[Element, str]  # an element and its attribute, or nothing for its text
@@ -32,14 +33,15 @@ def merge(observed: Element, desired: Element) -> Element:
     """Return ``observed`` with all that ``desired`` says, without what the pillar no longer says.
 
     What neither mentions stays. A uuid stays too: it is the identity that the guest knows. So
-    does what libvirt made of the words of ``desired`` (``domain_defaults``).
+    does what libvirt made of the words of ``desired`` (``domain_defaults``), and the overlay that
+    a snapshot has put on a disk.
     """
     result = copy.deepcopy(observed)
     recorded = owned(observed)
     devices, values = devices_by_name(result), walk(result)
     repeated = _repeated(result)
     overlay = _Overlay()
-    overlay.lay(result, desired)
+    overlay.lay(result, overlays.following(desired, observed))
     for name, device in devices.items():
         if name in recorded and device not in overlay.devices and device.getparent() is not None:
             device.getparent().remove(device)

@@ -27,10 +27,13 @@ from kvmha.vms.domain import desired_hardware, system_live, system_offers, syste
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import live as domain_live
 from kvmha.vms.domain.identity import identified
+from kvmha.vms.format_image import Image
 from kvmha.vms.install.system import install
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots import system_layers as layers
 
 
 @dataclass(frozen=True)
@@ -83,7 +86,7 @@ def plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, *, live: 
 
     Changes nothing.
     """
-    _refuse_other_home(cluster, vm)
+    _refuse_lost_xml(cluster, vm)
     return _plan(runner, minion, cluster, moves.as_placed(cluster, vm), live)[0]
 
 
@@ -92,7 +95,7 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
     lines = []
     for wanted, disk in zip(vm.disks, moves.as_placed(cluster, vm).disks, strict=True):
         path = disk_sources.path_of(cluster, vm, disk)
-        image = None if disk.is_block else images.inspect(path, format=disk.format)
+        image = None if disk.is_block else _inspect(cluster, vm, disk)
         if image and image.size >= disk.size + MIB:
             lines.append(f"{path} stays at {values.rounded_size(image.size)}: disks cannot shrink")
         if image and not runs and (disk != wanted or image.size < disk.size):
@@ -102,10 +105,15 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
     return lines
 
 
-def _refuse_other_home(cluster: ClusterSpec, vm: Vm) -> None:
-    """Raise Refused for a VM whose folder is on another filesystem: it would get empty disks."""
+def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
+    """Raise Refused for a VM without XML that would get empty or outdated disks."""
     if Path(domain.xml_path(cluster, vm)).exists():
         return
+    if catalogues.names(cluster, vm):
+        raise Refused(
+            f"{domain.xml_path(cluster, vm)} is missing, and a new one would skip the snapshots",
+            hint="restore it: see docs/how-to/snapshots.md#files",
+        )
     for other in cluster.storage.filesystems:
         if Path(domain.xml_path(cluster, replace(vm, filesystem=other.name))).exists():
             hint = (
@@ -180,10 +188,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
     if kind != filesystem.type:
         return domain.Observed()
     folder = cluster.folder_of(vm)
-    disk_images = {
-        disk.file: images.inspect(disk_sources.path_of(cluster, vm, disk), format=disk.format)
-        for disk in domain_disks.file_disks(vm)
-    }
+    disk_images = {disk.file: _inspect(cluster, vm, disk) for disk in domain_disks.file_disks(vm)}
     return domain.Observed(
         mounted=kind,
         folder=Path(folder).is_dir(),
@@ -194,6 +199,15 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
         leftovers=tuple(images.leftovers(folder, owner=minion.name, xml=f"{vm.name}.xml")),
         disks=vm_disks.observe(runner, cluster, vm, _seed_texts(minion, vm)),
     )
+
+
+def _inspect(cluster: ClusterSpec, vm: Vm, disk: Disk) -> Image | None:
+    """Return the file of ``disk``, with the size that the guest sees through its overlays."""
+    path = disk_sources.path_of(cluster, vm, disk)
+    image = images.inspect(path, format=disk.format)
+    if image and catalogues.names(cluster, vm) and (top := layers.existing(path)[-1]) != path:
+        return replace(image, size=(images.inspect(top) or image).size)
+    return image
 
 
 def _home(cluster: ClusterSpec, vm: Vm) -> tuple[Filesystem, str]:

@@ -10,6 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import overlays
 from kvmha.vms.libvirt import format_virsh
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_client import SYSTEM
@@ -33,8 +34,13 @@ class Blocks(Virsh):
         self.run("blockresize", name, target, f"{size}B")
 
     def mirror(self, name: str, target: str, path: str, on_percent: Callable[[int], None]) -> None:
-        """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``."""
-        self.run("blockcopy", name, target, "--dest", path, "--transient-job")
+        """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``.
+
+        If ``path`` is an overlay, it must exist, on copies of the files below; it gets the top one.
+        """
+        shallow = ["--shallow", "--reuse-external", "--format", overlays.FORMAT]
+        options = shallow if overlays.layer_of(path) else []
+        self.run("blockcopy", name, target, "--dest", path, "--transient-job", *options)
 
         def missing() -> str:
             job = self.run("blockjob", name, target, "--raw")

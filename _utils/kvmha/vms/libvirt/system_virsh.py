@@ -20,6 +20,11 @@ class Virsh:
         self._runner = runner
         self._uri = uri
 
+    @property
+    def uri(self) -> str:
+        """The daemon that is asked."""
+        return self._uri
+
     def run(self, *arguments: str, xml: str | None = None) -> str:
         """Return what virsh prints."""
         argv = ["virsh", "--quiet", "--connect", self._uri, *arguments]

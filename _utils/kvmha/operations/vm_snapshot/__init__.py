@@ -1,0 +1,1 @@
+"""Creating, listing, deleting and reverting to the snapshots of a VM."""

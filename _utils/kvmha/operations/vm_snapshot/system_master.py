@@ -1,0 +1,110 @@
+"""The jobs for snapshots. Each is one step on one node, which goes on if the master is killed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from kvmha.core import printable, values
+from kvmha.core.plan import Plan
+from kvmha.health.text import table
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_node_calls import vm_named
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.operations.vm_snapshot import system_node as node_steps
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vms.snapshots import listing
+
+_COLUMNS = ("vm", "snapshot", "state", "taken", "size", "quiesced", "description")
+
+
+def create(
+    master: Master, vm: str, name: str, *, description: str = "", test: bool = False
+) -> dict[str, Any]:
+    """Take a snapshot; see ``salt-run kvmha.snapshot_vm``."""
+    name = name or values.utc(master.world.now(), "at-%Y%m%d-%H%M%S")
+
+    def work(job: Job) -> Work:
+        node = _node(job, vm)
+        todo = job.ask(node, node_steps.plan_create, vm, name)
+        return _work(todo, lambda: job.ask(node, node_steps.create, vm, name, description))
+
+    vm_named(master.cluster(None)[1], vm)
+    return run(master, f"a snapshot of {vm}", work, confirm="", test=test)
+
+
+def delete(
+    master: Master, vm: str, name: str, *, confirm: str = "", test: bool = False
+) -> dict[str, Any]:
+    """Delete a snapshot; see ``salt-run kvmha.delete_snapshot``."""
+
+    def work(job: Job) -> Work:
+        node = _node(job, vm)
+        todo = job.ask(node, node_steps.plan_delete, vm, name)
+        steps = _work(todo, lambda: job.ask(node, node_steps.delete, vm, name))
+        return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
+
+    vm_named(master.cluster(None)[1], vm)
+    return run(master, f"the deletion of a snapshot of {vm}", work, confirm=confirm, test=test)
+
+
+def revert(
+    master: Master, vm: str, name: str, *, confirm: str = "", test: bool = False
+) -> dict[str, Any]:
+    """Take a VM back to a snapshot; see ``salt-run kvmha.revert_vm``."""
+
+    def work(job: Job) -> Work:
+        node = _node(job, vm)
+        todo = job.ask(node, node_steps.plan_revert, vm, name)
+        steps = _work(todo, lambda: job.ask(node, node_steps.revert, vm, name))
+        effect = f"discards all that {vm} has written since {name}, and later snapshots"
+        return replace(steps, confirm=vm, effect=effect)
+
+    vm_named(master.cluster(None)[1], vm)
+    return run(master, f"the revert of {vm}", work, confirm=confirm, test=test)
+
+
+def listed(master: Master, vm: str = "") -> dict[str, Any]:
+    """Return the ``snapshots`` of ``vm``, or of all VMs; see ``salt-run kvmha.snapshots``."""
+    if vm:
+        vm_named(master.cluster(None)[1], vm)
+    job = Job.begin(master, "the list of snapshots", test=True)
+    usages = job.ask(_reader(job), node_steps.listed)
+    rows = {name: listing.rows(usage) for name, usage in usages.items() if vm in ("", name)}
+    return {"time": job.snapshot.time, "snapshots": rows}
+
+
+def text(answer: Mapping[str, Any]) -> str:
+    """Return ``listed`` as a table."""
+    rows = [
+        (
+            vm,
+            saved["name"],
+            saved["state"],
+            f"{values.age(answer['time'] - saved['time'])} ago",
+            values.rounded_size(saved["size"]),
+            "yes" if saved["quiesced"] else "no",
+            printable.line(saved["description"]) or "-",
+        )
+        for vm, snapshots in answer["snapshots"].items()
+        for saved in snapshots
+    ]
+    return "\n".join(table([_COLUMNS, *rows])) if rows else "There are no snapshots."
+
+
+def _node(job: Job, vm: str) -> str:
+    return job.node_for(vm) if job.snapshot.hosts(vm) else _reader(job)
+
+
+def _reader(job: Job) -> str:
+    """Return a node that has the cluster filesystems: one in standby has none."""
+    mounts = {item.mount for item in job.cluster.storage.filesystems}
+    counts = {node.name: len(mounts.intersection(node.mounts)) for node in job.snapshot.nodes}
+    return job.leader(without=[name for name in counts if counts[name] < max(counts.values())])
+
+
+def _work(todo: Plan, act: Callable[[], Plan]) -> Work:
+    if not todo:
+        return Work(notes=todo.notes)
+    return Work([Step(todo, lambda: Plan(todo.changes, notes=(*todo.notes, *act().notes)))])

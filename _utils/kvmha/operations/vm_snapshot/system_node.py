@@ -1,0 +1,151 @@
+"""The snapshots of a VM, on the node that runs it; those of a stopped VM on any node."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping
+from functools import partial
+
+from kvmha.core import values
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.host import system as host
+from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.operations.vm_power import system_node as power
+from kvmha.salt_adapter.progress_events import percents
+from kvmha.spec.rule_helpers import known
+from kvmha.storage import system_answers as answers
+from kvmha.vms.domain import overlays
+from kvmha.vms.snapshots import system as snapshots
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots import system_checks as checks
+from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, Usage
+from kvmha.vms.snapshots.system_guest import Guest, has_agent
+from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.vms.system_lock import refuse_busy, vm_lock
+
+
+@looks
+def listed(here: Here) -> Mapping[str, Usage]:
+    """Return the VMs that have snapshots."""
+    homes = [here.cluster.filesystem_of(vm) for vm in here.cluster.vms]
+    for filesystem in (it for it in here.cluster.storage.filesystems if it in homes):
+        if not host.type_at(filesystem.mount):
+            text = f"{filesystem.mount} is not mounted on {here.node}"
+            raise KvmhaError(text, hint="salt-run kvmha.status")
+        answers.before_reading(here.cluster, filesystem)
+    return catalogues.usages(here.cluster)
+
+
+@looks
+def plan_create(here: Here, vm: str, name: str) -> Plan:
+    """Return what ``create`` does."""
+    machine, unfinished = _looked_at(here, vm)
+    catalogue = machine.catalogue()
+    saved, begun = catalogue.find(name), catalogue.begun
+    if saved and not (begun and begun.name == name and begun.command in (CREATE, DELETE)):
+        taken = f"{values.age(time.time() - saved.time)} ago"
+        return unfinished.noted(f"{vm} already has the snapshot {name}, taken {taken}")
+    running = None if begun else checks.before_create(machine, name)
+    text = ", ".join(map(overlays.target_of, overlays.disks(machine.stored()).values()))
+    change = Change(Action.CREATE, f"vm:{vm}:snapshot[{name}]", None, f"of {text}", hits=(vm,))
+    if running is None:
+        return Plan((*unfinished.changes, change))
+    frozen = f"the filesystems of {vm} are frozen for a moment"
+    unfrozen = f"{vm} has no guest agent: to the guest, the snapshot is like a power cut"
+    return Plan((change,), impact=(frozen if has_agent(running) else unfrozen,))
+
+
+@acts
+def create(here: Here, vm: str, name: str, description: str = "") -> Plan:
+    """Take the snapshot ``name``, unless there is one."""
+    return _locked(here, vm, lambda machine: snapshots.create(machine, name, description))
+
+
+@looks
+def plan_delete(here: Here, vm: str, name: str) -> Plan:
+    """Return what ``delete`` does."""
+    machine, unfinished = _looked_at(here, vm)
+    catalogue = machine.catalogue()
+    if not (saved := catalogue.find(name)):
+        names = [it.name for it in catalogue.snapshots]
+        return unfinished.noted(f"{vm} has no snapshot {name}; {known(name, names)}")
+    if not unfinished:
+        checks.before_delete(machine, saved)
+    size = values.rounded_size(catalogues.usage(here.cluster, machine.vm, catalogue).sizes[name])
+    text = f"taken {values.utc(saved.time)}, {size} to merge"
+    change = Change(Action.DELETE, f"vm:{vm}:snapshot[{name}]", text, None, hits=(vm,))
+    live = () if machine.running() is None else (f"{vm} keeps its data, and pauses briefly",)
+    return Plan((*unfinished.changes, change), impact=live)
+
+
+@acts
+def delete(here: Here, vm: str, name: str) -> Plan:
+    """Delete the snapshot ``name``, if there is one."""
+    return _locked(here, vm, lambda machine: snapshots.delete(machine, name))
+
+
+@looks
+def plan_revert(here: Here, vm: str, name: str) -> Plan:
+    """Return what ``revert`` does."""
+    machine, unfinished = _looked_at(here, vm)
+    catalogue, loss = machine.catalogue(), Disruption.DATA_LOSS
+    saved, notes = catalogue.find(name), []
+    if not (saved and unfinished):
+        _, below = checks.before_revert(machine, name)
+        newer = overlays.disks(machine.stored()).keys() - {
+            overlays.base_of(layer.path) for _, layer in below
+        }
+        notes = [f"{path} keeps its data; the next deployment adds it again" for path in newer]
+    assert saved is not None
+    stop = power.plan_stop(here, (vm,), force=True)
+    text = f"revert to {name}, taken {values.utc(saved.time)}"
+    text += ", and start it" if snapshots.will_start(machine) else ""
+    later = [
+        Change(Action.DELETE, f"vm:{vm}:snapshot[{it.name}]", "a later one", None, loss, (vm,))
+        for it in catalogue.after(saved)
+    ]
+    cut = [f"{vm} is powered off"] if stop.disruption else []
+    return Plan(
+        (*unfinished.changes, Change(Action.RUN, f"vm:{vm}", None, text, loss, (vm,)), *later),
+        notes=tuple(sorted(notes)),
+        impact=(*cut, f"{vm} loses all that it has written since then"),
+    )
+
+
+@acts
+def revert(here: Here, vm: str, name: str) -> Plan:
+    """Power the VM off, take it back to the snapshot ``name``, and start it if it was running."""
+    started: list[str] = []
+
+    def stop() -> None:
+        power.stop(here, (vm,), force=True)
+
+    def start() -> None:
+        started.extend(power.start(here, (vm,)).notes)
+
+    done = _locked(here, vm, lambda machine: snapshots.revert(machine, name, stop, start))
+    return done.noted(*started)
+
+
+def _machine(here: Here, vm: str) -> Machine:
+    found = here.vm(vm)
+    guest = Guest(here.runner, here.uri, found.name)
+    return Machine(here.runner, here.cluster, found, guest, partial(percents, here.tell))
+
+
+def _looked_at(here: Here, vm: str) -> tuple[Machine, Plan]:
+    """Return the VM, and the end of a command that was interrupted: that comes first."""
+    machine = _machine(here, vm)
+    if filesystem := here.cluster.filesystem_of(machine.vm):
+        answers.before_reading(here.cluster, filesystem)
+    refuse_busy(str(machine.folder))
+    machine.stored()  # without the filesystem, the VM would seem to have no snapshots
+    return machine, snapshots.unfinished(here.cluster, machine.vm)
+
+
+def _locked(here: Here, vm: str, work: Callable[[Machine], list[str]]) -> Plan:
+    machine = _machine(here, vm)
+    machine.stored()
+    with vm_lock(str(machine.folder), f"a snapshot job on {here.node}"):
+        return Plan(notes=tuple(work(machine)))

@@ -1,0 +1,250 @@
+"""Creating, deleting and reverting to a snapshot. The caller holds the VM's lock. See ADR 52.
+
+After the loss of its host a VM starts from the XML in its folder, so that names files with all
+writes at every moment. Each command first records itself in the catalogue, and ``finish`` ends it
+by what the XML, the files and the running domain say then. Each returns notes for the user.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.domain import overlays
+from kvmha.vms.domain.format import Element
+from kvmha.vms.schema import Vm
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots import system_checks as checks
+from kvmha.vms.snapshots import system_layers as layers
+from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, REVERT, Begun, Catalogue, Saved
+from kvmha.vms.snapshots.system_guest import has_agent, may_still_happen
+from kvmha.vms.snapshots.system_machine import Machine
+
+
+def create(machine: Machine, name: str, description: str = "") -> list[str]:
+    """Take the snapshot ``name``, unless there is one."""
+    notes = finish(machine)
+    if (catalogue := machine.catalogue()).find(name):
+        return notes
+    running, root = checks.before_create(machine, name), machine.stored()
+    layer = _free_layer(catalogue, root)
+    saved = Saved(name, layer, time.time(), description, is_quiesced=running is None)
+    machine.record(Catalogue((*catalogue.snapshots, saved), Begun(CREATE, name, layer)))
+    try:
+        for base, disk in overlays.disks(root).items():
+            layers.create(machine.runner, overlays.at_layer(base, layer), machine.chain(disk)[0])
+            overlays.point(disk, overlays.at_layer(base, layer), overlays.FORMAT)
+        machine.save(name, root, running)
+        machine.store(root)  # an empty overlay shows all that the guest still writes below it
+    finally:
+        notes += finish(machine)
+    return notes
+
+
+def delete(machine: Machine, name: str) -> list[str]:
+    """Merge the overlays of the snapshot ``name`` into the files below, if there is one."""
+    notes = finish(machine)
+    catalogue = machine.catalogue()
+    if saved := catalogue.find(name):
+        checks.before_delete(machine, saved)
+        machine.record(replace(catalogue, begun=Begun(DELETE, name, saved.layer)))
+        notes += finish(machine)
+    return notes
+
+
+def revert(
+    machine: Machine, name: str, stop: Callable[[], object], start: Callable[[], object]
+) -> list[str]:
+    """Put new overlays on the snapshot ``name``; all that is newer is lost."""
+    starts = will_start(machine)
+    notes = finish(machine, starts=starts)
+    catalogue = machine.catalogue()
+    root, below = checks.before_revert(machine, name)
+    begun = Begun(REVERT, name, _free_layer(catalogue, machine.stored()), starts)
+    machine.record(replace(catalogue, begun=begun))
+    stop()
+    _require_off(machine)
+    for disk in overlays.disks(machine.stored()).values():
+        layers.drop_bitmaps(machine.runner, machine.chain(disk))
+    for disk, layer in below:
+        layers.create(machine.runner, overlays.at_layer(layer.path, begun.layer), layer)
+        overlays.point(disk, overlays.at_layer(layer.path, begun.layer), overlays.FORMAT)
+    _require_off(machine)
+    machine.store(root)
+    machine.restore_firmware(name, root)
+    finish(machine, starts=starts)
+    if starts:
+        start()
+        machine.record(replace(machine.catalogue(), begun=None))
+    return notes
+
+
+def will_start(machine: Machine) -> bool:
+    """Return True if a revert starts the VM: it is meant to run, or a revert has stopped it."""
+    begun = machine.catalogue().begun
+    return bool(begun and begun.starts) or not machine.is_kept_stopped()
+
+
+def unfinished(cluster: ClusterSpec, vm: Vm) -> Plan:
+    """Return what ``finish`` does."""
+    if not (begun := catalogues.read(cluster, vm).begun):
+        return Plan()
+    text = f"clean up after an interrupted {begun.command} of {begun.name}"
+    return Plan((Change(Action.RUN, f"domain:{vm.name}:snapshots", None, text, Disruption.RELOAD),))
+
+
+def finish(machine: Machine, *, starts: bool = False) -> list[str]:
+    """End the command that has begun, if any; a revert that still ``starts`` the VM stays begun.
+
+    A deletion is always completed. The others are if they have written the XML, and else given up.
+    """
+    catalogue = machine.catalogue()
+    if not (begun := catalogue.begun):
+        return []
+    snapshots, saved = catalogue.without(begun.name), catalogue.find(begun.name)
+    notes: list[str] = []
+    is_stored = bool(_at_layer(machine.stored(), begun.layer))
+    if begun.command == DELETE:
+        notes = _merge(machine, begun)
+    elif saved and begun.command == CREATE and is_stored:
+        saved, notes = _switch(machine, saved)
+        snapshots = (*snapshots, saved)
+    elif saved and begun.command == REVERT:
+        older = catalogue.snapshots[: catalogue.snapshots.index(saved)]
+        reverted = (*older, replace(saved, layer=begun.layer))
+        snapshots = reverted if is_stored else catalogue.snapshots
+    machine.record(Catalogue(snapshots, begun))
+    machine.sweep(Catalogue(snapshots))
+    if not (starts and begun.starts):
+        machine.record(Catalogue(snapshots))
+    return notes
+
+
+def _free_layer(catalogue: Catalogue, root: Element) -> int:
+    paths = (path for base in overlays.disks(root) for path in layers.existing(base))
+    return 1 + max([0, *map(overlays.layer_of, paths), *(it.layer for it in catalogue.snapshots)])
+
+
+def _at_layer(root: Element, layer: int) -> dict[str, Element]:
+    disks = overlays.disks(root).items()
+    return {base: it for base, it in disks if overlays.layer_of(overlays.file_of(it)) == layer}
+
+
+def _require_off(machine: Machine) -> None:
+    if machine.running() is not None:
+        raise Refused(f"{machine.vm.name} was started meanwhile", hint="repeat the command")
+
+
+def _switch(machine: Machine, saved: Saved) -> tuple[Saved, list[str]]:
+    """Put the running guest on the overlays that the XML names; if libvirt refuses, undo that."""
+    name, root, running = machine.vm.name, machine.stored(), machine.running()
+    if running is None or _at_layer(running, saved.layer):
+        return saved, []
+    paths = {
+        overlays.target_of(disk): overlays.at_layer(base, saved.layer)
+        for base, disk in overlays.disks(running).items()
+        if base in _at_layer(root, saved.layer)
+    }
+    machine.save(saved.name, root, running)  # anew: the run that began this may be long ago
+    reason = "" if has_agent(running) else "no guest agent is connected"
+    while True:
+        began = time.monotonic()
+        try:
+            machine.guest.switch(running, paths, quiesce=not reason)
+        except CommandFailed as error:
+            running = machine.running()
+            if may_still_happen(error) or running is None or _at_layer(running, saved.layer):
+                raise
+            if reason:
+                _give_up(machine, saved)
+                raise
+            reason = error.output
+            continue
+        notes = [f"{name} was held for at most {time.monotonic() - began:.2f} s"]
+        if reason:
+            notes.append(f"the snapshot is like a power cut to the guest: {reason}")
+        return replace(saved, time=time.time(), is_quiesced=not reason), notes
+
+
+def _give_up(machine: Machine, saved: Saved) -> None:
+    root = machine.stored()
+    for disk in _at_layer(root, saved.layer).values():
+        below = machine.chain(disk)[1]
+        overlays.point(disk, below.path, below.format)
+    machine.store(root)
+    finish(machine)
+
+
+def _merge(machine: Machine, begun: Begun) -> list[str]:
+    """Take the overlay of a snapshot out of each disk, one disk after the other."""
+    pauses = []
+    _follow(machine)
+    for base in overlays.disks(machine.stored()):
+        root, running = machine.stored(), machine.running()
+        disk, path = overlays.disks(root)[base], overlays.at_layer(base, begun.layer)
+        chain = machine.chain(disk)
+        paths = [layer.path for layer in chain]
+        index = paths.index(path) if path in paths else None
+        live = None if running is None else overlays.disks(running).get(base)
+        if index == 0:
+            overlays.point(disk, chain[1].path, chain[1].format)
+        if index is not None and live is None:
+            layers.merge(machine.runner, chain, index)
+            if running is None:
+                _require_off(machine)
+            machine.store(root)
+        elif index is not None:
+            target = overlays.target_of(live)
+            report = machine.percents(f"disk {Path(base).name} of {machine.vm.name}")
+            machine.guest.commit(target, paths, index, report)
+            if index == 0 and machine.guest.is_ready(target):
+                pauses.append(_pivot(machine, target, root))
+        _require_merged(machine, base, path, begun)
+    return [f"{machine.vm.name} was paused for at most {max(pauses):.2f} s"] if pauses else []
+
+
+def _pivot(machine: Machine, target: str, root: Element) -> float:
+    """Switch the guest and its XML to the lower file; return the seconds of the pause."""
+    machine.draft(root)
+    began = time.monotonic()
+    try:
+        machine.guest.pivot(target)
+    finally:
+        _follow(machine)
+    return time.monotonic() - began
+
+
+def _follow(machine: Machine) -> None:
+    """Make the XML name the files that the guest writes, and only then let it go on."""
+    if (running := machine.running()) is None:
+        return
+    root, used = machine.stored(), overlays.disks(running)
+    stale = {
+        disk: used[base]
+        for base, disk in overlays.disks(root).items()
+        if base in used and overlays.file_of(disk) != overlays.file_of(used[base])
+    }
+    for disk, live in stale.items():
+        overlays.point(disk, overlays.file_of(live), overlays.format_of(live))
+    if stale:
+        machine.store(root)
+    machine.guest.resume(running)
+
+
+def _require_merged(machine: Machine, base: str, path: str, begun: Begun) -> None:
+    """Raise KvmhaError if anything still needs the overlay ``path``; else make that last."""
+    name, running = machine.vm.name, machine.running()
+    paths = [layer.path for layer in machine.chain(overlays.disks(machine.stored())[base])]
+    if path in paths or (running is not None and running.xpath("//source[@file=$it]", it=path)):
+        raise KvmhaError(
+            f"merging {path} ended early: it was aborted, or the filesystem is full",
+            hint=f"see /var/log/libvirt/qemu/{name}.log; then {begun.command_line(name)}",
+        )
+    for other in paths:
+        files.sync(other)

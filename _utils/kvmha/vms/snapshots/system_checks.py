@@ -1,0 +1,121 @@
+"""What keeps a snapshot from being created, deleted or reverted to. Changes nothing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from itertools import pairwise
+from pathlib import Path
+
+from kvmha.core.errors import Refused
+from kvmha.core.plan import DEPLOY, restart_command
+from kvmha.host import system as host
+from kvmha.spec.rule_helpers import known
+from kvmha.vms import system_move as moves
+from kvmha.vms.domain import overlays
+from kvmha.vms.domain.format import Element
+from kvmha.vms.snapshots.format_catalogue import Saved
+from kvmha.vms.snapshots.system_guest import refuse_foreign_leases
+from kvmha.vms.snapshots.system_layers import Layer
+from kvmha.vms.snapshots.system_machine import Machine
+
+_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_.-]{0,63}")
+_WRITABLE = "devices/disk[source/@*][not(readonly or @device='cdrom')]"
+_UNFIT = {
+    "source/@dev": "is a volume or a LUN, which has no room for an overlay, and LVM's snapshots "
+    "cannot be active on two hosts",
+    "not(source/@file)": "is not a file",
+    "shareable": "is shared with other VMs, which would not see its overlay",
+    ".//encryption": "is encrypted, and its overlay would not be",
+    "transient or driver/@type[. != 'raw' and . != 'qcow2']": "is not a plain raw or qcow2 file",
+}
+
+
+def before_create(machine: Machine, name: str) -> Element | None:
+    """Return the running domain, or None; raise Refused if it cannot have the snapshot ``name``."""
+    if not _NAME.fullmatch(name):
+        hint = "begin with a letter, and use at most 64 letters, digits, '.', '_' and '-'"
+        raise Refused(f"{name!r} is not a valid name for a snapshot", hint=hint)
+    vm, root = machine.vm.name, machine.stored()
+    if reasons := list(_unfit(root)):
+        hint = "use the snapshots of the storage array, or a backup"
+        raise Refused(f"{vm} cannot have snapshots: {'; '.join(reasons)}", hint=hint)
+    if not (disks := overlays.disks(root)):
+        raise Refused(f"{vm} has no disk to take a snapshot of")
+    running = _settled(machine)
+    if running is not None and not disks.keys() & overlays.disks(running).keys():
+        raise Refused(f"{vm} runs with other disks than its XML has", hint=restart_command(vm))
+    return running
+
+
+def before_delete(machine: Machine, saved: Saved) -> None:
+    """Raise KvmhaError unless ``saved`` can be merged: a full filesystem pauses all its VMs."""
+    if _settled(machine) is not None:
+        refuse_foreign_leases()
+    for disk in overlays.disks(machine.stored()).values():
+        if pair := _pair(machine, disk, saved.layer):
+            overlay, below = pair
+            needed = min(overlay.used, overlay.size - below.used)
+            hint = "free some space, or grow the filesystem"
+            host.require_space(Path(below.path).parent, needed, f"merging {overlay.path}", hint)
+
+
+def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Element, Layer]]]:
+    """Return the XML of the snapshot ``name``, and its disks, each with the file of that time."""
+    catalogue, vm = machine.catalogue(), machine.vm.name
+    if not (saved := catalogue.find(name)):
+        names = [it.name for it in catalogue.snapshots]
+        raise Refused(f"{vm} has no snapshot {name!r}", hint=known(name, names))
+    _refuse_moving(machine)
+    root, current = machine.saved_xml(name), {}
+    for base, disk in overlays.disks(machine.stored()).items():
+        if pair := _pair(machine, disk, saved.layer):
+            current[base] = pair[1]
+        elif overlays.layer_of(overlays.file_of(disk)):
+            later = ", ".join(it.name for it in catalogue.after(saved))
+            text = f"{base} is newer than {name}, and has snapshots of its own"
+            raise Refused(text, hint=f"first delete the later snapshots: {later}")
+    below = []
+    for base, disk in overlays.disks(root).items():
+        moved = (path for path in current if Path(path).name == Path(base).name)
+        if not (place := base if base in current else next(moved, "")):
+            raise Refused(f"the snapshot {name} is damaged: {vm} no longer has {base}")
+        below.append((disk, current.pop(place)))
+    for medium in root.xpath("devices/disk[readonly or @device='cdrom'][source/@file]"):
+        if not Path(overlays.file_of(medium)).exists():  # such as a seed that has left the pillar
+            medium.getparent().remove(medium)
+    return root, below
+
+
+def _unfit(root: Element) -> Iterator[str]:
+    for disk in root.xpath(_WRITABLE):
+        place = disk.xpath("string(source/@file | source/@dev)") or overlays.target_of(disk)
+        reasons = [reason for path, reason in _UNFIT.items() if disk.xpath(path)]
+        yield from (f"{place} {reason}" for reason in reasons[:1])
+
+
+def _settled(machine: Machine) -> Element | None:
+    """Return the running domain, or None; raise Refused if anything else is under way."""
+    _refuse_moving(machine)
+    vm, running = machine.vm.name, machine.running()
+    if running is None:
+        return None
+    if machine.guest.is_suspended():
+        raise Refused(f"{vm} is paused", hint=f"virsh resume {vm}")
+    used = {base: overlays.file_of(disk) for base, disk in overlays.disks(running).items()}
+    for base, disk in overlays.disks(machine.stored()).items():
+        if used.get(base, named := overlays.file_of(disk)) != named:
+            text = f"{vm} writes to {used[base]}, but its XML names {named}"
+            raise Refused(text, hint=f"correct {machine.folder}/{vm}.xml")
+    return running
+
+
+def _refuse_moving(machine: Machine) -> None:
+    if moves.begun(machine.cluster, machine.vm):
+        raise Refused(f"a disk move of {machine.vm.name} has not finished", hint=DEPLOY)
+
+
+def _pair(machine: Machine, disk: Element, layer: int) -> tuple[Layer, Layer] | None:
+    """Return the overlay number ``layer`` of ``disk`` and the file below; None without it."""
+    pairs = pairwise(machine.chain(disk))
+    return next((pair for pair in pairs if overlays.layer_of(pair[0].path) == layer), None)

@@ -1,0 +1,131 @@
+"""One host with a private libvirtd and disk leases, on which web1 gets snapshots.
+
+Folders stand in for the shared filesystems. Pacemaker is a CIB in a file, and does nothing.
+"""
+
+from __future__ import annotations
+
+import copy
+import functools
+import os
+import re
+import signal
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from kvmha.core.plan import Plan
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.host import system as host
+from kvmha.jobs.system_node_calls import Here
+from kvmha.operations.vm_power import system_node as power
+from kvmha.pacemaker import desired as pacemaker
+from kvmha.pacemaker.cib.document import EMPTY
+from kvmha.pacemaker.cib.merge import edit
+from kvmha.pillar import load
+from kvmha.storage import system_answers
+from kvmha.vms import system_move as moves
+from kvmha.vms.domain import desired as domain
+from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain import overlays
+from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots import system_guest
+from tests.contract.libvirtd import QEMU_CONF, private
+from tests.contract.test_disk_leases import VIRTLOCKD
+from tests.contract.test_vm_leaves import Reading
+
+
+class Site:
+    def __init__(self, pillar: dict[str, Any], folder: Path, uri: str) -> None:
+        self.pillar, self.uri, self.cib = pillar, uri, folder / "cib.xml"
+        self.vm = pillar["vms"][0]
+        self.home, self.fast = folder / "vmstore/web1", folder / "fast/web1"
+        self.xml = self.home / "web1.xml"
+        self.blocks = Blocks(Runner(), uri)
+        self.guest = system_guest.Guest(Runner(), uri, "web1")
+        self.home.mkdir(parents=True)
+        self.fast.parent.mkdir()
+        self.xml.write_text(domain.desired_xml(self.spec, self.spec.vms[0], domain.Observed()))
+        self.xml.chmod(0o600)
+        self._cibs = {stopped: self._cib(stopped) for stopped in (False, True)}
+        self.cib.write_text(self._cibs[True])
+
+    def _cib(self, stopped: bool) -> str:
+        spec = load(self.pillar | {"vms": [self.vm | {"stopped": stopped}], "validate": {}})
+        return edit(EMPTY, pacemaker.build(spec, "external/sbd"))[0]
+
+    @property
+    def spec(self):
+        return load(copy.deepcopy(self.pillar))
+
+    @functools.cached_property
+    def here(self) -> Here:
+        return Here(Reading(self.cib), self.spec, "ha-host1", uri=self.uri)
+
+    def start(self, *_: object, paused: bool = False) -> Plan:
+        self.cib.write_text(self._cibs[False])
+        if self.guest.root() is None:
+            self.blocks.run("create", str(self.xml), *(["--paused"] if paused else []))
+        return Plan()
+
+    def stop(self, *_: object, **__: object) -> Plan:
+        self.cib.write_text(self._cibs[True])
+        if self.guest.root() is not None:
+            self.blocks.run("destroy", "web1")
+        return Plan()
+
+    def kill_qemu(self) -> None:
+        """End QEMU with SIGKILL. Unlike a power cut, this loses nothing that the host has."""
+        daemon = (self.cib.parent / "pid").read_text().strip()
+        pid = Path(f"/proc/{daemon}/root/run/libvirt/qemu/web1.pid").read_text()
+        os.kill(int(pid), signal.SIGKILL)
+        eventually(lambda: self.blocks.run("list", "--name").strip(), timeout=60, interval=0.1)
+
+    def disks(self) -> list[Any]:
+        """Return the disks from which the VM would start."""
+        return list(overlays.disks(domain_format.parse(self.xml.read_text())).values())
+
+    def read(self, offset: int, length: int, disk: int = 0) -> bytes:
+        """Return what the VM would find on a disk if it started now."""
+        element = self.disks()[disk]
+        argv = ["qemu-io", "-r", "-U", "-f", overlays.format_of(element), overlays.file_of(element)]
+        dump = Runner().run([*argv, "-c", f"read -v {offset} {length}"]).stdout
+        return bytes.fromhex("".join(re.findall(r"(?m)^\w+:  ((?:\w\w ){16})", dump)))
+
+    def catalogue(self):
+        return catalogues.read(self.here.cluster, self.here.vm("web1"))
+
+    def files(self) -> list[str]:
+        """Return the files of the VM, but its XML and log."""
+        paths = [*self.home.glob("*"), *self.fast.glob("*")]
+        return sorted(path.name for path in paths if path.name not in ("web1.xml", "serial.log"))
+
+
+@contextmanager
+def opened(pillar: dict[str, Any], folder: Path) -> Iterator[Site]:
+    """Yield the site of the lab's ``pillar``; web1 has its XML, and no disks yet."""
+    fast = {"name": "fast", "device": "/dev/disk/by-id/scsi-fast", "mount": f"{folder}/fast"}
+    pillar["storage"]["filesystems"][0]["mount"] = f"{folder}/vmstore"
+    pillar["storage"]["filesystems"].append(fast)
+    pillar["libvirt"] = {"locking": "virtlockd"}
+    spec, bare = load(copy.deepcopy(pillar)), libvirt_host.Observed()
+    (folder / "qemu-lockd.conf").write_text(libvirt_host.desired_lockd_conf(spec, bare))
+    (folder / "vmstore").mkdir()
+    conf = QEMU_CONF + libvirt_host.desired_qemu_conf(spec, bare)
+    with pytest.MonkeyPatch.context() as patch, private(folder, conf, VIRTLOCKD) as uri:
+        patch.setattr(host, "type_at", lambda _: "ocfs2")
+        patch.setattr(system_answers, "before_reading", lambda *_: None)
+        patch.setattr(system_guest, "LOCKD_CONF", folder / "qemu-lockd.conf")
+        for module in (system_guest, moves):
+            patch.setattr(module, "QEMU_CONF", folder / "qemu.conf")
+        site = Site(pillar, folder, uri)
+        patch.setattr(power, "start", site.start)
+        patch.setattr(power, "stop", site.stop)
+        patch.setattr(power, "plan_stop", lambda *_, **__: Plan())
+        yield site

@@ -1,0 +1,62 @@
+"""A Linux guest with snapshots migrates, grows and moves its disk, fails over, and is reverted."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.wait import eventually
+from tests.long.day_two import edited, lived_in, run
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory):
+    with lived_in("snapshots", tmp_path_factory.mktemp("lab"), linux=True) as made:
+        yield made
+
+
+def test_a_vm_with_a_lun_is_refused(story):
+    assert "is a volume or a LUN" in run(story, "snapshot_vm web1 one", 1)
+    with edited(story) as pillar:
+        del pillar["vms"][0]["disks"][1:]
+        pillar["vms"][0]["migrate"] = True
+    run(story, "deploy allow='{resource_restart: [web1]}'")
+
+
+def test_a_vm_with_snapshots_migrates_and_its_disk_grows_and_moves(story):
+    guest = story.guest("web1")
+    before = guest.wait()
+    for name in ("one", "two"):
+        assert "was held for" in run(story, f"snapshot_vm web1 {name}")
+    assert "two" in run(story, "snapshots")
+    assert "No drift" in run(story, "drift")
+    run(story, "move_vm web1")
+    with edited(story) as pillar:
+        pillar["vms"][0]["disks"][0] |= {"filesystem": "fast", "size": "48MiB"}
+    run(story, "deploy")
+    assert story.succeeds("ha-host1", "test -e /srv/fast/web1/disk0.raw.kvmha-2.qcow2")
+    assert "No drift" in run(story, "drift")
+    assert guest.status().boot == before.boot and not guest.losses(before)
+
+
+def test_it_fails_over_with_all_writes(story):
+    guest, host = story.guest("web1"), story.host_of("web1")
+    before = guest.status()
+    story.lab.off(host)
+    guest.wait(after=before, timeout=900)
+    assert not guest.losses(before)
+    story.lab.on(host)
+    eventually(lambda: "" if story.is_whole() else "a node is missing", timeout=900, interval=5)
+
+
+def test_it_is_reverted_and_its_snapshots_are_deleted(story):
+    guest = story.guest("web1")
+    before = guest.status()
+    run(story, "revert_vm web1 two confirm=web1")
+    reverted = guest.wait(after=before)
+    assert reverted.found < before.found and reverted.journal == "intact"
+    for name in ("one", "two"):
+        run(story, f"delete_snapshot web1 {name} confirm=web1")
+    assert guest.status().boot == reverted.boot and not guest.losses(reverted)
+    assert story.lab.node("ha-host1").run("ls /srv/fast/web1").stdout.split() == ["disk0.raw"]
