@@ -125,6 +125,8 @@ def test_an_aborted_deletion_is_finished_by_a_deployment(site, monkeypatch):
         patch.setattr(system_guest.Guest, "pivot", abort)
         with pytest.raises(KvmhaError, match=r"ended early.*delete_snapshot web1 four"):
             node.delete(site.here, "web1", "four")
+    with pytest.raises(Refused, match="the deletion of four has begun"):
+        node.plan_revert(site.here, "web1", "four")
     assert "interrupted delete_snapshot" in running_disks.plan(site.blocks, site.spec).text()
     running_disks.apply(Runner(), site.blocks, site.spec, lambda _: print)
     assert [saved.name for saved in site.catalogue().snapshots] == ["one", "two", "three"]
@@ -175,7 +177,7 @@ def test_the_last_deletion_leaves_the_files_of_the_pillar(site):
     site.start()
     running_disks.apply(Runner(), site.blocks, site.spec, lambda _: print)
     write(site, 4)
-    assert "was paused for" in node.delete(site.here, "web1", "three").text()
+    assert "each pause" in node.delete(site.here, "web1", "three").text()
     write(site, 5)
     assert site.files() == BASES and written(site) == {1, 2, 3, 4, 5}
     assert (site.fast / "a.raw").stat().st_size == 2 * MIB

@@ -44,7 +44,7 @@ def site(example, tmp_path_factory):
     pillar["vms"][0] |= {
         "memory": "160MiB",
         "monitor": {"guest_agent": True},
-        "disks": [{"file": "disk0.raw", "size": linux_guest.SIZE}],
+        "disks": [{"file": "disk0.raw", "size": f"{linux_guest.SIZE >> 20}MiB"}],
         "domain": {"os": agent_guest.boot()},
     }
     with opened(pillar, tmp_path_factory.mktemp("k")) as site:

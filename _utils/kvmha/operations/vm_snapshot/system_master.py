@@ -12,7 +12,7 @@ from kvmha.health.text import table
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.operations.vm_snapshot import system_node as node_steps
+from kvmha.operations.vm_snapshot import system_node as snapshot_node
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.snapshots import listing
 
@@ -27,8 +27,8 @@ def create(
 
     def work(job: Job) -> Work:
         node = _node(job, vm)
-        todo = job.ask(node, node_steps.plan_create, vm, name)
-        return _work(todo, lambda: job.ask(node, node_steps.create, vm, name, description))
+        todo = job.ask(node, snapshot_node.plan_create, vm, name)
+        return _work(todo, lambda: job.ask(node, snapshot_node.create, vm, name, description))
 
     vm_named(master.cluster(None)[1], vm)
     return run(master, f"a snapshot of {vm}", work, confirm="", test=test)
@@ -41,8 +41,8 @@ def delete(
 
     def work(job: Job) -> Work:
         node = _node(job, vm)
-        todo = job.ask(node, node_steps.plan_delete, vm, name)
-        steps = _work(todo, lambda: job.ask(node, node_steps.delete, vm, name))
+        todo = job.ask(node, snapshot_node.plan_delete, vm, name)
+        steps = _work(todo, lambda: job.ask(node, snapshot_node.delete, vm, name))
         return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
@@ -56,8 +56,8 @@ def revert(
 
     def work(job: Job) -> Work:
         node = _node(job, vm)
-        todo = job.ask(node, node_steps.plan_revert, vm, name)
-        steps = _work(todo, lambda: job.ask(node, node_steps.revert, vm, name))
+        todo = job.ask(node, snapshot_node.plan_revert, vm, name)
+        steps = _work(todo, lambda: job.ask(node, snapshot_node.revert, vm, name))
         effect = f"discards all that {vm} has written since {name}, and later snapshots"
         return replace(steps, confirm=vm, effect=effect)
 
@@ -70,7 +70,7 @@ def listed(master: Master, vm: str = "") -> dict[str, Any]:
     if vm:
         vm_named(master.cluster(None)[1], vm)
     job = Job.begin(master, "the list of snapshots", test=True)
-    usages = job.ask(_reader(job), node_steps.listed)
+    usages = job.ask(_reader(job), snapshot_node.listed)
     rows = {name: listing.rows(usage) for name, usage in usages.items() if vm in ("", name)}
     return {"time": job.snapshot.time, "snapshots": rows}
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from kvmha.core import values
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here, acts, looks
@@ -90,7 +90,9 @@ def plan_revert(here: Here, vm: str, name: str) -> Plan:
     """Return what ``revert`` does."""
     machine, unfinished = _looked_at(here, vm)
     catalogue, loss = machine.catalogue(), Disruption.DATA_LOSS
-    saved, notes = catalogue.find(name), []
+    saved, begun, notes = catalogue.find(name), catalogue.begun, []
+    if begun and (begun.command, begun.name) == (DELETE, name):
+        raise Refused(f"the deletion of {name} has begun", hint=begun.command_line(vm))
     if not (saved and unfinished):
         _, below = checks.before_revert(machine, name)
         newer = overlays.disks(machine.stored()).keys() - {

@@ -19,11 +19,12 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
 from kvmha.vms.schema import Vm
+from kvmha.vms.snapshots import system_apparmor as apparmor
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_checks as checks
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, REVERT, Begun, Catalogue, Saved
-from kvmha.vms.snapshots.system_guest import has_agent, may_still_happen
+from kvmha.vms.snapshots.system_guest import has_agent, may_still_happen, written_by
 from kvmha.vms.snapshots.system_machine import Machine
 
 
@@ -183,7 +184,7 @@ def _give_up(machine: Machine, saved: Saved) -> None:
 
 def _merge(machine: Machine, begun: Begun) -> list[str]:
     """Take the overlay of a snapshot out of each disk, one disk after the other."""
-    pauses = []
+    pauses: list[float] = []
     _follow(machine)
     for base in overlays.disks(machine.stored()):
         root, running = machine.stored(), machine.running()
@@ -200,13 +201,26 @@ def _merge(machine: Machine, begun: Begun) -> list[str]:
                 _require_off(machine)
             machine.store(root)
         elif index is not None:
-            target = overlays.target_of(live)
-            report = machine.percents(f"disk {Path(base).name} of {machine.vm.name}")
-            machine.guest.commit(target, paths, index, report)
-            if index == 0 and machine.guest.is_ready(target):
-                pauses.append(_pivot(machine, target, root))
+            pauses += _commit(machine, live, paths, index, root)
         _require_merged(machine, base, path, begun)
-    return [f"{machine.vm.name} was paused for at most {max(pauses):.2f} s"] if pauses else []
+    longest = max(pauses, default=0)
+    return [f"each pause of {machine.vm.name} took at most {longest:.2f} s"] if longest else []
+
+
+def _commit(
+    machine: Machine, live: Element, paths: list[str], index: int, root: Element
+) -> list[float]:
+    """Merge ``paths[index]`` of the running disk ``live``; return the seconds of each pause.
+
+    ``root`` is the XML for afterwards.
+    """
+    target, uuid = overlays.target_of(live), live.xpath("string(/domain/uuid)")
+    report = machine.percents(f"disk {Path(paths[-1]).name} of {machine.vm.name}")
+    with apparmor.committing(machine.runner, uuid, written_by(paths, index)):
+        pauses = [machine.guest.commit(target, paths, index, report)]
+        if index == 0 and machine.guest.is_ready(target):
+            pauses.append(_pivot(machine, target, root))
+    return pauses
 
 
 def _pivot(machine: Machine, target: str, root: Element) -> float:

@@ -11,6 +11,7 @@ import hashlib
 import re
 import shlex
 import tempfile
+import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -41,6 +42,11 @@ def may_still_happen(error: CommandFailed) -> bool:
 def has_agent(root: Element) -> bool:
     """Return True if the guest agent of the running domain ``root`` is connected."""
     return bool(root.xpath(_AGENT))
+
+
+def written_by(chain: Sequence[str], index: int) -> list[str]:
+    """Return the lower files that a commit of ``chain[index]`` writes: data, and a backing name."""
+    return [chain[index + 1], *([chain[index - 1]] if index > 1 else [])]
 
 
 class Guest(Virsh):
@@ -94,16 +100,17 @@ class Guest(Virsh):
 
     def commit(
         self, target: str, chain: Sequence[str], index: int, on_percent: Callable[[int], None]
-    ) -> None:
+    ) -> float:
         """Write ``chain[index]`` into the next file, or wait for the job that does so already.
 
-        Returns when the job has ended, well or not, or when it waits for ``pivot``.
+        Returns when the job has ended, well or not, or waits for ``pivot``: the seconds for which
+        its start has paused the guest.
         """
+        pause = 0.0
         if not self._progress(target):
-            written = [chain[index + 1], *([chain[index - 1]] if index > 1 else [])]
             command = ["blockcommit", self.name, target, "--top", chain[index]]
             command += ["--base", chain[index + 1], "--keep-relative" if index else "--active"]
-            self._without_leases(written, command)
+            pause = self._without_leases(written_by(chain, index), command)
 
         def missing() -> str:
             if not (numbers := self._progress(target)):
@@ -112,6 +119,7 @@ class Guest(Virsh):
             return "" if self.is_ready(target) else f"{target} of {self.name} is still being merged"
 
         eventually(missing, timeout=LONGEST_SECONDS, interval=0.5)
+        return pause
 
     def _progress(self, target: str) -> dict[str, int]:
         job = self.run("blockjob", self.name, target, "--raw")
@@ -137,19 +145,21 @@ class Guest(Virsh):
         if leases and (resumed := self._root()) is not None:
             self._unplug(_plugged(resumed))
 
-    def _without_leases(self, paths: Sequence[str], command: Sequence[str]) -> None:
+    def _without_leases(self, paths: Sequence[str], command: Sequence[str]) -> float:
         """A pause releases the plugged leases, ``command`` takes them, and unplugging ends them."""
         if not (folder := _lockspace()):
             self.run(*command)
-            return
+            return 0.0
         leases = []
         try:
             for path in paths:
                 leases.append(self._plug(folder, path))
+            began = time.monotonic()
             try:
                 self._run_all(["suspend", self.name], command)
             finally:
                 self._unplug(leases, ["resume", self.name])
+            return time.monotonic() - began
         finally:
             if (root := self._root()) is not None:
                 self.resume(root)

@@ -32,7 +32,8 @@ class Layer:
 def existing(path: str) -> list[str]:
     """Return the files that exist of the disk that has the file ``path``: base first, top last."""
     base = overlays.base_of(path)
-    beside = map(str, Path(base).parent.glob(f"{glob.escape(Path(base).name)}*"))
+    folder, _, name = base.rpartition("/")
+    beside = (f"{folder}/{it.name}" for it in Path(base).parent.glob(f"{glob.escape(name)}*"))
     return sorted((it for it in beside if overlays.base_of(it) == base), key=overlays.layer_of)
 
 
@@ -59,6 +60,7 @@ def create(runner: Runner, path: str, below: Layer, size: int = 0) -> None:
     files.opened(path, "create").close()
     argv = ["qemu-img", "create", "-q", "-f", overlays.FORMAT, *_backing(below), path]
     runner.run([*argv, str(size or below.size)])
+    chain(runner, path)  # fails if QEMU cannot follow the name
     files.sync(path)
     files.sync(Path(path).parent)
 

@@ -1,0 +1,39 @@
+"""Two corrections to the AppArmor profile that libvirt writes for a domain, around a commit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.runner import Runner
+
+PROFILES = Path("/etc/apparmor.d/libvirt")
+
+
+@contextmanager
+def committing(runner: Runner, uuid: str, paths: Sequence[str]) -> Iterator[None]:
+    """Let the domain ``uuid`` commit into ``paths``, and keep its network. No profile is fine.
+
+    To keep the audit log quiet, the profile denies writing each lower file, which overrides the
+    permission that libvirt adds for a commit. After it, libvirt may write the profile anew, without
+    its own rules for the domain's macvtap devices.
+    """
+    rules = PROFILES / f"libvirt-{uuid}.files"
+    denials = {f'deny "{Path(path).resolve()}" w,' for path in paths}
+    before = _lines(rules)
+    if (kept := [line for line in before if line.strip() not in denials]) != before:
+        files.write(rules, "".join(kept))
+    try:
+        yield
+    finally:
+        after = _lines(rules)
+        taps = [line for line in before if line.strip().startswith('"/dev/tap')]
+        if after and (lost := [line for line in taps if line not in after]):
+            files.write(rules, "".join([*after, *lost]))
+            runner.run(["apparmor_parser", "--replace", "--skip-cache", str(rules.with_suffix(""))])
+
+
+def _lines(path: Path) -> list[str]:
+    return (files.read(path) or "").splitlines(keepends=True)
