@@ -28,6 +28,7 @@ Value: TypeAlias = tuple[str, Element, str, str]
 
 NAMESPACE = "urn:kvmha:domain:1"
 OWNED = f"{{{NAMESPACE}}}owned"
+_UNFINISHED = "unfinished-restore"
 _WRAPPERS = ("domain", "devices")
 # Each is told as a whole when it comes or goes.
 _KEYED = ("disk", "interface", "channel", "watchdog", "hostdev")
@@ -35,6 +36,9 @@ _KEYED = ("disk", "interface", "channel", "watchdog", "hostdev")
 
 def parse(text: str, *, where: str = "domain XML") -> Element:
     """Return the root of a domain XML; raise KvmhaError, naming ``where``, if it is none."""
+    if is_unfinished(text):
+        command = xml_text.parse(text, where).get("command", "")
+        raise KvmhaError(f"{where}: the restore of this VM has not finished", hint=command)
     hint = "repair the file, or move it away"
     root = xml_text.parse(text, where, hint=hint, remove_blank_text=True)
     if root.getroottree().docinfo.doctype:
@@ -44,6 +48,18 @@ def parse(text: str, *, where: str = "domain XML") -> Element:
     if root.tag != "domain":
         raise KvmhaError(f"{where} describes a <{root.tag}>, not a <domain>")
     return root
+
+
+def unfinished(name: str, command: str) -> str:
+    """Return what stands in for the XML of a VM that must not start before ``command`` has run."""
+    root = etree.Element(_UNFINISHED, command=command)
+    add(root, "name", name)  # the resource agent stops a VM by it
+    return render(root)
+
+
+def is_unfinished(text: str) -> bool:
+    """Return True for a text from ``unfinished``."""
+    return text.startswith(f"<{_UNFINISHED}")
 
 
 def render(root: Element) -> str:

@@ -19,6 +19,7 @@ from kvmha.vms.libvirt.system_binding import Binding
 from kvmha.vms.libvirt.system_virsh import Virsh
 
 SYSTEM = "qemu:///system"
+PROOF = "proof@"  # begins the name of the domain that boots a backup, and of no VM
 BINDING, VIRSH = "binding", "virsh"
 # virDomainState of include/libvirt/libvirt-domain.h, in the words of virsh
 STATES = {
@@ -77,6 +78,7 @@ def domains_of(stats: Mapping[str, Mapping[str, int]]) -> dict[str, Domain]:
             name, STATES.get(numbers.get("state.state", 0), "no state"), numbers.get("cpu.time", 0)
         )
         for name, numbers in stats.items()
+        if not name.startswith(PROOF)
     }
 
 
@@ -98,7 +100,7 @@ class Libvirt:
     # -- looking ---------------------------------------------------------------------------------
 
     def domains(self) -> dict[str, Domain]:
-        """Return every domain by name, with one call or program; safe at any time."""
+        """Return every domain but proofs by name, with one call or program; safe at any time."""
 
         def ask(connection: Any) -> dict[str, dict[str, int]]:
             stats = connection.getAllDomainStats(_STATE_AND_CPU)

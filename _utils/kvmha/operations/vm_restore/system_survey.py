@@ -1,0 +1,249 @@
+"""What a restore would write where, and what is in its way. Changes nothing. See ADR 54."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import files, serialize, values
+from kvmha.core.errors import InvalidInput, KvmhaError, Refused
+from kvmha.core.plan import DEPLOY
+from kvmha.disks import sources as disk_sources
+from kvmha.disks import system_io as disk_io
+from kvmha.host import system as host
+from kvmha.jobs.system_node_calls import Here
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.reader import read_part
+from kvmha.vm_backup import restore_domain
+from kvmha.vm_backup.format_records import SavedDisk
+from kvmha.vm_backup.system_restore_source import Backup, find, require_name
+from kvmha.vms import system_disks as vm_disks
+from kvmha.vms import system_move as moves
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired import complete
+from kvmha.vms.domain.desired_disks import unwritten
+from kvmha.vms.schema import Vm
+
+_VERSION = 1
+_OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or @device!='disk')]"
+
+
+@dataclass(frozen=True)
+class Request:
+    """Restore ``backup`` of ``vm``, which the ``cluster`` of this name made, as the VM ``to``."""
+
+    vm: str
+    backup: str = ""
+    to: str = ""
+    cluster: str = ""
+
+    @property
+    def name(self) -> str:
+        """The name of the restored VM."""
+        return self.to or self.vm
+
+    def words(self) -> list[str]:
+        """Return the arguments of ``salt-run kvmha.restore_vm``."""
+        named = {"backup": self.backup, "to": self.to, "cluster": self.cluster}
+        return [self.vm, *(f"{key}={value}" for key, value in named.items() if value)]
+
+
+@dataclass(frozen=True)
+class Record:
+    """``.restore.json``: the domain ``xml`` that the VM had before, and whether it ``starts``.
+
+    It stays for a VM that is not in the pillar, with the ``result`` by which a second run knows it.
+    """
+
+    xml: str = ""
+    starts: bool = False
+    result: str = ""
+    version: int = _VERSION
+
+
+@dataclass(frozen=True)
+class Destination:
+    """The file or device ``path`` takes ``disk``, and then has ``size`` bytes in ``format``."""
+
+    disk: SavedDisk
+    path: Path
+    format: str
+    size: int
+    is_device: bool
+
+
+@dataclass(frozen=True)
+class Restore:
+    """The restore of ``backup`` as ``vm``, which gets ``xml``.
+
+    ``before`` is what to remember of it meanwhile. ``entry`` is for a pillar that lacks the VM.
+    """
+
+    backup: Backup
+    vm: Vm
+    folder: Path
+    xml: str
+    disks: tuple[Destination, ...]
+    before: Record
+    entry: Mapping[str, Any]
+    left_out: tuple[str, ...]
+
+    @property
+    def firmware(self) -> list[Path]:
+        """The UEFI variables and the TPM that the VM has now."""
+        return sorted([*self.folder.glob(f"{self.vm.name}_VARS.*"), *self.folder.glob("tpm")])
+
+    def result(self) -> str:
+        """Return a text that changes with the backup, and when anybody touches the disks."""
+        found = (disk.path.stat() for disk in self.disks if disk.path.exists())
+        return f"{self.backup.folder / self.backup.name} {[it.st_ctime_ns for it in found]}"
+
+    @property
+    def is_done(self) -> bool:
+        """Whether this very restore has been made, and waits for its entry in the pillar."""
+        text = files.read(xml_path(self.folder)) or ""
+        is_whole = bool(text) and not domain.is_unfinished(text)
+        return bool(self.entry) and is_whole and read_record(self.folder).result == self.result()
+
+
+def survey(here: Here, request: Request) -> Restore:
+    """Return the restore; raise KvmhaError for a damaged backup, and Refused for an obstacle."""
+    name, is_clone = request.name, request.name != request.vm
+    require_name(name)
+    backup = find(here.cluster, request.vm, request.backup, request.cluster)
+    saved = backup.xml()
+    listed = next((vm for vm in here.cluster.vms if vm.name == name), None)
+    folder = _folder(here.cluster, name, listed, saved)
+    root, left_out = restore_domain.hardware(saved, name, backup.disks)
+    restore_domain.identify(here.cluster, root, saved, is_clone=is_clone)
+    restore_domain.place(root, saved, str(folder), backup.disks)
+    if listed:
+        vm, cluster, entry = listed, here.cluster, {}
+    else:
+        entry = restore_domain.entry(here.cluster, root, saved, backup.disks, is_clone=is_clone)
+        vm = _read_entry(entry)
+        cluster = replace(here.cluster, vms=(*here.cluster.vms, vm))
+    before = _before(folder)
+    if before.xml and listed and not is_clone:
+        xml, left_out = restore_domain.with_identity(before.xml, vm, root), []
+    else:
+        xml = domain.render(complete(cluster, vm, root, {}))
+    disks = _destinations(cluster, vm, domain.parse(xml), backup)
+    written = [disk.disk for disk in disks]
+    left_out += [f"shared disk {disk.target}" for disk in backup.disks if disk not in written]
+    restore = Restore(backup, vm, folder, xml, disks, before, entry, tuple(left_out))
+    if (is_clone or not listed) and not restore.is_done:
+        _refuse_taken(restore, is_listed=bool(listed))
+    if listed:
+        _refuse_unfit(here, restore)
+    return restore
+
+
+def xml_path(folder: Path) -> Path:
+    """Return the domain XML in the folder of a VM."""
+    return folder / f"{folder.name}.xml"
+
+
+def record_path(folder: Path) -> Path:
+    """Return the ``Record`` in the folder of a VM."""
+    return folder / ".restore.json"
+
+
+def read_record(folder: Path) -> Record:
+    """Return the record of the last restore; raise KvmhaError if it is damaged."""
+    path = record_path(folder)
+    try:
+        record = serialize.from_dict(Record, json.loads(files.read(path) or "{}"))
+    except (AttributeError, TypeError, ValueError) as error:
+        raise KvmhaError(f"{path} is damaged: {error}", hint="delete it") from None
+    if record.version > _VERSION:
+        raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
+    return record
+
+
+def refuse_small(disk: Destination) -> None:
+    """Raise Refused if the device of ``disk`` is too small for its backup."""
+    if (size := disk_io.size(str(disk.path))) < disk.disk.size:
+        sizes = f"{values.size(size)}, but the backup has {values.size(disk.disk.size)}"
+        raise Refused(f"{disk.path} has {sizes}", hint="grow it, or restore with to=NAME")
+
+
+def _before(folder: Path) -> Record:
+    text, record = files.read(xml_path(folder)) or "", read_record(folder)
+    return Record(record.xml if domain.is_unfinished(text) else text, record.starts)
+
+
+def _folder(cluster: ClusterSpec, name: str, listed: Vm | None, saved: domain.Element) -> Path:
+    """Return the VM's folder: by the pillar, else where it is or was, else on the first one."""
+    filesystems = cluster.storage.filesystems
+    if not filesystems:
+        raise Refused(f"{name} needs a cluster filesystem", hint="see storage.filesystems")
+    homes = [item for item in filesystems if xml_path(Path(item.mount, name)).exists()]
+    paths = domain.disk_files(saved).values()
+    former = [fs for path in paths for fs in filesystems if path.startswith(f"{fs.mount}/")]
+    home = (listed and cluster.filesystem_of(listed)) or [*homes, *former, *filesystems][0]
+    if homes and home not in homes:
+        hint = f"set filesystem: {homes[0].name} for the VM"
+        raise Refused(f"{name} is in {homes[0].mount}, not in {home.mount}", hint=hint)
+    for item in (home, *(cluster.filesystems_of_disks(listed) if listed else ())):
+        if host.type_at(item.mount) != item.type:
+            raise Refused(f"{item.mount} is not mounted", hint="salt-run kvmha.status")
+    return Path(home.mount, name)
+
+
+def _read_entry(entry: Mapping[str, Any]) -> Vm:
+    vm: Vm
+    vm, problems = read_part(Vm, entry)
+    if problems:
+        raise InvalidInput("the VM in the backup", problems)
+    return vm
+
+
+def _destinations(
+    cluster: ClusterSpec, vm: Vm, root: domain.Element, backup: Backup
+) -> tuple[Destination, ...]:
+    """Return the disks of ``root``; raise Refused unless the backup has exactly these."""
+    own = {disk.xpath("string(target/@dev)"): disk for disk in root.xpath(_OWN_DISKS)}
+    shared = root.xpath("devices/disk[shareable]/target/@dev")  # other VMs use these
+    saved = {disk.target: disk for disk in backup.disks if disk.target not in shared}
+    if set(own) != set(saved):
+        raise Refused(
+            f"{vm.name} has the disks {', '.join(own) or 'none'}, but backup {backup.name} has "
+            f"{', '.join(saved) or 'none'}",
+            hint="choose another backup, deploy the VM with those disks, or restore with to=NAME",
+        )
+    sizes = {disk_sources.path_of(cluster, vm, disk): disk.size for disk in vm.disks}
+    disks = []
+    for disk in saved.values():
+        path = str(own[disk.target].xpath("string(source/@file | source/@dev)"))
+        image_format = str(own[disk.target].xpath("string(driver/@type)")) or "raw"
+        is_device = own[disk.target].get("type") == "block"
+        size = max(disk.size, sizes.get(path, 0))  # it may have grown since
+        disks.append(Destination(disk, Path(path), image_format, size, is_device))
+    return tuple(disks)
+
+
+def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
+    """Raise Refused if the folder has files, other than those of a killed restore of a new VM."""
+    name, text = restore.vm.name, files.read(xml_path(restore.folder)) or ""
+    is_interrupted = domain.is_unfinished(text) and not restore.before.xml
+    if any(restore.folder.glob("[!.]*")) and not is_interrupted:
+        delete = f", or delete its files: salt-run kvmha.delete_disks {name} test=True"
+        hint = f"choose another name with to=NAME{'' if is_listed else delete}"
+        raise Refused(f"{name} exists already in {restore.folder}", hint=hint)
+
+
+def _refuse_unfit(here: Here, restore: Restore) -> None:
+    cluster, vm = here.cluster, restore.vm
+    if moves.begun(cluster, vm):
+        raise Refused(f"a disk of {vm.name} is being moved", hint=f"finish that: {DEPLOY}")
+    # Only a deployment decides that a volume or LUN may be written, and knows it again.
+    if new := unwritten(vm, vm_disks.observe(here.runner, cluster, vm, {})):
+        text = f"{', '.join(disk.place for disk in new)} is not a disk of {vm.name} yet"
+        raise Refused(text, hint=f"first create the VM with {DEPLOY}")
+    for disk in restore.disks:
+        if disk.is_device and disk.path.exists():
+            refuse_small(disk)

@@ -1,0 +1,46 @@
+"""The domain in which a backup boots: alone, and writing only to files that are thrown away."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from kvmha.vm_backup import restore_domain
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired_hardware import add_agent_channel
+from kvmha.vms.domain.format import Element
+from kvmha.vms.firmware import desired_xml as firmware
+from kvmha.vms.install.desired import log_console
+
+_UNWANTED = (
+    "on_poweroff | on_reboot | on_crash | metadata | devices/interface | devices/watchdog"
+    " | devices/channel | devices/graphics"
+)
+
+
+def isolate(root: Element, folder: str, layers: Mapping[str, Sequence[str]], log: str) -> None:
+    """Turn a domain from ``restore_domain.hardware`` into that of a proof.
+
+    Each disk is ``folder/TARGET.qcow2`` over the block devices in ``layers``, whatever their
+    headers say. The UEFI variables are in ``folder``, and the console goes to ``log``.
+    """
+    for element in root.xpath(_UNWANTED):
+        element.getparent().remove(element)
+    for event in ("on_poweroff", "on_reboot", "on_crash"):  # a boot loop is no heartbeat
+        domain.add(root, event, "destroy")
+    for target, devices in layers.items():
+        above = restore_domain.attach(root, target, f"{folder}/{target}.qcow2", "qcow2")
+        above.find("driver").attrib.pop("io", None)
+        above.find("driver").set("cache", "unsafe")
+        for device in devices:
+            above = domain.add(above, "backingStore", type="block")
+            domain.add(above, "format", type="qcow2")
+            domain.add(above, "source", dev=device)
+        domain.add(above, "backingStore")
+    if store := firmware.store_name(root, folder):
+        if root.find("os/nvram") is None:
+            domain.add(root.find("os"), "nvram")
+        root.find("os/nvram").text = f"{folder}/{store}"
+    for backend in root.iterfind(firmware.EMULATED):
+        backend.attrib.pop("persistent_state", None)  # so libvirt deletes it with the domain
+    add_agent_channel(root.find("devices"))
+    log_console(root, log)

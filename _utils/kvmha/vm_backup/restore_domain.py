@@ -1,0 +1,249 @@
+"""The domain of a backup, reduced to virtual hardware that names nothing of a host. See ADR 54."""
+
+from __future__ import annotations
+
+import copy
+import re
+import uuid
+from collections.abc import Sequence
+from dataclasses import astuple
+from typing import Any
+
+from lxml import etree
+
+from kvmha.core.errors import KvmhaError
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vm_backup.format_records import SavedDisk
+from kvmha.vms.adopt.desired import snippet
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import hardware as domain_hardware
+from kvmha.vms.domain.defaults import size_of
+from kvmha.vms.domain.desired import domain_uuid
+from kvmha.vms.domain.desired_hardware import AGENT, add_agent_channel
+from kvmha.vms.domain.format import NAMESPACE, OWNED, Element
+from kvmha.vms.domain.identity import derived_mac
+from kvmha.vms.schema import Vm
+
+_WORD = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)
+_FIRMWARE = re.compile(
+    r"/usr/share/(OVMF|AAVMF|ovmf|qemu|edk2/\w+)/\w[\w.-]*\.(fd|bin|qcow2)", re.ASCII
+)
+_FILE = re.compile(r"(?!.*_VARS\.)\w[\w.-]*\.(raw|qcow2|img)", re.ASCII)
+# The elements that are kept, each with those of its children; * is all that is below it.
+_KEPT = {
+    ".": "memory currentMemory vcpu iothreads genid on_poweroff on_reboot on_crash",
+    "features | clock | pm | os/firmware": "*",
+    "os": "type boot bootmenu loader nvram",
+    "cpu": "model vendor topology feature cache maxphysaddr",
+    "devices": "",
+    "devices/disk": "driver target address boot serial wwn vendor product blockio geometry",
+    "devices/interface[source/@network or source/@bridge]": (
+        "mac source model driver address boot mtu link virtualport filterref"
+    ),
+    "devices/interface/vlan": "tag",
+    "devices/tpm[count(backend) = 1][backend/@type='emulator']": "backend",
+    "devices/rng[count(backend) = 1][backend='/dev/urandom']": "backend address",
+    "devices/input[@type='tablet' or @type='mouse' or @type='keyboard']": "address",
+    "devices/video": "model address",
+    "devices/controller | devices/memballoon | devices/watchdog | devices/panic": "*",
+}
+# What is made anew, here or from the pillar: nobody needs to hear that it is left out.
+_ANEW = (
+    "name | uuid | metadata | resource | seclabel | os/nvram/* | devices/emulator | devices/serial"
+    " | devices/console | devices/graphics | devices/audio[@type='none'] | devices/*/alias"
+    f" | devices/channel[target/@name='{AGENT}'] | devices/disk/source | devices/disk/backingStore"
+    " | devices/interface/target | //comment()"
+)
+
+
+def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Element, list[str]]:
+    """Return the domain ``saved`` as ``name``, and the names of all that is left out of it.
+
+    It has only ``disks``, without their sources, and no UUID. Raises KvmhaError if it is no VM.
+    """
+    root = copy.deepcopy(saved)
+    anew, kept = set(root.xpath(_ANEW)), _kept(root, disks)
+    for store in root.xpath("os/nvram | genid"):  # a new genid tells Windows of the restore
+        store.text = None
+        store.attrib.pop("type", None)
+    left_out = _prune(root, kept, anew)
+    etree.cleanup_namespaces(root)
+    root.attrib.clear()
+    root.set("type", "qemu" if saved.get("type") == "qemu" else "kvm")
+    _require_parts(root, disks)
+    root.insert(0, domain.add(root, "name", name))
+    for loader in root.xpath("os/loader[text()]"):
+        loader.set("readonly", "yes")
+    for card in root.iterfind("devices/interface"):  # a running one has its network's type
+        kind = "network" if card.xpath("source/@network") else "bridge"
+        source = str(card.xpath(f"string(source/@{kind})"))
+        etree.strip_elements(card, "source")
+        card.set("type", kind)
+        domain.add(card, "source", **{kind: source})
+    devices = root.find("devices")
+    if saved.xpath("devices/channel/target[@name=$name]", name=AGENT):
+        add_agent_channel(devices)
+    if saved.xpath("devices/graphics"):
+        domain.add(domain.add(devices, "graphics", type="vnc"), "listen", type="socket")
+    created = domain_hardware.recorded(saved)
+    if created and all(map(_WORD.fullmatch, astuple(created))):
+        domain_hardware.record(root, created)
+    return root, list(dict.fromkeys(left_out))
+
+
+def _kept(root: Element, disks: Sequence[SavedDisk]) -> set[Element]:
+    kept = set()
+    for path, children in _KEPT.items():
+        for element in root.xpath(path):
+            below = element.iterdescendants("*") if children == "*" else element
+            tags = children.split()
+            kept |= {element, *(item for item in below if item.tag in tags or children == "*")}
+    others = set(root.iterfind("devices/disk")) - {disk_of(root, disk.target) for disk in disks}
+    return kept - others
+
+
+def _prune(element: Element, kept: set[Element], anew: set[Element]) -> list[str]:
+    """Remove all below ``element`` that is not ``kept`` or is no plain word; return the names."""
+    left_out = []
+    for child in list(element):
+        child.tail, text = None, (child.text or "").strip()
+        allowed = _FIRMWARE if child.tag == "loader" and text else _WORD
+        if child not in kept or not allowed.fullmatch(text):
+            left_out += [] if child in anew else [_name_of(child)]
+            element.remove(child)
+            continue
+        child.text = text or None
+        for key, value in child.items():
+            if not (_FIRMWARE if key == "template" else _WORD).fullmatch(value) or "{" in key:
+                left_out.append(f"{_name_of(child)}@{etree.QName(key).localname}")
+                del child.attrib[key]
+        left_out += _prune(child, kept, anew)
+    return left_out
+
+
+def _name_of(element: Element) -> str:
+    if not isinstance(element.tag, str):
+        return "an instruction"
+    tags = [item.tag.rpartition("}")[2] for item in (element, *element.iterancestors())]
+    name = ".".join(tag for tag in reversed(tags[:-1]) if tag != "devices")
+    target = element.xpath("string(self::disk/target/@dev)")
+    return f"{name}[{target}]" if target and _WORD.fullmatch(target) else name
+
+
+def _require_parts(root: Element, disks: Sequence[SavedDisk]) -> None:
+    memory = root.find("memory")
+    parts = {
+        "memory size": memory is not None and size_of(memory),
+        "number of CPUs": root.findtext("vcpu", "1").isdigit(),
+        "machine": root.xpath("self::*[os/type][count(devices) = 1]"),
+        "source of an interface": not root.xpath(
+            "devices/interface[not(source/@bridge or source/@network)]"
+        ),
+        **{f"disk {disk.target}": disk_of(root, disk.target) is not None for disk in disks},
+    }
+    if lacking := [part for part, is_there in parts.items() if not is_there]:
+        text = f"the domain XML of the backup is damaged: it has no {', no '.join(lacking)}"
+        raise KvmhaError(text, hint="choose another backup with backup=NAME")
+
+
+def disk_of(root: Element, target: str) -> Element | None:
+    """Return the disk ``target`` of a domain."""
+    return next(iter(root.xpath("devices/disk[target[1]/@dev=$target]", target=target)), None)
+
+
+def attach(root: Element, target: str, path: str, image_format: str) -> Element:
+    """Make the file ``path`` the disk ``target`` of a domain from ``hardware``; return the disk."""
+    disk: Element = disk_of(root, target)
+    disk.attrib.clear()
+    disk.attrib.update({"type": "file", "device": "disk"})
+    if disk.find("driver") is None:
+        domain.add(disk, "driver")
+    disk.find("driver").attrib.update({"name": "qemu", "type": image_format})
+    domain.add(disk, "source", file=path)
+    return disk
+
+
+def set_uuid(root: Element, text: str) -> None:
+    """Give a domain this UUID."""
+    if root.find("uuid") is None:
+        root.find("name").addnext(domain.add(root, "uuid"))
+    root.find("uuid").text = text
+
+
+def uuid_of(root: Element) -> str:
+    """Return the UUID of a domain as libvirt spells it; nothing unless it has a valid one."""
+    try:
+        return str(uuid.UUID(root.findtext("uuid", "").strip()))
+    except ValueError:
+        return ""
+
+
+def place(root: Element, saved: Element, folder: str, disks: Sequence[SavedDisk]) -> None:
+    """Put the disks of a domain from ``hardware`` into ``folder``, with their ``saved`` names.
+
+    Disks and cards are recorded as the pillar's, which then keep their targets and MACs.
+    """
+    had = domain.disk_files(saved)
+    names = [had.get(disk.target, "").rpartition("/")[2] for disk in disks]
+    if len(set(names)) < len(names) or not all(map(_FILE.fullmatch, names)):
+        names = [f"{disk.target}.{disk.format}" for disk in disks]
+    for disk, name in zip(disks, names, strict=True):
+        attach(root, disk.target, f"{folder}/{name}", disk.format)
+    devices = domain.devices_by_name(root).items()
+    owned = [name for name, device in devices if device.tag in ("disk", "interface")]
+    if root.find("metadata") is None:
+        domain.add(root, "metadata")
+    mark = etree.SubElement(root.find("metadata"), OWNED, nsmap={"kvmha": NAMESPACE})
+    mark.text = " ".join(owned)
+
+
+def identify(spec: ClusterSpec, root: Element, saved: Element, *, is_clone: bool) -> None:
+    """Give a domain from ``hardware`` its ``saved`` identity; a clone that of a new VM."""
+    cluster, name = spec.cluster.first_name, root.findtext("name")
+    set_uuid(root, (not is_clone and uuid_of(saved)) or domain_uuid(cluster, name))
+    for index, card in enumerate(root.iterfind("devices/interface")):
+        if is_clone or not card.xpath("mac/@address"):
+            etree.strip_elements(card, "mac")
+            card.insert(0, domain.add(card, "mac", address=derived_mac(cluster, name, index)))
+
+
+def with_identity(text: str, vm: Vm, source: Element) -> str:
+    """Return the domain XML ``text`` with the UUID and MACs of ``source``, unless it has that UUID.
+
+    It is then that of a VM which was created anew. MACs that the pillar names stay.
+    """
+    root = domain.parse(text)
+    if uuid_of(root) in ("", uuid_of(source)):
+        return text
+    set_uuid(root, uuid_of(source))
+    named = {card.mac.lower() for card in vm.interfaces}
+    now, then = (item.xpath("devices/interface/mac/@address") for item in (root, source))
+    macs = {old: new for old, new in zip(now, then, strict=False) if not {old, new} & named}
+    return re.sub(r"\w\w(:\w\w){5}", lambda mac: macs.get(mac[0], mac[0]), domain.render(root))
+
+
+def entry(
+    spec: ClusterSpec, root: Element, saved: Element, disks: Sequence[SavedDisk], *, is_clone: bool
+) -> dict[str, Any]:
+    """Return the item of the pillar's ``vms`` for a domain that has its ``place``."""
+    paths = domain.disk_files(root)
+    sizes = {paths[disk.target]: {"size": disk.size} for disk in disks}
+    item = snippet(spec, root.findtext("name"), root, "", sizes)
+    item.pop("prefer", None)
+    if cards := root.findall("devices/interface"):
+        item["interfaces"] = [_interface(card, has_mac=not is_clone) for card in cards]
+    if any(path.endswith("/serial.log") for path in saved.xpath("devices/serial/*/@*")):
+        item["heartbeat"] = "serial"
+    return item
+
+
+def _interface(card: Element, *, has_mac: bool) -> dict[str, Any]:
+    kind, vlan = card.get("type"), card.xpath("string(vlan/tag/@id)")
+    item = {
+        kind: str(card.xpath(f"string(source/@{kind})")),
+        "mac": has_mac and str(card.xpath("string(mac/@address)")),
+        "model": str(card.xpath("string(model/@type)")),
+        "vlan": vlan.isdigit() and int(vlan),
+        "openvswitch": kind == "bridge" and bool(card.xpath("virtualport[@type='openvswitch']")),
+    }
+    return {key: value for key, value in item.items() if value}

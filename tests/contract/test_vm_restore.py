@@ -1,0 +1,284 @@
+"""Restores with the real qemu-img, and the deployment that follows. No VM runs."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+from lxml import etree
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Disruption
+from kvmha.host import system as host
+from kvmha.operations.vm_restore import system_node
+from kvmha.vm_backup import system_proof
+from kvmha.vm_backup import system_store as store
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import system as domain_system
+from kvmha.vms.domain.desired import domain_uuid
+from kvmha.vms.domain.identity import derived_mac
+from tests.contract import disks
+from tests.contract.disks import MIB, run
+from tests.contract.saved_vms import Site, reseal, tree
+
+FULL, LATER = "20261226T010000Z", "20261227T010000Z"
+WEB1 = {
+    "name": "web1",
+    "type": "qemu",
+    "memory": "160MiB",
+    "heartbeat": "serial",
+    "os": "windows",
+    "disks": [
+        {"file": "system.raw", "size": "1MiB"},
+        {"file": "data.qcow2", "format": "qcow2", "size": "2MiB", "bus": "scsi"},
+    ],
+    "interfaces": [{"network": "lan"}, {"bridge": "br0", "mac": "52:54:00:56:02:c9"}],
+}
+
+
+@pytest.fixture(name="site")
+def deployed(example, changed, tmp_path, monkeypatch):
+    """Return a cluster whose web1 had the data 1 and 2 at its two backups, and has 3 now."""
+    mount = tmp_path / "vmstore"
+    for folder in (mount, tmp_path / "nas"):
+        folder.mkdir()
+    monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
+    monkeypatch.setattr(domain_system, "_runs_here", lambda *_: False)
+    monkeypatch.setattr(domain_system.system_offers, "gather", lambda *_: {})
+    monkeypatch.setattr(system_node.pacemaker, "status", lambda _: {})
+    monkeypatch.setattr(system_node, "guests", tuple)
+    changes = {"storage.filesystems[0].mount": str(mount), "vms": [WEB1], "validate": {}}
+    site = Site(changed(example("demo"), changes | {"vm_backups.directory": f"{tmp_path}/nas"}))
+    site.deploy("web1")
+    write(site, 1)
+    site.back_up("web1", FULL)
+    write(site, 2)
+    site.back_up("web1", LATER, FULL)
+    write(site, 3)
+    return site
+
+
+def write(site: Site, byte: int) -> None:
+    """Let web1 write ``byte`` to block number ``byte`` of each disk, and to its firmware."""
+    for path, kind in site.disks("web1").values():
+        run("qemu-io", "-f", kind, "-c", f"write -P {byte} {byte * 64}k 64k", path)
+    for file in ("web1_VARS.fd", "tpm/tpm2/tpm2-00.permall"):
+        files.write(site.folder("web1") / file, bytes([byte]))
+
+
+def data_of(site: Site, vm: str) -> set[int]:
+    """Return the last write that each disk and each firmware file has, with all before it."""
+    found, copy = [data[0] for data in site.firmware(vm).values()], site.folder("copy")
+    assert sorted(site.firmware(vm)) == ["tpm/tpm2/tpm2-00.permall", f"{vm}_VARS.fd"]
+    for path, kind in site.disks(vm).values():
+        run("qemu-img", "convert", "-f", kind, path, str(copy))
+        blocks = copy.read_bytes()[:: 64 * 1024].rstrip(b"\0")
+        assert blocks == bytes(range(len(blocks)))
+        found.append(len(blocks) - 1)
+    return set(found)
+
+
+def identity(site: Site, vm: str) -> list[str]:
+    return site.xml(vm).xpath("uuid/text() | devices/interface/mac/@address")
+
+
+def backup(site: Site, name: str) -> Path:
+    return store.folder_of(site.here.cluster, "web1") / name
+
+
+def take_over(site: Site, entry: dict) -> None:
+    """Add ``entry`` to the pillar: the deployment has nothing to do to the VM's files."""
+    site.document = site.document | {"vms": [*site.document["vms"], entry]}
+    before = tree(site.folder(entry["name"]))
+    assert site.deploy(entry["name"]).text() == ""
+    assert tree(site.folder(entry["name"])) == before
+
+
+def rebuild(site: Site, *vms: dict) -> None:
+    shutil.rmtree(site.folder("web1"))
+    site.document = site.document | {"cluster": {"name": "beta"}, "vms": list(vms)}
+
+
+def test_in_place_all_comes_back_without_bitmaps_and_the_xml_stays(site):
+    folder = site.folder("web1")
+    run("qemu-img", "bitmap", "--add", str(folder / "data.qcow2"), "kvmha-old")
+    before = tree(folder)
+    plan = site.preview("web1")
+    assert [change.disruption for change in plan.changes] == [Disruption.DATA_LOSS] * 3
+    assert tree(folder) == before
+    assert site.restore("web1") == {}
+    assert data_of(site, "web1") == {2}
+    assert "bitmap" not in run("qemu-img", "info", str(folder / "data.qcow2"))
+    site.restore("web1", backup=FULL)
+    assert data_of(site, "web1") == {1}
+    assert tree(folder).keys() == before.keys() and tree(folder)["web1.xml"] == before["web1.xml"]
+    assert not site.deploy("web1")
+
+
+def test_a_clone_has_a_new_identity_and_a_deployment_takes_it_over(site):
+    original = tree(site.folder("web1"))
+    plan = site.preview("web1", to="web2")
+    assert not plan.disruption and not plan.notes
+    entry = site.restore("web1", to="web2")
+    assert not site.preview("web1", to="web2") and site.restore("web1", to="web2") == entry
+    with pytest.raises(Refused, match="web2 exists already"):
+        site.preview("web1", to="web2", backup=FULL)
+    take_over(site, entry)
+    assert data_of(site, "web2") == {2}
+    macs = [derived_mac("alpha", "web2", index) for index in (0, 1)]
+    assert identity(site, "web2") == [domain_uuid("alpha", "web2"), *macs]
+    assert "web1" not in domain.render(site.xml("web2"))
+    assert entry["heartbeat"] == "serial"
+    slots = "devices/*[self::disk or self::interface]/address/@bus | cpu/model/text() | os/@firmware"
+    assert site.xml("web2").xpath(slots) == site.xml("web1").xpath(slots)
+    assert tree(site.folder("web1")) == original
+    with pytest.raises(Refused, match="web2 exists already"):
+        site.preview("web1", to="web2")
+
+
+@pytest.mark.parametrize("pillar", ["lacks it", "has it", "is deployed"])
+def test_a_rebuilt_cluster_gets_the_same_machine(site, pillar):
+    was = identity(site, "web1")
+    rebuild(site, *([] if pillar == "lacks it" else [WEB1]))
+    if pillar == "is deployed":
+        site.deploy("web1")
+        assert identity(site, "web1") != was
+    with pytest.raises(KvmhaError, match="add cluster=NAME for those of alpha"):
+        site.preview("web1")
+    assert bool(site.preview("web1", cluster="alpha").disruption) == (pillar == "is deployed")
+    if entry := site.restore("web1", cluster="alpha"):
+        take_over(site, entry)
+    assert not site.deploy("web1")
+    assert (identity(site, "web1"), data_of(site, "web1")) == (was, {2})
+
+
+def test_a_larger_device_is_written_whole_but_only_after_its_deployment(site, changed, tmp_path):
+    with disks.loop(disks.sparse(tmp_path / "lun", 4 * MIB)) as device:
+        rebuild(site, changed(WEB1, {"disks[0]": {"device": device, "size": "1MiB"}}))
+        with pytest.raises(Refused, match="is not a disk of web1 yet"):
+            site.preview("web1", cluster="alpha")
+        site.deploy("web1")
+        disks.write(device, 3 * MIB, b"written after the backup")
+        site.restore("web1", cluster="alpha")
+        assert not site.deploy("web1")
+        assert data_of(site, "web1") == {2}
+
+
+def test_other_disks_than_the_backups_are_refused(site, changed):
+    site.document = changed(site.document, {"vms[0].disks[2]": {"file": "new", "size": "1MiB"}})
+    site.deploy("web1")
+    with pytest.raises(Refused, match=f"has the disks vda, sda, vdb, but backup {LATER} has vda, sda"):
+        site.preview("web1")
+
+
+def test_nothing_starts_or_deploys_a_half_restored_vm(site, monkeypatch):
+    def once(old, new):
+        monkeypatch.setattr(files, "rename", lambda *_: 1 / 0)
+        rename(old, new)
+
+    rename = files.rename
+    monkeypatch.setattr(files, "rename", once)
+    with pytest.raises(ZeroDivisionError):
+        site.restore("web1")
+    monkeypatch.setattr(files, "rename", rename)
+    with pytest.raises(KvmhaError, match=f"not finished.*restore_vm web1 backup={LATER}"):
+        site.deploy("web1")
+    site.restore("web1")
+    assert data_of(site, "web1") == {2} and not site.deploy("web1")
+
+
+def test_a_damaged_or_hostile_backup_harms_nothing(site, tmp_path):
+    secret, full, later = tmp_path / "secret", backup(site, FULL), backup(site, LATER)
+    secret.write_bytes(bytes(MIB))
+    disk, state = str(full / "vda.qcow2"), str(later / "firmware/web1_VARS.fd")
+    create, on_secret = ("qemu-img", "create", "-f", "qcow2"), ("-b", str(secret), "-F", "raw")
+    sums = store.manifest(later.parent, LATER).checksums
+    forged = {
+        "vda.qcow2 is damaged: it refers to a file outside": [
+            lambda: run(*create, *on_secret, disk),
+            lambda: run(*create, *on_secret, str(later / "vda.qcow2")),
+            lambda: run(
+                *create, "-o", f"data_file={secret}", "-b", f"../{FULL}/vda.qcow2", "-F", "qcow2",
+                str(later / "vda.qcow2"),
+            ),
+        ],
+        "is no qcow2 image": [lambda: Path(disk).write_bytes(b"# Disk DescriptorFile")],
+        "VARS.fd is damaged: it refers to a backing": [lambda: run(*create, *on_secret, state)],
+        "a symbolic link leads": [lambda: (Path(state).unlink(), Path(state).symlink_to(secret))],
+        "has no disk vda": [lambda: edit(later, 'dev="vda"', 'dev="vdx"')],
+    }  # fmt: skip
+    damaged = {
+        f"{FULL}/vda.qcow2 is damaged: its checksum": [lambda: disks.write(disk, 330_000, b"x")],
+        "domain.xml is damaged: its checksum": [lambda: edit(later, "Westmere", "Penryn")],
+        "it is missing": [Path(disk).unlink],
+        "is not a backup": [lambda: shutil.rmtree(full)],
+        "builds on no full backup": [lambda: reseal(later, parent="")],
+        "describes another backup": [lambda: reseal(full, name=f"../web1/{FULL}")],
+        "it has no checksum": [lambda: reseal(full, checksums={})],
+        "it names the file": [
+            lambda name=name: reseal(later, checksums={**sums, name: ""})
+            for name in (str(secret), "firmware/tpm/tpm2/..", "firmware/web1.xml", "\x1b[2J")
+        ],
+    }
+    before = tree(site.folder("web1"))
+    shutil.copytree(full.parent, tmp_path / "intact")
+    for message, ways in (forged | damaged).items():
+        for spoil in ways:
+            spoil()
+            for folder in (full, later) if message in forged else ():
+                reseal(folder)
+            with pytest.raises(KvmhaError, match=message) as raised:
+                site.restore("web1")
+            assert str(raised.value).isprintable() and tree(site.folder("web1")) == before
+            shutil.rmtree(full.parent)
+            shutil.copytree(tmp_path / "intact", full.parent)
+    for names in ({"to": "../web2"}, {"cluster": ".."}, {"backup": f"../web1/{FULL}"}):
+        with pytest.raises(KvmhaError, match=r"is not a name|has no backup"):
+            site.preview("web1", **names)
+
+
+def edit(folder: Path, old: str, new: str) -> None:
+    text = (folder / "domain.xml").read_text()
+    assert old in text
+    (folder / "domain.xml").write_text(text.replace(old, new, 1))
+
+
+def test_the_saved_xml_names_nothing_of_the_host(site):
+    devices = """<emulator>/secret</emulator><!-- secret --><?secret x?>
+        <disk type="file"><source file="/secret"/><target dev="vdc"/></disk>
+        <disk type="file"><source file="/secret"/><target dev="vda"/></disk>
+        <filesystem><source dir="/secret"/><target dir="x"/></filesystem>
+        <hostdev mode="capabilities" type="misc"><source><char>/secret</char></source></hostdev>
+        <serial type="file"><source path="/secret"/></serial>
+        <interface type="ethernet"><script path="/secret"/></interface>
+        <rng model="virtio"><backend model="random">secret</backend></rng>
+        <tpm><backend type="passthrough"><device path="/secret"/></backend></tpm>
+        <input type="evdev"><source dev="/secret"/></input></devices>
+        <q:commandline xmlns:q="http://libvirt.org/schemas/domain/qemu/1.0">
+        <q:arg value="secret"/></q:commandline>
+        <sysinfo type="fwcfg"><entry name="opt/x" file="secret"/></sysinfo>"""
+    later = backup(site, LATER)
+    edit(later, "</devices>", devices)
+    edit(later, "</os>", "<kernel>secret</kernel><loader>secret</loader></os>")
+    edit(later, "<nvram>", '<nvram template="/usr/share/OVMF/../../../secret.fd">/secret')
+    edit(later, "</disk>", '<backingStore><source file="/secret"/></backingStore></disk>')
+    edit(later, "</interface>", '<rom file="secret"/><script path="secret"/></interface>')
+    edit(later, '"tpm-crb">', '"tpm-crb" x="secret&#x9b;">')
+    edit(later, 'cpu="Westmere"', 'cpu="/secret"')
+    reseal(later)
+    (note,) = site.preview("web1", to="web2").notes
+    assert all(part in note for part in ("disk[vdc]", "hostdev", "os.kernel", "os.nvram@template"))
+    assert "secret" not in repr(site.restore("web1", to="web2"))
+    assert b"secret" not in etree.tostring(site.xml("web2"))
+
+
+def test_a_proof_without_memory_is_refused_and_recorded(site, monkeypatch):
+    monkeypatch.setattr(host, "memory", lambda _: 200 * MIB)
+    with pytest.raises(Refused, match="needs 416MiB of memory, but ha-host1 has 200MiB"):
+        system_proof.provable(site.here, "web1")
+    attempt = system_proof.prove(site.here, "web1")
+    proofs = store.history(site.here.cluster, site.here.vm("web1")).proofs
+    assert (attempt.backup, proofs.last, proofs.good.time) == (LATER, attempt, 0)
+    assert "of memory" in attempt.error
