@@ -19,6 +19,8 @@ from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import system as domain_system
 from kvmha.vms.domain.desired import domain_uuid
 from kvmha.vms.domain.identity import derived_mac
+from kvmha.vms.snapshots import system_catalogue as catalogue
+from kvmha.vms.snapshots.format_catalogue import Catalogue, Saved
 from tests.contract import disks
 from tests.contract.disks import MIB, run
 from tests.contract.saved_vms import Site, reseal, tree
@@ -171,6 +173,14 @@ def test_other_disks_than_the_backups_are_refused(site, changed):
     site.deploy("web1")
     with pytest.raises(Refused, match=f"has the disks vda, sda, vdb, but backup {LATER} has vda, sda"):
         site.preview("web1")
+
+
+def test_snapshots_stand_in_the_way_of_a_restore_in_place_only(site):
+    here = site.here
+    catalogue.write(here.cluster, here.vm("web1"), Catalogue((Saved("before", 1, 0.0),)))
+    with pytest.raises(Refused, match="web1 has snapshots: before"):
+        site.preview("web1")
+    assert site.preview("web1", to="web2")
 
 
 def test_nothing_starts_or_deploys_a_half_restored_vm(site, monkeypatch):

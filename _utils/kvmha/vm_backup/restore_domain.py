@@ -22,6 +22,7 @@ from kvmha.vms.domain.desired import domain_uuid
 from kvmha.vms.domain.desired_hardware import AGENT, add_agent_channel
 from kvmha.vms.domain.format import NAMESPACE, OWNED, Element
 from kvmha.vms.domain.identity import derived_mac
+from kvmha.vms.domain.overlays import base_of
 from kvmha.vms.schema import Vm
 
 _WORD = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)
@@ -74,7 +75,7 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     root.insert(0, domain.add(root, "name", name))
     for loader in root.xpath("os/loader[text()]"):
         loader.set("readonly", "yes")
-    for card in root.iterfind("devices/interface"):  # a running one has its network's type
+    for card in root.iterfind("devices/interface"):
         kind = "network" if card.xpath("source/@network") else "bridge"
         source = str(card.xpath(f"string(source/@{kind})"))
         etree.strip_elements(card, "source")
@@ -184,7 +185,7 @@ def place(root: Element, saved: Element, folder: str, disks: Sequence[SavedDisk]
     Disks and cards are recorded as the pillar's, which then keep their targets and MACs.
     """
     had = domain.disk_files(saved)
-    names = [had.get(disk.target, "").rpartition("/")[2] for disk in disks]
+    names = [base_of(had.get(disk.target, "")).rpartition("/")[2] for disk in disks]
     if len(set(names)) < len(names) or not all(map(_FILE.fullmatch, names)):
         names = [f"{disk.target}.{disk.format}" for disk in disks]
     for disk, name in zip(disks, names, strict=True):

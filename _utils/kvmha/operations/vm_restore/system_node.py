@@ -30,6 +30,7 @@ from kvmha.operations.vm_restore.system_survey import (
 )
 from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
+from kvmha.salt_adapter.progress_events import percents
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms.domain import format as domain
 from kvmha.vms.system_lock import refuse_busy, vm_lock
@@ -37,7 +38,7 @@ from kvmha.vms.system_processes import guests
 
 _COPY_SECONDS = 24 * 3600.0
 _COPY_MEMORY = 4 * 1024**3  # bytes: a header can ask for any table
-_TENS = re.compile(r"\((\d+)\d\.\d+/100%\)")
+_PERCENT = re.compile(r"\((\d+)\.\d+/100%\)")
 
 
 @dataclass(frozen=True)
@@ -209,13 +210,11 @@ def _convert(here: Here, work: Restore, disk: Destination, options: list[str], p
         chain = {"driver": "qcow2", "file": file, "backing": chain}  # whatever the header says
     zeros = {"driver": "null-co", "size": disk.size - disk.disk.size, "read-zeroes": True}
     sources = [chain, zeros] if zeros["size"] else [chain]
-    told = {"0"}
+    tell = percents(here.tell, f"{work.vm.name}: restoring {disk.disk.target}")
 
     def report(text: str) -> None:
-        for tens in _TENS.findall(text)[-1:]:
-            if tens not in told:
-                told.add(tens)
-                here.tell(f"restoring {disk.disk.target}: {tens}0 %")
+        for percent in _PERCENT.findall(text)[-1:]:
+            tell(int(percent))
 
     argv = ["qemu-img", "convert", "-p", "-O", disk.format, *options]
     argv += [*(f"json:{json.dumps(source)}" for source in sources), str(path)]

@@ -26,6 +26,7 @@ from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import complete
 from kvmha.vms.domain.desired_disks import unwritten
 from kvmha.vms.schema import Vm
+from kvmha.vms.snapshots import system_catalogue as catalogue
 
 _VERSION = 1
 _OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or @device!='disk')]"
@@ -238,6 +239,9 @@ def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
 
 def _refuse_unfit(here: Here, restore: Restore) -> None:
     cluster, vm = here.cluster, restore.vm
+    if names := catalogue.names(cluster, vm):
+        hint = f"delete them, see salt-run kvmha.snapshots {vm.name}; or restore with to=NAME"
+        raise Refused(f"{vm.name} has snapshots: {', '.join(names)}", hint=hint)
     if moves.begun(cluster, vm):
         raise Refused(f"a disk of {vm.name} is being moved", hint=f"finish that: {DEPLOY}")
     # Only a deployment decides that a volume or LUN may be written, and knows it again.
