@@ -21,6 +21,7 @@ from kvmha.vms.domain.desired import domain_uuid
 from kvmha.vms.domain.identity import derived_mac
 from kvmha.vms.snapshots import system_catalogue as catalogue
 from kvmha.vms.snapshots.format_catalogue import Catalogue, Saved
+from kvmha.vms.system_disks import note_install
 from tests.contract import disks
 from tests.contract.disks import MIB, run
 from tests.contract.saved_vms import Site, reseal, tree
@@ -168,6 +169,13 @@ def test_a_larger_device_is_written_whole_but_only_after_its_deployment(site, ch
         assert data_of(site, "web1") == {2}
 
 
+def test_an_installation_that_was_begun_does_not_overwrite_restored_disks(site):
+    rebuild(site, WEB1 | {"install": {"iso": "/srv/leap.iso"}})
+    note_install(site.here.cluster, site.here.vm("web1"), "started")
+    site.restore("web1", cluster="alpha")
+    assert not site.deploy("web1")
+
+
 def test_other_disks_than_the_backups_are_refused(site, changed):
     site.document = changed(site.document, {"vms[0].disks[2]": {"file": "new", "size": "1MiB"}})
     site.deploy("web1")
@@ -217,6 +225,7 @@ def test_a_damaged_or_hostile_backup_harms_nothing(site, tmp_path):
         "is no qcow2 image": [lambda: Path(disk).write_bytes(b"# Disk DescriptorFile")],
         "VARS.fd is damaged: it refers to a backing": [lambda: run(*create, *on_secret, state)],
         "a symbolic link leads": [lambda: (Path(state).unlink(), Path(state).symlink_to(secret))],
+        "describes no domain": [lambda: edit(later, "<domain", domain.unfinished("x", "y"))],
         "has no disk vda": [lambda: edit(later, 'dev="vda"', 'dev="vdx"')],
     }  # fmt: skip
     damaged = {

@@ -61,7 +61,7 @@ def kill_each_step(site: Site, vm: str, to: str = "") -> list[str]:
     run("cp", "-a", str(folder), str(spare))
     old = state()
     site.restore(vm, to=to)
-    new, names, left = state(), set(folder.iterdir()), []
+    new, left = state(), []
     for step in itertools.count(1):
         reset()
         if not _is_killed(step, lambda: site.restore(vm, to=to)):
@@ -70,8 +70,7 @@ def kill_each_step(site: Site, vm: str, to: str = "") -> list[str]:
         is_barred = xml.exists() and domain.is_unfinished(xml.read_text())
         left.append("barred" if is_barred else "old" if now == old else "new" if now == new else "?")
         site.restore(vm, to=to)
-        visible = {path for path in folder.iterdir() if not path.name.startswith(".restore.json.")}
-        assert state() == new and visible <= names, (step, visible - names)
+        assert state() == new and not any(folder.glob(".*.restored")), step
     shutil.rmtree(spare)
     return left
 

@@ -177,7 +177,7 @@ def test_a_restore_that_is_killed_at_any_step_ends_with_the_saved_journal(node, 
 
 def test_a_clone_that_is_killed_at_any_step_is_deployed_and_boots(node, saved):
     left = node.call("kill_each_step", "lin1", "lin2")
-    assert [state for state, _ in itertools.groupby(left)] == ["old", "barred", "new"]
+    assert [state for state, _ in itertools.groupby(left)] == ["old", "barred"]
     node.document["vms"].append(node.call("restore", "lin1", "lin2"))
     assert node.call("deploy", "lin2") == ""
     assert node.boot("lin2")[0] in (saved[1], saved[1] + 1)

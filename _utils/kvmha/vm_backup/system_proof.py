@@ -36,7 +36,7 @@ from kvmha.vms.system_lock import vm_lock
 _SCRATCH = Path("/var/lib/libvirt/images")  # where AppArmor and SELinux expect disks
 _RESERVE = 256 * MIB  # of memory and of disk space, which stay for the host
 # Firmware and boot loaders write to the console too, but do not go on doing so.
-_BEATS, _BEAT_SECONDS = 3, 10.0
+_BEATS, _BEAT_SECONDS = 4, 10.0
 
 
 @looks

@@ -53,6 +53,8 @@ class Backup:
     def xml(self) -> domain.Element:
         """Return the domain XML as it was saved. It may name any file of the host."""
         text = self._read(_XML).decode(errors="replace")
+        if domain.is_unfinished(text):  # its error would recommend a command from the backup
+            raise self._damaged(self.name, _XML, "it describes no domain")
         return domain.parse(text, where=str(self.folder / self.name / _XML))
 
     def firmware(self, vm: str) -> dict[str, bytes]:
@@ -202,6 +204,7 @@ def _flaws(manifest: Manifest, vm: str, name: str) -> Iterator[str]:
         if file not in manifest.checksums:
             yield f"it has no checksum of {printable.short(ascii(file))}"
     for disk in manifest.disks:
-        is_valid = re.fullmatch(_TARGET, disk.target) and isinstance(disk.size, int)
+        is_size = isinstance(disk.size, int) and 0 < disk.size < 2**63
+        is_valid = is_size and re.fullmatch(_TARGET, disk.target)
         if not is_valid or disk.format not in ("raw", "qcow2") or len({*disks}) < len(disks):
             yield "its list of disks is invalid"

@@ -21,6 +21,7 @@ from kvmha.jobs.system_runner import command_line
 from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.operations.vm_restore.system_survey import (
     Destination,
+    Record,
     Request,
     Restore,
     record_path,
@@ -33,6 +34,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.salt_adapter.progress_events import percents
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired_disks import FINISHED
+from kvmha.vms.system_disks import note_install
 from kvmha.vms.system_lock import refuse_busy, vm_lock
 from kvmha.vms.system_processes import guests
 
@@ -71,29 +74,33 @@ def restore(here: Here, request: Request, expect: str) -> Plan:
             return todo
         record = replace(work.before, starts=_starts(work, stopping))
         with _copies(here, work):
-            files.write(record_path(work.folder), _json(record), mode=0o600)
+            _write_record(work, record)
             if stopping is not None:
                 here.tell(f"stopping {name}")
                 vm_power.stop(here, (name,))
             if name in guests():
                 raise Refused(f"{name} still runs on {here.node}", hint=f"virsh shutdown {name}")
             _exchange(here, work, replace(request, backup=work.backup.name))
-            if work.entry:
-                record = replace(record, result=work.result())
-                files.write(record_path(work.folder), _json(record), mode=0o600)
-            files.write(xml_path(work.folder), work.xml, mode=0o600)
+        if work.vm.install.is_wanted:  # a deployment would repeat an installation that was begun
+            note_install(here.cluster, work.vm, FINISHED)
         if work.entry:
-            return Plan()
-        if record.starts:
-            here.tell(f"starting {name}")
-            done = vm_power.start(here, (name,))
-        elif not work.before.xml:
-            start = f", then: {command_line('start_vm', name)}" if stopping is not None else ""
-            done = Plan(notes=(f"now let the cluster take {name} over: {DEPLOY}{start}",))
-        else:
-            done = Plan(notes=(f"{name} stays stopped",))
-        files.remove(record_path(work.folder))
-        return done
+            _write_record(work, replace(record, result=work.result()))
+        files.write(xml_path(work.folder), work.xml, mode=0o600)
+        return Plan() if work.entry else _finish(here, work, stopping)
+
+
+def _finish(here: Here, work: Restore, stopping: Plan | None) -> Plan:
+    name = work.vm.name
+    if _starts(work, stopping):
+        here.tell(f"starting {name}")
+        done = vm_power.start(here, (name,))
+    elif work.before.xml:
+        done = Plan(notes=(f"{name} stays stopped",))
+    else:
+        start = f", then: {command_line('start_vm', name)}" if stopping is not None else ""
+        done = Plan(notes=(f"now let the cluster take {name} over: {DEPLOY}{start}",))
+    files.remove(record_path(work.folder))
+    return done
 
 
 def _stopping(here: Here, work: Restore) -> Plan | None:
@@ -225,5 +232,6 @@ def _hidden(path: Path) -> Path:
     return path.with_name(f".{path.name}.restored")
 
 
-def _json(record: object) -> str:
-    return json.dumps(serialize.to_dict(record), indent=1) + "\n"
+def _write_record(work: Restore, record: Record) -> None:
+    text = json.dumps(serialize.to_dict(record), indent=1) + "\n"
+    files.write(record_path(work.folder), text, mode=0o600)

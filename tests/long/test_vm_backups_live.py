@@ -1,0 +1,56 @@
+"""The Linux guest, with a file and a LUN, is backed up, proven, cloned and restored in place."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+import yaml
+
+from tests.long.day_two import edited, lived_in, run
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory):
+    with lived_in("vm-backups", tmp_path_factory.mktemp("lab"), linux=True) as made:
+        yield made
+
+
+@pytest.fixture(scope="module")
+def saved(story):
+    """Back up web1; return what its guest said before and after. GFS2 stands in for a NAS."""
+    with edited(story) as pillar:
+        pillar["vm_backups"] = {"directory": "/srv/fast"}
+    story.deploy()
+    before = story.guest("web1").wait()
+    run(story, "backup_vm web1")
+    return before, story.guest("web1").status()
+
+
+def test_a_proof_leaves_the_vm_and_the_status_alone(story, saved):
+    assert "the guest answered" in run(story, "prove_backup web1")
+    assert story.guest("web1").status().boot == saved[0].boot
+    assert "proof@" not in run(story, "status") + str(story.everywhere("virsh list --all"))
+
+
+def test_a_deployment_takes_a_clone_over(story, saved):
+    printed = run(story, "restore_vm web1 to=web2 --out=yaml")
+    entry = yaml.safe_load(printed[printed.index("\nentry:") :])["entry"]
+    with edited(story) as pillar:
+        pillar["vms"].append(entry | {"interfaces": [], "start_timeout": "10min"})
+    story.deploy()
+    (found,) = re.findall(r"boot kvmha (\d+) \w+\s+(?:.*agent.*\s+)?journal intact", story.serial("web2"))
+    assert saved[0].acknowledged <= int(found) <= saved[1].acknowledged + 1
+    assert story.guest("web1").status().boot == saved[0].boot
+
+
+def test_a_restore_in_place_needs_consent_and_brings_the_journal_back(story, saved):
+    before, after = saved
+    assert "needs permission" in run(story, "restore_vm web1 confirm=web1", status=1)
+    run(story, "restore_vm web1 confirm=web1 allow='{data_loss: [web1]}'")
+    guest = story.guest("web1")
+    assert before.acknowledged <= guest.wait(after=before).found <= after.acknowledged + 1
+    assert guest.losses(before) == []
+    assert ", full," in run(story, "backup_vm web1")
