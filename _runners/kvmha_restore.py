@@ -18,7 +18,7 @@ def __virtual__() -> str | tuple[bool, str]:
 
 
 @typed
-def restore_vm(  # noqa: PLR0913, PLR0917 - Salt fills arguments by their names
+def restore_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     name: str,
     backup: str = "",
     to: str = "",

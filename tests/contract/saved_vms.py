@@ -94,7 +94,9 @@ class Site:
 def reseal(folder: Path, **changes: Any) -> None:
     """Give a backup the checksums of its files, as anybody can who may write there."""
     paths = (path for path in folder.rglob("*") if path.is_file() and path.name != store.MANIFEST)
-    sums = {str(it.relative_to(folder)): hashlib.sha256(it.read_bytes()).hexdigest() for it in paths}
+    sums = {
+        str(it.relative_to(folder)): hashlib.sha256(it.read_bytes()).hexdigest() for it in paths
+    }
     manifest = replace(store.manifest(folder.parent, folder.name), checksums=sums)
     store.write(folder / store.MANIFEST, replace(manifest, **changes))
 

@@ -10,7 +10,7 @@ from lxml import etree
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Disruption
+from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
 from kvmha.operations.vm_restore import system_node
 from kvmha.vm_backup import system_proof
@@ -134,7 +134,9 @@ def test_a_clone_has_a_new_identity_and_a_deployment_takes_it_over(site):
     assert identity(site, "web2") == [domain_uuid("alpha", "web2"), *macs]
     assert "web1" not in domain.render(site.xml("web2"))
     assert entry["heartbeat"] == "serial"
-    slots = "devices/*[self::disk or self::interface]/address/@bus | cpu/model/text() | os/@firmware"
+    slots = (
+        "devices/*[self::disk or self::interface]/address/@bus | cpu/model/text() | os/@firmware"
+    )
     assert site.xml("web2").xpath(slots) == site.xml("web1").xpath(slots)
     assert tree(site.folder("web1")) == original
     with pytest.raises(Refused, match="web2 exists already"):
@@ -179,7 +181,9 @@ def test_an_installation_that_was_begun_does_not_overwrite_restored_disks(site):
 def test_other_disks_than_the_backups_are_refused(site, changed):
     site.document = changed(site.document, {"vms[0].disks[2]": {"file": "new", "size": "1MiB"}})
     site.deploy("web1")
-    with pytest.raises(Refused, match=f"has the disks vda, sda, vdb, but backup {LATER} has vda, sda"):
+    with pytest.raises(
+        Refused, match=f"has the disks vda, sda, vdb, but backup {LATER} has vda, sda"
+    ):
         site.preview("web1")
 
 
@@ -191,20 +195,31 @@ def test_snapshots_stand_in_the_way_of_a_restore_in_place_only(site):
     assert site.preview("web1", to="web2")
 
 
-def test_nothing_starts_or_deploys_a_half_restored_vm(site, monkeypatch):
+def test_a_half_restored_vm_is_not_deployed_and_starts_when_it_is_whole(site, monkeypatch):
+    seen, rename = [], files.rename
+
+    def noting(verb):
+        return lambda *_: seen.append((verb, data_of(site, "web1"))) or Plan()
+
     def once(old, new):
         monkeypatch.setattr(files, "rename", lambda *_: 1 / 0)
         rename(old, new)
 
-    rename = files.rename
+    stop = Plan((Change(Action.RUN, "vm:web1", None, "shut down", Disruption.RESOURCE_RESTART),))
+    monkeypatch.setattr(system_node.retries, "instances", lambda *_: [{"id": "vm-web1"}])
+    monkeypatch.setattr(system_node.vm_power, "plan_stop", lambda *_: Plan() if seen else stop)
+    monkeypatch.setattr(system_node.vm_power, "stop", noting("stop"))
+    monkeypatch.setattr(system_node.vm_power, "start", noting("start"))
     monkeypatch.setattr(files, "rename", once)
     with pytest.raises(ZeroDivisionError):
         site.restore("web1")
     monkeypatch.setattr(files, "rename", rename)
+    monkeypatch.setattr(system_node.vm_power, "stop", lambda *_: Plan())
     with pytest.raises(KvmhaError, match=f"not finished.*restore_vm web1 backup={LATER}"):
         site.deploy("web1")
     site.restore("web1")
-    assert data_of(site, "web1") == {2} and not site.deploy("web1")
+    site.restore("web1", backup=FULL)  # now of a VM that is meant to be stopped
+    assert seen == [("stop", {3}), ("start", {2})] and not site.deploy("web1")
 
 
 def test_a_damaged_or_hostile_backup_harms_nothing(site, tmp_path):

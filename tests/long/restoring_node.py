@@ -14,8 +14,9 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.vm_backup import system_proof
+from kvmha.vm_backup import system_backup, system_proof
 from kvmha.vm_backup import system_store as store
+from kvmha.vm_backup.system_restore_source import find
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt
 from tests.contract.disks import run
@@ -28,6 +29,12 @@ def deploy(site: Site, vm: str) -> str:
 
 def back_up(site: Site, vm: str, name: str, parent: str = "") -> str:
     return str(site.back_up(vm, name, parent))
+
+
+def back_up_running(site: Site, vm: str) -> list[bool]:
+    """Make a backup as kvmha does; return for each disk whether it is incremental."""
+    system_backup.back_up(site.here, vm)
+    return [disk.is_incremental for disk in find(site.here.cluster, vm).disks]
 
 
 def restore(site: Site, vm: str, to: str = "") -> dict[str, Any]:
@@ -68,7 +75,9 @@ def kill_each_step(site: Site, vm: str, to: str = "") -> list[str]:
             break
         xml, now = folder / f"{folder.name}.xml", state()
         is_barred = xml.exists() and domain.is_unfinished(xml.read_text())
-        left.append("barred" if is_barred else "old" if now == old else "new" if now == new else "?")
+        left.append(
+            "barred" if is_barred else "old" if now == old else "new" if now == new else "?"
+        )
         site.restore(vm, to=to)
         assert state() == new and not any(folder.glob(".*.restored")), step
     shutil.rmtree(spare)
@@ -76,7 +85,7 @@ def kill_each_step(site: Site, vm: str, to: str = "") -> list[str]:
 
 
 def _is_killed(step: int, work: Callable[[], object]) -> bool:
-    """Do ``work`` in a process that ends, without cleaning up, before its change number ``step``."""
+    """Do ``work`` in a process that ends, without cleaning up, before change number ``step``."""
     if child := os.fork():
         status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
         assert status in (0, 9)

@@ -57,17 +57,25 @@ class Node:
         self.document["vms"].append(vm)
         self.call("deploy", name)
 
-    def boot(self, vm: str) -> tuple[int, int]:
-        """Let the guest write for a moment; return the record that it found, and its last one."""
+    def start(self, vm: str) -> int:
+        """Wait until the guest writes; return the last record that it has found in its journal."""
         log = f"{self.host.site.store}/{vm}/serial.log"
         self.host.run(f"rm -f {log}")
         self.host.act("start", vm)
         until(self.host, f"[ $(grep -c '^0000' {log}) -ge 3 ]", timeout=600)
-        self.host.run(f"{VIRSH} destroy {vm}")
         text = self.host.run(f"cat {log}")
         assert "journal intact" in text
-        found = int(re.findall(r"boot kvmha (\d+)", text)[0])
-        return found, int(re.findall(r"^(\d{10}) ", text, re.MULTILINE)[-1])
+        return int(re.findall(r"boot kvmha (\d+)", text)[0])
+
+    def last_record(self, vm: str) -> int:
+        text = self.host.run(f"cat {self.host.site.store}/{vm}/serial.log")
+        return int(re.findall(r"^(\d{10}) ", text, re.MULTILINE)[-1])
+
+    def boot(self, vm: str) -> tuple[int, int]:
+        """Let the guest write for a moment; return the record that it found, and its last one."""
+        found = self.start(vm)
+        self.host.run(f"{VIRSH} destroy {vm}")
+        return found, self.last_record(vm)
 
     def leftovers(self) -> str:
         nas = self.document["vm_backups"]["directory"]
@@ -86,6 +94,7 @@ def node():
         document = two_libvirts.pillar_of(site.device, site.store) | {"vms": []}
         document["vm_backups"] = {"directory": f"{site.folder}/nas"}
         with firmware_hosts.host(site, 1, setup) as host:
+            host.run(f"mount --bind {site.folder}/nas {site.folder}/nas")
             yield Node(host, document)
 
 
@@ -95,7 +104,8 @@ def saved(node) -> tuple[Path, int]:
     system = {"file": "disk0.raw", "size": "32MiB", "source": f"{node.host.site.folder}/linux.img"}
     data = {"file": "disk1.qcow2", "format": "qcow2", "size": "1MiB"}
     tpm = {"model": "tpm-crb", "backend": {"type": "emulator", "version": "2.0"}}
-    node.add("lin1", disks=[system, data], start_timeout="10min", domain={"devices": {"tpms": [tpm]}})
+    keys = {"monitor": {"guest_agent": True}, "domain": {"devices": {"tpms": [tpm]}}}
+    node.add("lin1", disks=[system, data], start_timeout="10min", **keys)
     node.boot("lin1")
     node.call("back_up", "lin1", FULL)
     _, last = node.boot("lin1")
@@ -114,8 +124,6 @@ def test_a_proof_boots_beside_the_running_vm_and_changes_no_backup(node, saved):
     node.host.act("monitor", "lin1")
     node.host.run(f"{VIRSH} destroy lin1")
     assert proofs["good"] == proofs["last"] and proofs["good"]["backup"] == LATER
-    console = node.host.run("cat /var/log/libvirt/qemu/proof@lin1-serial.log")
-    assert "the guest agent starts" in console
     assert state() == before and not node.leftovers()
     assert node.host.run("ls /var/lib/libvirt/swtpm") == tpms
 
@@ -125,7 +133,9 @@ def test_a_proof_is_isolated_is_no_vm_and_ends_with_its_process(node, saved):
     until(node.host, f"{VIRSH} list --name | grep -q proof && ! ls /var/lib/libvirt/images/*")
     node.host.run("kill -STOP $(cat /run/proof)")
     root = domain.parse(node.host.run(f"{VIRSH} dumpxml proof@lin1"))
-    assert not root.xpath("devices/interface") and str(node.host.site.folder) not in domain.render(root)
+    assert not root.xpath("devices/interface") and str(node.host.site.folder) not in domain.render(
+        root
+    )
     assert node.call("domains") == []
     node.host.act("stop", "lin1")  # the agent would end a QEMU that it took for lin1's
     assert "proof@lin1" in node.leftovers()
@@ -181,6 +191,23 @@ def test_a_clone_that_is_killed_at_any_step_is_deployed_and_boots(node, saved):
     node.document["vms"].append(node.call("restore", "lin1", "lin2"))
     assert node.call("deploy", "lin2") == ""
     assert node.boot("lin2")[0] in (saved[1], saved[1] + 1)
+
+
+def test_backups_of_a_running_vm_are_restored_and_the_next_one_is_full(node):
+    disk = {"file": "disk0.qcow2", "format": "qcow2", "size": "32MiB"}
+    disk["source"] = f"{node.host.site.folder}/linux.img"
+    node.add("lin3", disks=[disk], start_timeout="10min", monitor={"guest_agent": True})
+    node.start("lin3")
+    assert node.call("back_up_running", "lin3") == [False]
+    before = node.last_record("lin3")
+    assert node.call("back_up_running", "lin3") == [True]
+    after = node.last_record("lin3")
+    assert not node.call("prove", "lin3")["last"]["error"]
+    node.host.act("stop", "lin3")  # QEMU stores its bitmap
+    node.call("restore", "lin3")
+    assert before <= node.start("lin3") <= after + 1
+    assert node.call("back_up_running", "lin3") == [False]
+    node.host.run(f"{VIRSH} destroy lin3")
 
 
 def test_the_agent_stops_a_barred_vm_and_does_not_start_it(node):

@@ -41,7 +41,9 @@ def test_a_deployment_takes_a_clone_over(story, saved):
     with edited(story) as pillar:
         pillar["vms"].append(entry | {"interfaces": [], "start_timeout": "10min"})
     story.deploy()
-    (found,) = re.findall(r"boot kvmha (\d+) \w+\s+(?:.*agent.*\s+)?journal intact", story.serial("web2"))
+    (found,) = re.findall(
+        r"boot kvmha (\d+) \w+\s+(?:.*agent.*\s+)?journal intact", story.serial("web2")
+    )
     assert saved[0].acknowledged <= int(found) <= saved[1].acknowledged + 1
     assert story.guest("web1").status().boot == saved[0].boot
 

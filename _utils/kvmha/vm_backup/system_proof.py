@@ -9,7 +9,7 @@ import shlex
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files, printable, values
@@ -19,7 +19,7 @@ from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.vm_backup import proof_domain, restore_domain
+from kvmha.vm_backup import format_records, proof_domain, restore_domain
 from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.format_records import Attempt
 from kvmha.vm_backup.system_restore_source import Backup, find
@@ -62,9 +62,7 @@ def prove(here: Here, vm: str, backup: str = "") -> Attempt:
         except (KvmhaError, OSError) as failure:
             error = str(of_system(failure) if isinstance(failure, OSError) else failure)
         attempt = Attempt(time.time(), printable.line(backup), printable.line(error))
-        history = store.history(here.cluster, machine)
-        proofs = history.proofs.after(attempt)
-        store.write_history(here.cluster, machine, replace(history, proofs=proofs))
+        store.record_attempt(here.cluster, machine, format_records.PROOF, attempt)
     return attempt
 
 

@@ -32,7 +32,7 @@ def apply(
     confirm: str = "",
     test: bool = False,
 ) -> dict[str, Any]:
-    """Restore a VM; see ``salt-run kvmha.restore_vm``. The result has the ``entry`` of a new one."""
+    """Restore a VM; see ``salt-run kvmha.restore_vm``."""
     require_name(request.name)
     entry: dict[str, Any] = {}
     work, title = partial(_restore, request=request, entry=entry), f"the restore of {request.name}"
@@ -104,7 +104,9 @@ def _node(job: Job, name: str) -> str:
 def _prove(job: Job, vm: str, backup: str, node: str) -> Work:
     node = node or _node(job, vm)
     backup = printable.line(job.ask(node, system_proof.provable, vm, backup))
-    todo = Plan((Change(Action.RUN, f"vm:{vm}", None, f"boot backup {backup} on {node}, isolated"),))
+    todo = Plan(
+        (Change(Action.RUN, f"vm:{vm}", None, f"boot backup {backup} on {node}, isolated"),)
+    )
 
     def prove() -> Plan:
         if error := job.ask(node, system_proof.prove, vm, backup).error:

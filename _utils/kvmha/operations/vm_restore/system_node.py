@@ -150,7 +150,7 @@ def _plan(work: Restore, stopping: Plan | None) -> Plan:
 
 @contextmanager
 def _copies(here: Here, work: Restore) -> Iterator[None]:
-    """Write each new file under a hidden name, whole and durably; remove what is left at the end."""
+    """Write each new file under a hidden name, whole and durably; remove the rest at the end."""
     file_disks = [disk for disk in work.disks if not disk.is_device]
 
     def remove() -> None:
@@ -189,7 +189,10 @@ def _copy_file(here: Here, work: Restore, disk: Destination) -> None:
 def _exchange(here: Here, work: Restore, request: Request) -> None:
     """Replace disks and firmware state. From the first change on, the VM has no domain XML."""
     devices = [disk for disk in work.disks if disk.is_device]
-    with lvm.active(here.runner, [disk.volume for disk in work.vm.disks if disk.volume]):
+    volumes = [disk.volume for disk in work.vm.disks if disk.volume]
+    if volumes:  # Pacemaker may move them now, and fences a node that has one open
+        pacemaker.settle(here.runner, here.cluster.deadlines.resources / 1000)
+    with lvm.active(here.runner, volumes):
         for disk in devices:
             refuse_small(disk)
         command = command_line("restore_vm", *request.words(), "test=True")
