@@ -188,6 +188,12 @@ def require_private(path: str | Path) -> None:
         raise UnsafePath(path, "is not a private directory of this user")
 
 
+def make_private(path: str | Path) -> None:
+    """Let only its owner read and write a file of ours that a program has made."""
+    with opened(path, "update") as stream:
+        os.fchmod(stream.fileno(), 0o600)
+
+
 def give(path: str | Path, owner: str) -> None:
     """Make the file or folder ``path`` belong to the user ``owner``."""
     with _parent(path) as (folder, name):

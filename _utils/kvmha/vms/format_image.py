@@ -2,7 +2,7 @@
 
 Whoever makes an image decides what is in its header: a backing file or an external data file can
 be any file of the host, whose content a guest would then see. Images of other formats can do the
-same (extents of vmdk, parents of vhdx); only qcow2 and raw are ever given to a program here.
+same (extents of vmdk, parents of vhdx); a deployment takes only qcow2 and raw.
 Sources: docs/interop/ and block/*.c of QEMU.
 """
 

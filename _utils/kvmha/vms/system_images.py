@@ -31,6 +31,15 @@ _PERCENT = re.compile(r"\((\d+)(\.\d+)?/100%\)")
 OnProgress = Callable[[int], None]  # takes percents
 
 
+@dataclass(frozen=True)
+class Readable:
+    """A checked image: qemu-img's ``options`` for it, which name only the open ``descriptors``."""
+
+    options: dict[str, Any]
+    descriptors: tuple[int, ...]
+    hint: str = ""
+
+
 def _ignore_progress(_percent: int) -> None:
     """Take percents that nobody wants to hear."""
 
@@ -207,9 +216,7 @@ def _require_space(runner: Runner, source: _Source, target: Path) -> None:
         blocks = iter(lambda: source.stream.read(_BLOCK), b"")
         needed = sum(len(block) for block in blocks if not _ZEROS.startswith(block))
     else:
-        argv = ["qemu-img", "measure", "--output=json", "-O", "qcow2", _as_json(_options(source))]
-        measured = runner.run(argv, timeout=600, descriptors=[source.stream.fileno()])
-        needed = json.loads(measured.stdout)["required"]
+        needed = measure(runner, Readable(_options(source), (source.stream.fileno(),)))
     hint = "free some space, grow the filesystem, or put the disk on another one"
     host.require_space(target.parent, needed, f"the content of {target.name}", hint)
 
@@ -293,6 +300,29 @@ def _convert(
 
     ``part`` is where to begin in it and where to end, in bytes.
     """
+    before = os.fstat(source.stream.fileno())
+    opened = _options(source)
+    if part:
+        opened = {"driver": "raw", "offset": part[0], "file": opened}
+        if part[1] < source.image.size:
+            opened["size"] = part[1] - part[0]
+    readable = Readable(opened, (source.stream.fileno(),), f"{source.path} is {source.name}")
+    convert(runner, options, readable, target, on_progress)
+    after = os.fstat(source.stream.fileno())
+    if before.st_mtime_ns != after.st_mtime_ns:
+        raise KvmhaError(
+            f"{source.name} changed while it was being read", hint="repeat the command"
+        )
+
+
+def convert(
+    runner: Runner,
+    options: list[str],
+    source: Readable,
+    target: str | Path,
+    on_progress: OnProgress,
+) -> None:
+    """Run ``qemu-img convert`` with ``options``."""
     last = [-1]
 
     def report(text: str) -> None:
@@ -301,27 +331,28 @@ def _convert(
                 last[0] = int(percent)
                 on_progress(last[0])
 
-    before = os.fstat(source.stream.fileno())
-    opened = _options(source)
-    if part:
-        opened = {"driver": "raw", "offset": part[0], "file": opened}
-        if part[1] < source.image.size:
-            opened["size"] = part[1] - part[0]
-    argv = ["qemu-img", "convert", "-p", *options]
-    argv += [_as_json(opened), str(target)]
+    _read(runner, ["convert", "-p", *options, _as_json(source.options), str(target)], source, report)
+
+
+def measure(runner: Runner, source: Readable) -> int:
+    """Return the most bytes that ``source`` takes as a qcow2 file."""
+    output: list[str] = []
+    arguments = ["measure", "--output=json", "-O", "qcow2", _as_json(source.options)]
+    _read(runner, arguments, source, output.append)
+    return int(json.loads("".join(output))["required"])
+
+
+def _read(
+    runner: Runner, arguments: list[str], source: Readable, on_output: Callable[[str], None]
+) -> None:
     runner.follow(
-        argv,
-        report,
+        ["qemu-img", *arguments],
+        on_output,
         timeout=_CONVERT_TIMEOUT,
         memory=_CONVERT_MEMORY,
-        descriptors=[source.stream.fileno()],
-        hint=f"{source.path} is {source.name}",
+        descriptors=source.descriptors,
+        hint=source.hint,
     )
-    after = os.fstat(source.stream.fileno())
-    if before.st_mtime_ns != after.st_mtime_ns:
-        raise KvmhaError(
-            f"{source.name} changed while it was being read", hint="repeat the command"
-        )
 
 
 def _options(source: _Source) -> dict[str, Any]:

@@ -1,0 +1,51 @@
+"""Import VMs from VMware and VirtualBox."""
+
+from typing import Any
+
+from kvmha.jobs.system_salt_run import job
+from kvmha.operations.vm_import import system_master as vm_import
+from kvmha.operations.vm_import.desired import Request
+from kvmha.salt_adapter.modules import loadable, typed
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+
+
+def __virtual__() -> str | tuple[bool, str]:
+    return loadable(__virtualname__, __version__)
+
+
+@typed
+def import_vm(  # noqa: PLR0917 - Salt fills arguments by their names
+    path: str,
+    name: str = "",
+    networks: str | dict[str, Any] = "",
+    filesystem: str = "",
+    virtio: bool = False,
+    test: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Copy the disks of an OVA, OVF or VMX to a new VM directory, and print the pillar entry.
+
+    Starts no VM and overwrites nothing. Repeat the command to continue an interrupted run.
+
+    :param str path: The file on the nodes: on a cluster filesystem, or below
+        ``vm_backups.directory``.
+    :param str name: Name of the new VM. Default: its name in the file.
+    :param networks: Bridge or libvirt network for all cards, or one for each of the VM's
+        networks: ``'{VM Network: br0, DMZ: {bridge: br1, vlan: 42}}'``.
+    :param str filesystem: Cluster filesystem for the VM. Default: the first one.
+    :param bool virtio: The guest has virtio drivers: do not run virt-v2v. Default: False.
+    :param bool test: Only show the hardware, the obstacles and the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.import_vm /srv/vmstore/import/web9.ova networks=br0 test=True
+    """
+    options = {"request": Request(path, name, filesystem), "networks": networks, "virtio": virtio}
+    return job(__opts__, __context__, "import_vm", vm_import.apply, minion, test=test, **options)

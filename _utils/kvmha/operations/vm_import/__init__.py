@@ -1,0 +1,1 @@
+"""Importing a VM of VMware or VirtualBox. See ADR 55."""

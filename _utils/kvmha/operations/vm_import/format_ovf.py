@@ -1,0 +1,231 @@
+"""The descriptor and the manifest of an OVF package, versions 1 and 2.
+
+Names are compared without namespace and case. Source: DMTF's DSP0243.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from kvmha.core import xml_text
+from kvmha.core.errors import KvmhaError
+from kvmha.operations.vm_import.format_text import decode
+from kvmha.operations.vm_import.machine import (
+    BUSES,
+    Card,
+    Machine,
+    SourceDisk,
+    mac_address,
+    number,
+    outside,
+)
+
+Item = dict[str, str]
+# Values of ResourceType, from CIM_ResourceAllocationSettingData.
+_CPU, _MEMORY, _CARD, _DISKS = "3", "4", "10", ("17", "31")
+_CONTROLLERS = {"5": "ide", "6": "scsi", "20": "sata"}
+_LEFT_OUT = {
+    "14": "floppy drive",
+    "15": "CD drive",
+    "16": "CD drive",
+    "21": "serial port",
+    "22": "parallel port",
+    "23": "USB controller",
+    "35": "sound card",
+}
+_FOREIGN_DEVICE = re.compile("passthr|nvdimm|vgpu|sriov", re.IGNORECASE)
+_PREFIXES = {"": 0, "k": 1, "kilo": 1, "m": 2, "mega": 2, "g": 3, "giga": 3, "t": 4, "tera": 4}
+_CHECKSUM = re.compile(r"sha-?(1|256|512) *\((.+)\) *= *([0-9a-f]+)", re.IGNORECASE)
+_EXPORT = "export the VM again"
+
+
+def parse(data: bytes, name: str) -> Machine:
+    """Return the VM in the descriptor ``name``; raise KvmhaError unless it has exactly one."""
+    root = _root(data, name)
+    systems = _all(root, "virtualsystem")
+    if len(systems) != 1:
+        hint = "export one VM at a time, as OVF 1.0 or later"
+        raise KvmhaError(f"{name} describes {len(systems)} VMs, expected 1", hint=hint)
+    (system,) = systems
+    hardware = _all(system, "virtualhardwaresection")[:1]
+    items = _items(root, hardware[0]) if hardware else []
+    config = {
+        _get(element, "key").lower(): _get(element, "value").lower()
+        for element in _all(system, "extraconfig") + _all(system, "config")
+    }
+    vbox = [part for machine in _all(system, "machine") for part in _children(machine, "hardware")]
+    firmware = [_get(element, "type") for part in vbox for element in _all(part, "firmware")]
+    is_uefi = any(kind.lower().startswith("efi") for kind in [config.get("firmware", ""), *firmware])
+    secure = ("bootoptions.efisecurebootenabled", "uefi.secureboot.enabled")
+    memory, cpu = (next(iter(_of_type(items, kind)), {}) for kind in (_MEMORY, _CPU))
+    obstacles = list(_file_obstacles(root, name))
+    disks = tuple(_disks(root, items, obstacles))
+    return Machine(
+        name=next((_text(element) for element in _children(system, "name")), _get(system, "id")),
+        guest=_guest(system),
+        memory=_bytes(memory.get("virtualquantity", ""), memory.get("allocationunits") or "MB"),
+        vcpus=number(cpu.get("virtualquantity", "")) or 1,
+        is_uefi=is_uefi,
+        has_secure_boot=is_uefi and any(config.get(key) == "true" for key in secure),
+        has_tpm=any(item.get("resourcesubtype") == "vmware.vtpm" for item in items)
+        or any(_all(part, "trustedplatformmodule") for part in vbox),
+        disks=disks,
+        cards=tuple(_cards(items, vbox)),
+        left_out=tuple(dict.fromkeys(_left_out(system, items))),
+        obstacles=tuple(obstacles),
+    )
+
+
+def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
+    """Return each file in the manifest ``name`` with its checksum, such as ``sha256:9f86...``."""
+    lines = [line.strip() for line in decode(data).split("\n") if line.strip()]
+    matches = [match for match in map(_CHECKSUM.fullmatch, lines) if match]
+    if len(matches) != len(lines):
+        raise KvmhaError(f"{name} has lines that are no SHA checksums", hint=_EXPORT)
+    return [(match[2], f"sha{match[1]}:{match[3].lower()}") for match in matches]
+
+
+def _root(data: bytes, name: str) -> Any:
+    text = re.sub(r"\A\s*<\?xml[^>]*>", "", decode(data))  # its encoding no longer holds
+    root = xml_text.parse(text, name, hint=_EXPORT)
+    if root.getroottree().docinfo.doctype:
+        raise KvmhaError(f"{name} has a DOCTYPE, which can name files outside it", hint="remove it")
+    return root
+
+
+def _local(name: object) -> str:
+    return name.rpartition("}")[2].lower() if isinstance(name, str) else ""
+
+
+def _all(element: Any, tag: str) -> list[Any]:
+    return [inner for inner in element.iter() if _local(inner.tag) == tag]
+
+
+def _children(element: Any, *tags: str) -> list[Any]:
+    return [child for child in element if _local(child.tag) in tags]
+
+
+def _get(element: Any, name: str) -> str:
+    return next((str(value) for key, value in element.items() if _local(key) == name), "")
+
+
+def _text(element: Any) -> str:
+    return str(element.text or "").strip()
+
+
+def _items(root: Any, hardware: Any) -> list[Item]:
+    """Return the devices of the default configuration; later items refine earlier ones."""
+    offered = [
+        option
+        for section in _all(root, "deploymentoptionsection")
+        for option in _children(section, "configuration")
+    ]
+    defaults = [option for option in offered if _get(option, "default") in ("true", "1")]
+    chosen = next((_get(option, "id") for option in defaults + offered), "")
+    items: dict[tuple[str, str], Item] = {}
+    for index, element in enumerate(_children(hardware, "item", "storageitem", "ethernetportitem")):
+        only = _get(element, "configuration").split()
+        if _get(element, "bound") in ("", "normal") and (not only or chosen in only):
+            item = {_local(child.tag): _text(child) for child in element}
+            key = item.get("instanceid") or f"#{index}", item.get("resourcetype", "")
+            if key in items and not only:  # some exporters repeat an id
+                key = f"#{index}", ""
+            items[key] = items.get(key, {}) | item
+    return list(items.values())
+
+
+def _of_type(items: list[Item], *kinds: str) -> list[Item]:
+    return [item for item in items if item.get("resourcetype") in kinds]
+
+
+def _bytes(quantity: str, units: str) -> int:
+    """Return a size whose ``units`` are like ``byte * 2^20`` or ``MegaBytes``; 0 for others."""
+    units = re.sub(r"\s", "", units).lower()
+    if re.fullmatch(r"bytes?(\*[0-9]{1,10}(\^[0-9]{1,2})?){0,4}", units):
+        powers = re.findall(r"([0-9]+)(?:\^([0-9]+))?", units)
+        size = number(quantity) * math.prod(int(base) ** int(power or 1) for base, power in powers)
+    else:
+        power = _PREFIXES.get(re.sub(r"(bytes?|i?b)$", "", units))
+        size = 0 if power is None else number(quantity) * 1024**power
+    return size if size < 1 << 62 else 0
+
+
+def _guest(system: Any) -> str:
+    for section in _all(system, "operatingsystemsection"):
+        names = [_get(section, "ostype"), *map(_text, _children(section, "ostype"))]
+        names += map(_text, _children(section, "description"))
+        return next(filter(None, names), "")
+    return ""
+
+
+def _files(root: Any) -> list[Any]:
+    return [file for section in _children(root, "references") for file in _all(section, "file")]
+
+
+def _file_obstacles(root: Any, name: str) -> Iterator[str]:
+    for file in _files(root):
+        href = _get(file, "href")
+        yield from outside(name, href)
+        if _get(file, "compression") not in ("", "identity") or _get(file, "chunksize"):
+            yield f"{href} is compressed or split (hint: {_EXPORT} without these options)"
+
+
+def _disks(root: Any, items: list[Item], obstacles: list[str]) -> Iterator[SourceDisk]:
+    """Yield the disks by bus and address; add to ``obstacles`` for those that cannot be read."""
+    files = {_get(file, "id"): _get(file, "href") for file in _files(root)}
+    disks = {_get(disk, "diskid"): disk for disk in _all(root, "disk")}
+    properties = {f"${{{_get(e, 'key')}}}": _get(e, "value") for e in _all(root, "property")}
+    placed = [(_address(items, item), item) for item in _of_type(items, *_DISKS)]
+    for (bus, controller, unit), item in sorted(placed, key=lambda pair: pair[0]):
+        place, resource = f"{BUSES[bus]}{controller}:{unit}", item.get("hostresource", "")
+        kind, _, key = resource.rpartition("/")
+        disk, file, size = disks.get(key), "", 0
+        if kind.endswith("file"):
+            file = files.get(key, "")
+        elif disk is not None and _get(disk, "fileref"):
+            file = files.get(_get(disk, "fileref"), "")
+        elif disk is not None:
+            capacity = properties.get(_get(disk, "capacity"), _get(disk, "capacity"))
+            size = _bytes(capacity, _get(disk, "capacityallocationunits"))
+        if disk is not None and _get(disk, "parentref"):
+            obstacles.append(f"disk {place} has a parent disk (hint: {_EXPORT} without deltas)")
+        if file or size:
+            yield SourceDisk(place, file, size)
+        else:
+            obstacles.append(f"disk {place} has neither a file nor a size (hint: {_EXPORT})")
+
+
+def _address(items: list[Item], disk: Item) -> tuple[int, int, int]:
+    """Return the bus, as an index of BUSES, the controller and the unit of ``disk``."""
+    controllers = _of_type(items, *_CONTROLLERS)
+    parent = next((c for c in controllers if c.get("instanceid") == disk.get("parent")), {})
+    bus = _CONTROLLERS.get(parent.get("resourcetype", ""), BUSES[0])
+    bus = "nvme" if "nvme" in parent.get("resourcesubtype", "").lower() else bus
+    unit = number(disk.get("addressonparent", ""))
+    return BUSES.index(bus), number(parent.get("address", "")), unit
+
+
+def _cards(items: list[Item], vbox: list[Any]) -> Iterator[Card]:
+    """VirtualBox has the MAC addresses in a section of its own."""
+    adapters = [
+        adapter
+        for part in vbox
+        for adapter in _all(part, "adapter")
+        if _get(adapter, "enabled") == "true"
+    ]
+    macs = iter([_get(adapter, "macaddress") for adapter in adapters])
+    for item in _of_type(items, _CARD):
+        own = next(macs, "")
+        yield Card(item.get("connection") or "none", mac_address(item.get("address") or own))
+
+
+def _left_out(system: Any, items: list[Item]) -> Iterator[str]:
+    for item in items:
+        kind, subtype = item.get("resourcetype", ""), item.get("resourcesubtype", "")
+        if kind in _LEFT_OUT or _FOREIGN_DEVICE.search(subtype):
+            yield _LEFT_OUT.get(kind, subtype)
+    if any(_children(section, "property") for section in _all(system, "productsection")):
+        yield "vApp properties"

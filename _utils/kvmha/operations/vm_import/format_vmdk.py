@@ -1,0 +1,101 @@
+"""VMDK: the header of a sparse file, and the descriptor that names extents and a parent.
+
+Sources: VMware's Virtual Disk Format 5.0, and block/vmdk.c of QEMU.
+"""
+
+from __future__ import annotations
+
+import re
+import struct
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from kvmha.operations.vm_import.format_text import decode, settings
+from kvmha.operations.vm_import.machine import outside
+
+SECTOR = 512
+SPARSE, FLAT = "SPARSE", "FLAT"
+_HEADER = struct.Struct("<4s8xQ8xQQ")
+_ACCESS = re.compile(r"\s*(RW|RDONLY|NOACCESS)\s", re.IGNORECASE)
+_EXTENT = re.compile(r'\s*\w+\s+([0-9]{1,15})\s+(\w+)(?:\s+"(.*)"(?:\s+([0-9]{1,15}))?)?\s*')
+
+
+@dataclass(frozen=True)
+class Header:
+    """A sparse file: the size of its content, and the place of its own descriptor, in bytes."""
+
+    size: int
+    descriptor_offset: int
+    descriptor_length: int
+
+
+@dataclass(frozen=True)
+class Extent:
+    """A part of a disk: ``size`` bytes, which a flat ``file`` has from ``offset`` on."""
+
+    kind: str
+    file: str
+    size: int
+    offset: int = 0
+
+
+@dataclass(frozen=True)
+class Descriptor:
+    """The extents of a disk, and why it cannot be imported."""
+
+    extents: tuple[Extent, ...]
+    obstacles: tuple[str, ...]
+
+
+def header(head: bytes) -> Header | None:
+    """Return the header of a sparse file that holds data, or None.
+
+    QEMU reads one without a size as a descriptor, and would open the files that this names.
+    """
+    magic, *sectors = _HEADER.unpack(head[: _HEADER.size].ljust(_HEADER.size, b"\0"))
+    if magic != b"KDMV" or not sectors[0]:
+        return None
+    return Header(*(count * SECTOR for count in sectors))
+
+
+def descriptor(data: bytes, name: str) -> Descriptor:
+    """Return the descriptor ``data`` of the disk ``name``; other data has no extents."""
+    text = decode(data).partition("\0")[0]
+    matches = [_EXTENT.fullmatch(line) for line in text.split("\n") if _ACCESS.match(line)]
+    extents = tuple(
+        Extent(
+            FLAT if match[2].upper() == "VMFS" else match[2].upper(),
+            match[3] or "",
+            int(match[1]) * SECTOR,
+            int(match[4] or 0) * SECTOR,
+        )
+        for match in matches
+        if match
+    )
+    damaged = [] if all(matches) else [f"{name} has a damaged extent line (hint: copy it again)"]
+    return Descriptor(extents, (*damaged, *_obstacles(name, settings(text), extents)))
+
+
+def render(extents: Iterable[Extent]) -> str:
+    """Return a descriptor that has nothing but ``extents``."""
+    lines = ["version=1", "CID=fffffffe", "parentCID=ffffffff", 'createType="twoGbMaxExtentSparse"']
+    for extent in extents:
+        offset = f" {extent.offset // SECTOR}" if extent.kind == FLAT else ""
+        lines.append(f'RW {extent.size // SECTOR} {extent.kind} "{extent.file}"{offset}')
+    return "\n".join(lines) + "\n"
+
+
+def _obstacles(name: str, keys: dict[str, str], extents: Iterable[Extent]) -> Iterator[str]:
+    parent = keys.get("parentfilenamehint", "")
+    if parent or keys.get("parentcid", "ffffffff").lower() != "ffffffff":
+        hint = "delete all snapshots in VMware or make a full clone, and copy that"
+        yield f"{name} is a snapshot or a linked clone of {parent!r} (hint: {hint})"
+        return
+    if "encryption.keysafe" in keys:
+        yield f"{name} is encrypted (hint: decrypt the VM in VMware, and copy it again)"
+    for extent in extents:
+        if extent.kind in (SPARSE, FLAT):
+            yield from outside(name, extent.file)
+        else:
+            hint = "clone it to an ordinary virtual disk in VMware"
+            yield f"{name} has an extent of type {extent.kind} (hint: {hint})"

@@ -1,0 +1,104 @@
+"""VMware's VMX file."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+
+from kvmha.core.values import MIB
+from kvmha.operations.vm_import.format_text import decode, settings
+from kvmha.operations.vm_import.machine import (
+    BUSES,
+    Card,
+    Machine,
+    SourceDisk,
+    mac_address,
+    number,
+    outside,
+)
+
+_DRIVE = re.compile(rf"({'|'.join(BUSES)})([0-9]{{1,3}}):([0-9]{{1,3}})")
+_CARD = re.compile(r"ethernet([0-9]{1,3})")
+_LEFT_OUT = re.compile(r"(floppy|serial|parallel|pcipassthru|sharedfolder|nvdimm)[0-9:]+|sound|usb")
+Settings = Mapping[str, str]
+
+
+def parse(data: bytes, name: str) -> Machine:
+    """Return the VM in the VMX file ``name``."""
+    keys = settings(decode(data))
+    devices = [
+        key.removesuffix(".present") for key in keys if key.endswith(".present") and _on(keys, key)
+    ]
+    drives = _drives(keys, devices)
+    disks = [place for place in drives if _is_disk(keys, place)]
+    cards = sorted((int(match[1]), match[0]) for match in map(_CARD.fullmatch, devices) if match)
+    is_uefi = keys.get("firmware", "").lower() == "efi"
+    return Machine(
+        name=keys.get("displayname", ""),
+        guest=keys.get("guestos", ""),
+        memory=number(keys.get("memsize", "")) * MIB,
+        vcpus=number(keys.get("numvcpus", "")) or 1,
+        is_uefi=is_uefi,
+        has_secure_boot=is_uefi and _on(keys, "uefi.secureboot.enabled"),
+        has_tpm="vtpm" in devices,
+        disks=tuple(SourceDisk(place, _file(keys, place)) for place in disks if _file(keys, place)),
+        cards=tuple(_card(keys, card) for _, card in cards),
+        left_out=(
+            *(_other_drive(keys, place) for place in drives if place not in disks),
+            *filter(_LEFT_OUT.fullmatch, devices),
+        ),
+        obstacles=tuple(_obstacles(keys, name, disks)),
+    )
+
+
+def _on(keys: Settings, key: str, default: str = "false") -> bool:
+    return keys.get(key, default).strip().lower() in ("true", "yes", "1")
+
+
+def _drives(keys: Settings, devices: list[str]) -> list[str]:
+    """Return the places of all drives: the one that boots, then by bus and address."""
+    first = keys.get("bios.hddorder", "").lower().split(",")[0].strip()
+    drives = [
+        (match[0] != first, BUSES.index(match[1]), int(match[2]), int(match[3]), match[0])
+        for match in map(_DRIVE.fullmatch, devices)
+        if match and _on(keys, f"{match[1]}{match[2]}.present", "true")
+    ]
+    return [drive[-1] for drive in sorted(drives)]
+
+
+def _file(keys: Settings, place: str) -> str:
+    return keys.get(f"{place}.filename", "")
+
+
+def _is_disk(keys: Settings, place: str) -> bool:
+    kind, file = keys.get(f"{place}.devicetype", "").lower(), _file(keys, place).lower()
+    return "disk" in kind or file.endswith(".vmdk") or not (kind or file.endswith(".iso"))
+
+
+def _other_drive(keys: Settings, place: str) -> str:
+    is_scsi = keys.get(f"{place}.devicetype", "").lower() == "scsi-passthru"
+    return f"{'SCSI device' if is_scsi else 'CD drive'} {place}"
+
+
+def _card(keys: Settings, card: str) -> Card:
+    kind = keys.get(f"{card}.connectiontype", "bridged").lower()
+    names = ["networkname", "dvs.portgroupid", "opaquenetwork.id"]
+    names += ["vnet"] if kind == "custom" else []
+    network = next(filter(None, (keys.get(f"{card}.{name}") for name in names)), kind)
+    fixed, generated = keys.get(f"{card}.address", ""), keys.get(f"{card}.generatedaddress", "")
+    is_fixed = keys.get(f"{card}.addresstype", "").lower() == "static"
+    return Card(network, mac_address((fixed or generated) if is_fixed else (generated or fixed)))
+
+
+def _obstacles(keys: Settings, name: str, disks: list[str]) -> Iterator[str]:
+    if "encryption.data" in keys and "memsize" not in keys:
+        yield f"{name} is encrypted (hint: decrypt the VM in VMware, and copy it again)"
+    if keys.get("checkpoint.vmstate"):
+        yield "the VM is suspended (hint: resume it in VMware, shut it down, and copy it again)"
+    if keys.get("guestos", "").lower().startswith("arm"):
+        yield f"the guest {keys['guestos']} is for ARM; only x86 guests can be imported"
+    for place in disks:
+        yield from outside(f"{name}: {place}", _file(keys, place))
+        sharing = keys.get(f"{place.partition(':')[0]}.sharedbus", "none").lower()
+        if sharing != "none" or keys.get(f"{place}.sharing", "").lower() == "multi-writer":
+            yield f"disk {place} is shared with other VMs (hint: end the sharing in VMware)"

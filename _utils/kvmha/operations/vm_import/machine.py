@@ -1,0 +1,77 @@
+"""A VM as its OVF or VMX file describes it."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+from kvmha.core import values
+
+BUSES = ("scsi", "sata", "nvme", "ide")  # in the order in which their disks are attached
+WINDOWS, LINUX = "windows", "linux"
+_SYSTEMS = {
+    WINDOWS: r"(?<!dar)win|longhorn",
+    LINUX: r"linux|ubuntu|debian|rhel|red ?hat|centos|sles|suse|fedora|photon|coreos|oracle(?!.*sol)",
+}
+
+
+@dataclass(frozen=True)
+class SourceDisk:
+    """A disk at ``place`` (scsi0:1). Without a ``file`` it is blank, and has ``size`` bytes."""
+
+    place: str
+    file: str = ""
+    size: int = 0
+
+
+@dataclass(frozen=True)
+class Card:
+    """A network card; ``mac`` is empty if the source does not have it."""
+
+    network: str
+    mac: str = ""
+
+
+@dataclass(frozen=True)
+class Machine:
+    """``guest`` is the source's word for the operating system, and ``memory`` is in bytes.
+
+    ``left_out`` are devices that are not imported; ``obstacles`` prevent the import.
+    """
+
+    name: str = ""
+    guest: str = ""
+    memory: int = 0
+    vcpus: int = 1
+    is_uefi: bool = False
+    has_secure_boot: bool = False
+    has_tpm: bool = False
+    disks: tuple[SourceDisk, ...] = ()
+    cards: tuple[Card, ...] = ()
+    left_out: tuple[str, ...] = ()
+    obstacles: tuple[str, ...] = ()
+
+    @property
+    def system(self) -> str:
+        """``windows``, ``linux``, or nothing for another or unknown operating system."""
+        guest = self.guest.lower()
+        return next((name for name, words in _SYSTEMS.items() if re.search(words, guest)), "")
+
+
+def mac_address(text: str) -> str:
+    """Return a MAC address as libvirt writes it; any other text as it is."""
+    digits = re.sub(r"[:.-]", "", text.strip().lower())
+    return ":".join(re.findall("..", digits)) if re.fullmatch("[0-9a-f]{12}", digits) else text
+
+
+def number(text: str) -> int:
+    """Return the whole number in ``text``; 0 if it is none."""
+    return int(text) if re.fullmatch(r"\s*[0-9]{1,18}\s*", text) else 0
+
+
+def outside(who: str, name: str) -> list[str]:
+    """Return an obstacle unless ``name``, which ``who`` refers to, is that of a file beside it."""
+    if values.is_file_name(name.removeprefix("./")) and ":" not in name:
+        return []
+    hint = "put the file beside it, and name it without a directory"
+    return [f"{who} names a file outside its own directory: {name!r} (hint: {hint})"]

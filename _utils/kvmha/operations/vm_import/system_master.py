@@ -1,0 +1,94 @@
+"""Importing a VM: its disks go to a new folder, and a deployment of its pillar entry does the rest."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from kvmha.core import printable
+from kvmha.core.errors import InvalidInput, KvmhaError, texts
+from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.operations.vm_import import desired, system_node
+from kvmha.operations.vm_import.desired import Drivers, Networks, Request, Survey
+from kvmha.pillar import load
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.schema.written import yaml_line
+from kvmha.vms.adopt.desired import with_vm
+
+_UNCHANGED = "the disks are copied unchanged: the guest needs virtio drivers, also in its initrd"
+
+
+def apply(
+    master: Master, request: Request, *, networks: Networks, virtio: bool, test: bool
+) -> dict[str, Any]:
+    """Return the plan, and once the disks are there the ``entry``; see ``kvmha.import_vm``."""
+    entry: dict[str, Any] = {}
+    work = partial(_work, request=request, networks=networks, virtio=virtio, entry=entry)
+    result = run(master, f"the import of {request.path}", work, confirm="", test=test)
+    return result | ({"entry": entry} if entry else {})
+
+
+def _work(
+    job: Job, request: Request, networks: Networks, *, virtio: bool, entry: dict[str, Any]
+) -> Work:
+    if not job.cluster.storage.filesystems:
+        raise KvmhaError("an import needs a cluster filesystem", hint="see storage.filesystems")
+    job.leader()  # refuses without quorum
+    members = [node.name for node in job.snapshot.nodes if node.pacemaker and node.quorate]
+    nodes = job.ask_each(members, system_node.abilities)
+    able = [name for name in members if nodes[name].has_v2v and not virtio]
+    node = job.leader(without=[name for name in members if able and name not in able])
+    filesystem = request.filesystem or job.cluster.storage.filesystems[0].name
+    request = replace(request, filesystem=filesystem, uses_v2v=bool(able))
+    survey = job.ask(node, system_node.survey, request)
+    request = replace(request, name=survey.name)
+    if survey.imported and any(vm.name == survey.name for vm in job.cluster.vms):
+        return Work(notes=[f"{survey.name} is imported, and in the pillar"])
+    places, unmapped = desired.connections(job.cluster, survey.machine, networks, nodes)
+    entry_with = partial(desired.entry, survey, filesystem, places)
+
+    def closing() -> Iterator[str]:
+        yield f"{survey.name} is in {survey.folder}; add this to vms in the pillar:"
+        yield printable.line(f"  - {yaml_line(entry)}")
+        yield "keep the original VM off, and start this one with: salt-run kvmha.deploy"
+
+    def convert() -> None:
+        drivers = job.ask(node, system_node.convert, request, survey.stamp)
+        entry.update(entry_with(drivers))
+        warnings.extend(f"virt-v2v: {printable.line(text)}" for text in drivers.warnings)
+
+    if survey.imported:
+        refuse(unmapped)
+        entry.update(entry_with(survey.imported))
+        return Work(notes=list(closing()))
+    hardware = [printable.line(line) for line in desired.hardware(survey.machine)]
+    obstacles = [
+        *survey.obstacles,
+        *desired.obstacles(survey.machine, has_drivers=virtio or request.uses_v2v),
+        *unmapped,
+        *_conflicts(job, survey, entry_with(Drivers())),
+    ]
+    if obstacles:
+        refuse([*(f"# {line}" for line in hardware), *map(printable.line, obstacles)])
+    warnings: list[str] = []
+    plan = desired.plan(survey, uses_v2v=request.uses_v2v)
+    return Work(
+        [Step(plan, convert, f"{survey.name}: importing on {node}")],
+        notes=[*hardware, *([] if request.uses_v2v else [_UNCHANGED])],
+        closing=lambda: [*warnings, *closing()],
+    )
+
+
+def _conflicts(job: Job, survey: Survey, entry: dict[str, Any]) -> list[str]:
+    """Return why the pillar could not take ``entry``, such as a MAC address that is in use."""
+    document, is_known = with_vm(job.master.document(None), entry)
+    if is_known or job.snapshot.hosts(survey.name):
+        return [f"there is a VM {survey.name} already (hint: choose another name: name=NAME)"]
+    try:
+        load(document)
+    except InvalidInput as error:
+        return [f"the pillar entry would be invalid: {text}" for text in texts(error.problems)]
+    return []

@@ -1,0 +1,93 @@
+"""A VM as VMware exports it, and a node with a cluster filesystem that imports it."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import tarfile
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from kvmha.core.plan import Plan
+from kvmha.core.runner import Runner
+from kvmha.host import system as host
+from kvmha.jobs import system_node_calls as node_calls
+from kvmha.operations.vm_import import desired, system_node
+from kvmha.operations.vm_import.desired import Request, Survey
+from kvmha.pillar import load
+from kvmha.schema.written import yaml_line
+from kvmha.vms.domain import system as domains
+from tests.conftest import ROOT
+from tests.contract import disks
+
+CASES = ROOT / "tests/cases/import"
+OVF = (CASES / "vsphere.ovf").read_text(encoding="utf-8")
+VMX = (CASES / "workstation.vmx").read_text(encoding="utf-8")
+
+
+def vmdk(raw: Path, path: Path, subformat: str = "streamOptimized") -> Path:
+    options = ["-f", "raw", "-O", "vmdk", "-o", f"subformat={subformat}"]
+    disks.run("qemu-img", "convert", *options, str(raw), str(path))
+    return path
+
+
+def manifest(members: dict[str, bytes]) -> bytes:
+    lines = (f"SHA256({n})= {hashlib.sha256(data).hexdigest()}\n" for n, data in members.items())
+    return "".join(lines).encode()
+
+
+def ova(path: Path, members: dict[str, bytes], *more: tarfile.TarInfo) -> Path:
+    with tarfile.open(path, "w") as archive:
+        for name, data in members.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = len(data)
+            archive.addfile(entry, io.BytesIO(data))
+        for entry in more:
+            archive.addfile(entry)
+    return path
+
+
+@dataclass
+class Importer:
+    """A node whose cluster filesystem is ``store``; sources lie in ``inbox``."""
+
+    pillar: dict[str, Any]
+    store: Path
+    lines: list[str] = field(default_factory=list)
+
+    @classmethod
+    def make(cls, pillar: dict[str, Any], store: Path, monkeypatch: Any) -> Importer:
+        (store / "inbox").mkdir(parents=True)
+        pillar["storage"]["filesystems"][0]["mount"] = str(store)
+        monkeypatch.setattr(host, "mounts", lambda: {str(store): {"device": "x", "type": "ocfs2"}})
+        return cls(pillar, store)
+
+    @property
+    def inbox(self) -> Path:
+        return self.store / "inbox"
+
+    def ask(self, function: Any, *args: Any) -> Any:
+        """Call ``function`` with the arguments and the result as plain data, as Salt does."""
+        here = node_calls.Here(Runner(), load(self.pillar), "ha-host1", self.lines.append)
+        entry, call = node_calls.request(function, *args)
+        answer = node_calls.answer(here, entry.partition(".")[2], **call)
+        return node_calls.result(function, here.node, answer)
+
+    def survey(self, path: Path, **more: Any) -> Survey:
+        return self.ask(system_node.survey, Request(str(path), filesystem="vmstore", **more))
+
+    def run(self, path: Path, **more: Any) -> dict[str, Any]:
+        """Import ``path``; return the entry as the pillar reads it after it was printed."""
+        survey, request = self.survey(path, **more), Request(str(path), filesystem="vmstore", **more)
+        drivers = self.ask(system_node.convert, replace(request, name=survey.name), survey.stamp)
+        places = [{"bridge": "br0"} for _ in survey.machine.cards]
+        return yaml.safe_load(yaml_line(desired.entry(survey, "vmstore", places, drivers)))
+
+    def deploy(self, entry: dict[str, Any]) -> Plan:
+        """Do what a deployment does to the files of the VM ``entry``."""
+        cluster = load(self.pillar | {"vms": [*self.pillar["vms"], entry | {"type": "qemu"}]})
+        minion = domains.Minion("ha-host1", str, str, print, lambda _task: print)
+        return domains.apply(Runner(), minion, cluster, cluster.vms[-1], None, live=False)
