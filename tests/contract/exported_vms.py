@@ -81,7 +81,10 @@ class Importer:
 
     def run(self, path: Path, **more: Any) -> dict[str, Any]:
         """Import ``path``; return the entry as the pillar reads it after it was printed."""
-        survey, request = self.survey(path, **more), Request(str(path), filesystem="vmstore", **more)
+        survey, request = (
+            self.survey(path, **more),
+            Request(str(path), filesystem="vmstore", **more),
+        )
         drivers = self.ask(system_node.convert, replace(request, name=survey.name), survey.stamp)
         places = [{"bridge": "br0"} for _ in survey.machine.cards]
         return yaml.safe_load(yaml_line(desired.entry(survey, "vmstore", places, drivers)))

@@ -65,13 +65,17 @@ def state(folder: Path):
     return {p.name: (p.stat().st_ino, p.stat().st_mtime_ns) for p in folder.glob("*.qcow2")}
 
 
+def names(folder: Path):
+    return sorted(path.name for path in folder.iterdir())
+
+
 def obstacles(node, path):
     return [text.partition(" (hint")[0] for text in node.survey(path).obstacles]
 
 
 def test_a_deployment_takes_the_disks_of_an_ova_as_they_are(node, archive, raw):
     assert obstacles(node, archive) == []
-    assert os.listdir(node.store) == ["inbox"]
+    assert names(node.store) == ["inbox"]
     entry, folder = node.run(archive), node.store / NAME
     assert node.lines[0] == "copying system.vmdk to disk0.qcow2"
     assert [disk["size"] for disk in entry["disks"]] == ["1MiB", "2097664B", "3MiB"]
@@ -121,8 +125,8 @@ def test_a_run_that_is_killed_at_any_rename_is_continued(node, archive, raw, mon
         node.run(archive)
         assert step > 3 or len(node.lines) == 3 - step
         assert_same(node, raw)
-        assert sorted(os.listdir(node.store)) == [f".{NAME}.lock", NAME, "inbox"]
-        assert len(os.listdir(node.store / NAME)) == 4
+        assert names(node.store) == [f".{NAME}.lock", NAME, "inbox"]
+        assert len(names(node.store / NAME)) == 4
         files.remove_folder(node.store / NAME)
 
 
@@ -168,7 +172,7 @@ def test_all_faults_of_an_archive_are_listed(node, members):
         "system.vmdk is not a VMDK, qcow2 or raw disk",
         "data.vmdk is missing",
         "vm.ovf does not have the checksum in the manifest",
-        "vm.mf names a file outside its own directory: '../other'",
+        "vm.mf names a file that is not beside it: '../other'",
     ]
     os.truncate(ova(node.inbox / "vm.ova", members), 30000)
     with pytest.raises(KvmhaError, match="not a whole tar archive"):
@@ -196,7 +200,7 @@ def test_a_disk_that_names_another_file_reaches_no_program(node, raw, monkeypatc
     disguised += flat.replace("data-flat.vmdk", str(raw[1])).encode()
     (node.inbox / "disguised").write_bytes(disguised)
     cases = [
-        ("names a file outside", flat.replace("data-flat.vmdk", str(raw[1])).encode()),
+        ("that is not beside it", flat.replace("data-flat.vmdk", str(raw[1])).encode()),
         ("is a link", flat.replace("data-flat.vmdk", "link").encode()),
         ("is not a VMDK", disguised),
         ("is not a sparse VMDK", b'RW 1 SPARSE "disguised"'),

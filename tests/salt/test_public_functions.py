@@ -33,6 +33,7 @@ FREE = {
     "salt-run kvmha.backup": "writes a backup on the master",
     "salt-run kvmha.unpack": "writes the folder that it is given a name for",
     "salt-run kvmha.deploy": "only runs states, and those converge plans",
+    "salt-run kvmha.import_vm": "writes a new VM directory, and overwrites nothing",
     "salt-run kvmha.init": "writes a new pillar file on the master",
     "salt-run kvmha.report": "writes the files that it is given names for",
     "salt-run kvmha.schema": "writes the file that it is given a name for",

@@ -27,6 +27,7 @@ from kvmha.vms import system_lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
+from tests.simulated.simulated_imports import NodeWithImports
 from tests.simulated.simulated_node import REAL, Node
 from tests.simulated.simulated_vms import NodeWithVms
 
@@ -34,7 +35,7 @@ _EPOCH = 1_798_000_000.0
 _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
 
-class Minion(NodeWithVms, NodeWithBackups):
+class Minion(NodeWithVms, NodeWithImports, NodeWithBackups):
     """A node with all of its stand-ins."""
 
 

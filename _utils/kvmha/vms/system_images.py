@@ -331,7 +331,9 @@ def convert(
                 last[0] = int(percent)
                 on_progress(last[0])
 
-    _read(runner, ["convert", "-p", *options, _as_json(source.options), str(target)], source, report)
+    _read(
+        runner, ["convert", "-p", *options, _as_json(source.options), str(target)], source, report
+    )
 
 
 def measure(runner: Runner, source: Readable) -> int:

@@ -77,7 +77,7 @@ def test_the_disk_that_boots_is_first():
 def test_a_file_outside_is_an_obstacle(name):
     for parse, text in ((format_vmx.parse, VMX), (format_ovf.parse, OVF)):
         (obstacle,) = parse(text.replace("data.vmdk", name).encode(), "vm").obstacles
-        assert f"names a file outside its own directory: {name!r}" in obstacle
+        assert f"names a file that is not beside it: {name!r}" in obstacle
 
 
 @check_all("encoding", ["utf-8", "utf-16"])
@@ -97,7 +97,7 @@ def test_all_obstacles_of_a_vmx():
 
 def test_networks_are_mapped_to_what_all_nodes_have(example):
     cluster = load(example("lab"))
-    nodes = {"a": Abilities(False, ("br0", "br1")), "b": Abilities(False, ("br0",))}
+    nodes = {"a": Abilities(False, ("br0", "br1"), ()), "b": Abilities(False, ("br0",), ())}
 
     def connect(networks):
         places, problems = desired.connections(cluster, WORKSTATION, networks, nodes)

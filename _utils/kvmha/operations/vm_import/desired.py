@@ -59,10 +59,11 @@ class Survey:
 
 @dataclass(frozen=True)
 class Abilities:
-    """What a node has for an import."""
+    """What a node has for an import; ``filesystems`` are those that it has mounted."""
 
     has_v2v: bool
     bridges: tuple[str, ...]
+    filesystems: tuple[str, ...]
 
 
 def default_name(text: str) -> str:
@@ -93,6 +94,8 @@ def hardware(machine: Machine) -> Iterator[str]:
         yield f"not imported: {', '.join(machine.left_out)}"
     if machine.has_tpm:
         yield "the TPM is replaced by an empty one: have the guest's recovery keys at hand"
+    if machine.system == WINDOWS and not machine.is_uefi:
+        yield "the entry gets os: linux, because os: windows would switch it from BIOS to UEFI"
     if machine.is_uefi:
         yield "UEFI boot entries are not imported: the guest boots from its default loader"
 
@@ -120,7 +123,9 @@ def connections(
     own = [network.name for network in cluster.libvirt.networks]
     known = [*own, *sorted({name for node in nodes.values() for name in node.bridges})]
     example = json.dumps(dict.fromkeys(sources, next(iter(known), "br0")), ensure_ascii=False)
-    hint = f"add networks={shlex.quote(example)}; bridges and networks: {', '.join(known) or 'none'}"
+    hint = (
+        f"add networks={shlex.quote(example)}; bridges and networks: {', '.join(known) or 'none'}"
+    )
     problems = [f"the VM has no network {n!r} (hint: {hint})" for n in given if n not in sources]
     places: dict[str, dict[str, Any]] = {}
     for source in sources:
@@ -186,7 +191,8 @@ def plan(survey: Survey, *, uses_v2v: bool) -> Plan:
     """Return what the run does."""
     address, machine = f"import:{survey.name}", survey.machine
     changes = [
-        Change(Action.RUN, f"{address}:checksum[{name}]", None, "verify") for name in survey.unverified
+        Change(Action.RUN, f"{address}:checksum[{name}]", None, "verify")
+        for name in survey.unverified
     ]
     changes += [
         Change(Action.CREATE, f"{address}:{file}", None, disk.file or "blank")

@@ -58,7 +58,9 @@ def parse(data: bytes, name: str) -> Machine:
     }
     vbox = [part for machine in _all(system, "machine") for part in _children(machine, "hardware")]
     firmware = [_get(element, "type") for part in vbox for element in _all(part, "firmware")]
-    is_uefi = any(kind.lower().startswith("efi") for kind in [config.get("firmware", ""), *firmware])
+    is_uefi = any(
+        kind.lower().startswith("efi") for kind in [config.get("firmware", ""), *firmware]
+    )
     secure = ("bootoptions.efisecurebootenabled", "uefi.secureboot.enabled")
     memory, cpu = (next(iter(_of_type(items, kind)), {}) for kind in (_MEMORY, _CPU))
     obstacles = list(_file_obstacles(root, name))
@@ -190,6 +192,8 @@ def _disks(root: Any, items: list[Item], obstacles: list[str]) -> Iterator[Sourc
         elif disk is not None:
             capacity = properties.get(_get(disk, "capacity"), _get(disk, "capacity"))
             size = _bytes(capacity, _get(disk, "capacityallocationunits"))
+        elif not resource:
+            size = _bytes(item.get("virtualquantity", ""), item.get("allocationunits", ""))
         if disk is not None and _get(disk, "parentref"):
             obstacles.append(f"disk {place} has a parent disk (hint: {_EXPORT} without deltas)")
         if file or size:

@@ -11,7 +11,7 @@ BUSES = ("scsi", "sata", "nvme", "ide")  # in the order in which their disks are
 WINDOWS, LINUX = "windows", "linux"
 _SYSTEMS = {
     WINDOWS: r"(?<!dar)win|longhorn",
-    LINUX: r"linux|ubuntu|debian|rhel|red ?hat|centos|sles|suse|fedora|photon|coreos|oracle(?!.*sol)",
+    LINUX: r"linux|ubuntu|debian|rhel|red ?hat|centos|sles|suse|fedora|photon|coreos",
 }
 
 
@@ -73,5 +73,5 @@ def outside(who: str, name: str) -> list[str]:
     """Return an obstacle unless ``name``, which ``who`` refers to, is that of a file beside it."""
     if values.is_file_name(name.removeprefix("./")) and ":" not in name:
         return []
-    hint = "put the file beside it, and name it without a directory"
-    return [f"{who} names a file outside its own directory: {name!r} (hint: {hint})"]
+    hint = "put the file into the same directory, and remove the path from its name"
+    return [f"{who} names a file that is not beside it: {name!r} (hint: {hint})"]

@@ -1,4 +1,4 @@
-"""Importing a VM: its disks go to a new folder, and a deployment of its pillar entry does the rest."""
+"""Importing a VM: its disks go to a new folder, and a deployment does the rest."""
 
 from __future__ import annotations
 
@@ -39,10 +39,11 @@ def _work(
     job.leader()  # refuses without quorum
     members = [node.name for node in job.snapshot.nodes if node.pacemaker and node.quorate]
     nodes = job.ask_each(members, system_node.abilities)
-    able = [name for name in members if nodes[name].has_v2v and not virtio]
-    node = job.leader(without=[name for name in members if able and name not in able])
     filesystem = request.filesystem or job.cluster.storage.filesystems[0].name
-    request = replace(request, filesystem=filesystem, uses_v2v=bool(able))
+    mounting = [name for name in members if filesystem in nodes[name].filesystems]
+    with_v2v = [name for name in mounting if nodes[name].has_v2v and not virtio]
+    node = job.leader(without=set(members) - set(with_v2v or mounting or members))
+    request = replace(request, filesystem=filesystem, uses_v2v=bool(with_v2v))
     survey = job.ask(node, system_node.survey, request)
     request = replace(request, name=survey.name)
     if survey.imported and any(vm.name == survey.name for vm in job.cluster.vms):
@@ -73,11 +74,11 @@ def _work(
     ]
     if obstacles:
         refuse([*(f"# {line}" for line in hardware), *map(printable.line, obstacles)])
-    warnings: list[str] = []
+    warnings = [] if request.uses_v2v else [_UNCHANGED]
     plan = desired.plan(survey, uses_v2v=request.uses_v2v)
     return Work(
         [Step(plan, convert, f"{survey.name}: importing on {node}")],
-        notes=[*hardware, *([] if request.uses_v2v else [_UNCHANGED])],
+        notes=[*hardware, *warnings],
         closing=lambda: [*warnings, *closing()],
     )
 

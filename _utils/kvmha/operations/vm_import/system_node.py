@@ -16,6 +16,7 @@ from kvmha.operations.vm_import.system_package import Package
 from kvmha.operations.vm_import.system_source import Source, noting
 from kvmha.salt_adapter.progress_events import percents
 from kvmha.spec.rule_helpers import known
+from kvmha.storage.schema import Filesystem
 from kvmha.vms import system_images as images
 from kvmha.vms.system_lock import vm_lock
 
@@ -37,7 +38,8 @@ class Record:
 def abilities(here: Here) -> Abilities:
     """Return what this node has for an import."""
     bridges = sorted(path.parent.name for path in Path("/sys/class/net").glob("*/bridge"))
-    return Abilities(system_v2v.is_installed(here.runner), tuple(bridges))
+    mounted = [fs.name for fs in here.cluster.storage.filesystems if _is_mounted(fs)]
+    return Abilities(system_v2v.is_installed(here.runner), tuple(bridges), tuple(mounted))
 
 
 @looks
@@ -158,9 +160,15 @@ def _folder(here: Here, filesystem: str, name: str) -> Path:
     if filesystem not in homes:
         raise KvmhaError(f"there is no filesystem {filesystem!r}", hint=known(filesystem, [*homes]))
     home = homes[filesystem]
-    if host.type_at(home.mount) != home.type:
-        raise KvmhaError(f"{home.mount} is not mounted on {here.node}", hint="salt-run kvmha.status")
+    if not _is_mounted(home):
+        raise KvmhaError(
+            f"{home.mount} is not mounted on {here.node}", hint="salt-run kvmha.status"
+        )
     return Path(home.mount, name)
+
+
+def _is_mounted(filesystem: Filesystem) -> bool:
+    return host.type_at(filesystem.mount) == filesystem.type
 
 
 def _draft(folder: Path) -> Path:

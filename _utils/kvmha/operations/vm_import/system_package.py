@@ -111,7 +111,8 @@ def opened(cluster: ClusterSpec, path: str) -> Iterator[Package]:
         if package.path.suffix.lower() == ".ova":
             _list_archive(package)
         else:
-            package.main, package.names = package.path.name, sorted(os.listdir(package.path.parent))
+            package.main = package.path.name
+            package.names = sorted(file.name for file in package.path.parent.iterdir())
         yield package
 
 

@@ -41,7 +41,7 @@ def read(package: Package) -> Source:
     source, disks = Source(machine), []
     obstacles = [*package.obstacles, *machine.obstacles]
     if lock := package.find(f"{package.main}.lck"):
-        hint = f"shut it down and close it in VMware; if this is a copy made after that, delete {lock}"
+        hint = f"shut it down and close it in VMware; in a copy made after that, delete {lock}"
         obstacles.append(f"VMware has locked the VM, so it may be running (hint: {hint})")
     for disk in machine.disks:
         sized = disk

@@ -1,0 +1,29 @@
+"""How a simulated node imports a VM: each path leads to the same OVF."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from kvmha.operations.vm_import import desired, format_ovf
+from kvmha.operations.vm_import.desired import Abilities, Drivers, Survey
+from tests.contract.exported_vms import OVF
+from tests.simulated.simulated_node import Node
+
+
+class NodeWithImports(Node):
+    """Only ha-host2 has virt-v2v."""
+
+    def vm_import__abilities(self) -> Abilities:
+        return Abilities(self.host.name == "ha-host2", ("br0",), ("vmstore",))
+
+    def vm_import__survey(self, request: dict[str, Any]) -> Survey:
+        machine = format_ovf.parse(OVF.encode(), "vm.ovf")
+        name = request["name"] or desired.default_name(machine.name)
+        survey = Survey(machine, name, f"/srv/{request['filesystem']}/{name}", "stamp")
+        is_there = f"{survey.folder}/import.json" in self.cluster.files
+        return replace(survey, imported=Drivers() if is_there else None)
+
+    def vm_import__convert(self, request: dict[str, Any], **_: Any) -> Drivers:
+        self.cluster.files.append(f"{self.vm_import__survey(request).folder}/import.json")
+        return Drivers()
