@@ -29,7 +29,8 @@ class Killed(BaseException):
 def raw_disks(tmp_path_factory):
     folder = tmp_path_factory.mktemp("raw")
     for name, size in (("system", MIB), ("data", 2 * MIB + 512)):
-        (folder / name).write_bytes(os.urandom(4096).ljust(size - 3, b"\0") + b"end")
+        start = b"QFI\xfb\0\0\0\3" + os.urandom(4096)  # a guest can write any header
+        (folder / name).write_bytes(start.ljust(size - 3, b"\0") + b"end")
     return [folder / "system", folder / "data"]
 
 
@@ -58,7 +59,8 @@ def workstation(node, raw, subformat="monolithicFlat"):
 
 def assert_same(node, raw):
     for index, path in enumerate(raw):
-        disks.run("qemu-img", "compare", str(path), f"{node.store}/{NAME}/disk{index}.qcow2")
+        copy = f"{node.store}/{NAME}/disk{index}.qcow2"
+        disks.run("qemu-img", "compare", "-f", "raw", str(path), copy)
 
 
 def state(folder: Path):
