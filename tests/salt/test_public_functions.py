@@ -34,6 +34,7 @@ FREE = {
     "salt-run kvmha.backup_vm": "writes a backup, and expires old ones as the pillar says",
     "salt-run kvmha.unpack": "writes the folder that it is given a name for",
     "salt-run kvmha.deploy": "only runs states, and those converge plans",
+    "salt-run kvmha.import_vm": "writes a new VM directory, and overwrites nothing",
     "salt-run kvmha.init": "writes a new pillar file on the master",
     "salt-run kvmha.prove_backup": "boots a backup in isolation, and records the outcome",
     "salt-run kvmha.report": "writes the files that it is given names for",
