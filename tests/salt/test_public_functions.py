@@ -34,6 +34,7 @@ FREE = {
     "salt-run kvmha.unpack": "writes the folder that it is given a name for",
     "salt-run kvmha.deploy": "only runs states, and those converge plans",
     "salt-run kvmha.init": "writes a new pillar file on the master",
+    "salt-run kvmha.notify": "sends a test message to the recipients in the pillar",
     "salt-run kvmha.report": "writes the files that it is given names for",
     "salt-run kvmha.schema": "writes the file that it is given a name for",
     "salt-run kvmha.support": "writes the file that it is given a name for",

@@ -26,13 +26,14 @@ from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
 from tests.simulated.simulated_node import REAL, Node
+from tests.simulated.simulated_notifications import NodeWithNotifications
 from tests.simulated.simulated_vms import NodeWithVms
 
 _EPOCH = 1_798_000_000.0
 _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
 
-class Minion(NodeWithVms, NodeWithBackups):
+class Minion(NodeWithVms, NodeWithBackups, NodeWithNotifications):
     """A node with all of its stand-ins."""
 
 

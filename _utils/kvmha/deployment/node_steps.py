@@ -136,6 +136,9 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
         is_slow=True,
     )
     yield from (replace(step, needs=(host,)) for step in libvirt_objects(spec))
+    yield Step(
+        "Notifications are configured", "kvmha_notifications.managed", "kvmha_notifications.plan"
+    )
     yield Step("Resource agents are installed", "kvmha_agents.installed", "kvmha_agents.plan")
     yield Step("Live migration is configured", "libvirt_migration.ready", "libvirt_migration.plan")
     yield Step("Prometheus metrics are configured", "kvmha_metrics.managed", "kvmha_metrics.plan")

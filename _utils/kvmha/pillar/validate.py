@@ -13,6 +13,7 @@ import kvmha.drills.validate
 import kvmha.fencing.validate
 import kvmha.fencing.validate_devices
 import kvmha.monitoring.validate
+import kvmha.notifications.validate
 import kvmha.pacemaker.validate_colocations
 import kvmha.pacemaker.validate_ids
 import kvmha.pacemaker.validate_orders

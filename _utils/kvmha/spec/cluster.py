@@ -13,6 +13,7 @@ from kvmha.corosync.schema_quorum import Qdevice
 from kvmha.drills.schema import Drill
 from kvmha.fencing.schema import Fencing
 from kvmha.monitoring.schema import Monitoring
+from kvmha.notifications.schema import Notifications
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_placement import Capacity, Placement
 from kvmha.pacemaker.schema_tiers import Tier
@@ -226,6 +227,7 @@ class ClusterSpec:
         example=True,
     )
     monitoring: Monitoring = section("Metrics for Prometheus.", Monitoring)
+    notifications: Notifications = section("Mail and webhooks about failures.", Notifications)
     cib: Cib = section("Additional Pacemaker configuration that no other key covers.", Cib)
     unmanaged: str = unmanaged()
     agents: str = agents()

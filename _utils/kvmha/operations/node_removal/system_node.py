@@ -16,6 +16,7 @@ from kvmha.corosync import system as corosync
 from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system_services as services
 from kvmha.monitoring.desired import UNIT as METRICS
+from kvmha.notifications import system as notifications
 from kvmha.operations.maintenance import system_services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
@@ -56,6 +57,7 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
     runner.run(["systemctl", "stop", "o2cb", METRICS], ok=None)
+    notifications.remove(runner)
     _end_trust(runner, migration_user)
     copies = [path for folder in _COPIES for path in Path(folder).glob("*") if path.is_file()]
     for path in (*copies, corosync.AUTHKEY, corosync.CONF):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 AGENT = "ocf:kvmha:StorageWatch"
 LOST_PREFIX = "kvmha-lost-"  # of the node attribute that is 1 while the host has lost that storage
+REPORT = "kvmha-storage"  # the private node attribute in which each host reports
 
 SCRIPT = r"""#!/bin/bash
 # Reads each shared disk at every monitor, in the background and with direct I/O. Storage that
@@ -19,7 +20,7 @@ SCRIPT = r"""#!/bin/bash
 export LC_ALL=C
 set -o noglob
 readonly NOT_RUNNING=7 UNIMPLEMENTED=3
-readonly REPORT=kvmha-storage LOST=@LOST_PREFIX@
+readonly REPORT=@REPORT@ LOST=@LOST_PREFIX@
 readonly SILENCE=20 # seconds without a report after which the count begins again
 readonly dir=${KVMHA_RUN:-/run/kvmha}/storage
 readonly timeout=${OCF_RESKEY_timeout:-0}
@@ -228,7 +229,7 @@ monitor() {
     done
     write_unreachable
     write_stalls
-    ((timeout)) && publish
+    publish
     previous=$now
     declare -p state since alone confirmed stalls reports previous published > "$dir/state"
     return 0
@@ -254,4 +255,4 @@ case $1 in
     validate-all) ;;
     *) exit $UNIMPLEMENTED ;;
 esac
-""".replace("@LOST_PREFIX@", LOST_PREFIX)
+""".replace("@LOST_PREFIX@", LOST_PREFIX).replace("@REPORT@", REPORT)

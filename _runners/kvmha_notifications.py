@@ -1,0 +1,34 @@
+"""Test the cluster's notifications."""
+
+from typing import Any
+
+from kvmha.jobs.system_salt_run import job
+from kvmha.operations.notify import system_master as notify_master
+from kvmha.salt_adapter.modules import loadable, typed
+
+__version__ = "0.1.0"
+__virtualname__ = "kvmha"
+__context__: dict[str, Any]
+__opts__: dict[str, Any]
+
+
+def __virtual__() -> str | tuple[bool, str]:
+    return loadable(__virtualname__, __version__)
+
+
+@typed
+def notify(test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Send a test message from each node to each recipient, and report every delivery.
+
+    Exits with 1 if a delivery fails.
+
+    :param bool test: Only show what would be sent. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.notify
+    """
+    return job(__opts__, __context__, "notify", notify_master.apply, minion, test=bool(test))

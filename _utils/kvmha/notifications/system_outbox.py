@@ -1,0 +1,101 @@
+"""The messages on this node's own disk: those that wait for delivery, and the last ones posted."""
+
+from __future__ import annotations
+
+import json
+import logging
+import secrets
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import TypeVar
+
+from kvmha.core import files, printable, serialize
+from kvmha.core.errors import KvmhaError, shown_urls
+from kvmha.notifications.desired import SETTINGS, Settings
+from kvmha.notifications.format_message import Message
+
+log = logging.getLogger(__name__)
+
+ROOT = Path("/")
+FOLDER = "/var/lib/kvmha/notifications"
+OUTBOX, HISTORY = f"{FOLDER}/outbox", f"{FOLDER}/history"
+_LONGEST = 1000  # characters of a sentence
+_KEPT = 50  # messages in the history
+Record = TypeVar("Record", Settings, Message)
+
+
+def post(kind: str, sentence: str, *, root: Path = ROOT) -> None:
+    """Have the watcher send ``sentence`` to all recipients; do nothing if there are none.
+
+    Returns at once, and only logs its errors: the caller is dealing with a failure of its own.
+    """
+    try:
+        if settings := read_settings(root):
+            announce(settings, kind, sentence, root)
+    except (KvmhaError, OSError) as error:
+        log.error("cannot post a notification: %s", error)
+
+
+def announce(settings: Settings, kind: str, sentence: str, root: Path) -> None:
+    """Put ``sentence`` into the outbox for each recipient, and into the history."""
+    for to in settings.notifications.recipients:
+        store(compose(settings, kind, sentence, to), root)
+    store(compose(settings, kind, sentence), root, HISTORY)
+    for path in _paths(root, HISTORY)[:-_KEPT]:
+        files.remove(path)
+
+
+def compose(settings: Settings, kind: str, sentence: str, to: str = "") -> Message:
+    """Return a new message, with ``sentence`` as one line. IDs sort by time."""
+    now = time.time()
+    text = printable.short(printable.line(shown_urls(sentence)), _LONGEST)
+    name = f"{now:.6f}-{secrets.token_hex(4)}"
+    return Message(name, now, settings.cluster, settings.node, printable.line(kind), text, to)
+
+
+def store(message: Message, root: Path, folder: str = OUTBOX) -> None:
+    """Write ``message`` so that it survives a power cut."""
+    text = json.dumps(serialize.to_dict(message))
+    files.write(_path(message, root, folder), f"{text}\n", mode=0o600)
+
+
+def remove(message: Message, root: Path) -> None:
+    """Take ``message`` out of the outbox."""
+    files.remove(_path(message, root, OUTBOX))
+
+
+def messages(root: Path, folder: str = OUTBOX) -> Iterator[Message]:
+    """Yield the messages in ``folder``, oldest first. A damaged one is logged and set aside."""
+    for path in _paths(root, folder):
+        try:
+            if message := _read(Message, path):
+                yield message
+        except KvmhaError as error:
+            log.error("%s", error)
+            files.rename(path, path.with_suffix(".unreadable"))
+
+
+def read_settings(root: Path) -> Settings | None:
+    """Return the deployed settings, or None; raise KvmhaError if they are damaged."""
+    return _read(Settings, files.below(root, SETTINGS))
+
+
+def _path(message: Message, root: Path, folder: str) -> Path:
+    return files.below(root, folder) / f"{message.id}.json"
+
+
+def _paths(root: Path, folder: str) -> list[Path]:
+    return sorted(files.below(root, folder).glob("*.json"))
+
+
+def _read(kind: type[Record], path: Path) -> Record | None:
+    if (text := files.read(path)) is None:
+        return None
+    try:
+        data = json.loads(text)
+        if data["version"] > kind.version:
+            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
+        return serialize.from_dict(kind, data)
+    except (AttributeError, LookupError, TypeError, ValueError):  # these may quote a secret
+        raise KvmhaError(f"{path} is damaged") from None

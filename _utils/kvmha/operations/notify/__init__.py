@@ -1,0 +1,1 @@
+"""Sending a test notification from each node."""

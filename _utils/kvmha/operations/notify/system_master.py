@@ -1,0 +1,56 @@
+"""The job that has each node send a test notification: any of them may become the sender."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.operations.notify.system_node import send_test
+from kvmha.salt_adapter.system_salt_master import Master
+
+_HELP = "see docs/how-to/notifications.md"
+
+
+def apply(master: Master, *, test: bool = False) -> dict[str, Any]:
+    """Return each delivery as a change; raise KvmhaError, with all of them, if one has failed."""
+    if not master.cluster(None)[1].notifications.recipients:
+        raise KvmhaError("the pillar has no notifications", hint=_HELP)
+    return run(master, "a test of notifications", _work, confirm="", test=test)
+
+
+def _work(job: Job) -> Work:
+    nodes = [node.name for node in job.snapshot.nodes if node.answered]
+    if not nodes:
+        raise Refused("no node responds", hint="salt-run kvmha.status")
+    silent = [node.name for node in job.cluster.nodes if node.name not in nodes]
+    notes = [f"{name} does not respond, and is not tested" for name in silent]
+    pairs = [(node, to) for node in nodes for to in job.cluster.notifications.recipients]
+
+    def send() -> Plan:
+        answers = job.ask_each(nodes, send_test)
+        errors = [answers[node].get(to, "no result") for node, to in pairs]
+        done = _plan(pairs, (f"FAILED: {error}" if error else "delivered" for error in errors))
+        if failed := sum(map(bool, errors)):
+            summary = f"{failed} of {len(errors)} deliveries failed"
+            raise Refused(f"{done.noted(*notes).text()}\n{summary}", hint=_HELP)
+        return done
+
+    return Work(
+        [Step(_plan(pairs, ["send a test"] * len(pairs)), send)],
+        notes=notes,
+        proceed="to send it, leave out test=True",
+        closing=lambda: notes,
+    )
+
+
+def _plan(pairs: Iterable[tuple[str, str]], results: Iterable[str]) -> Plan:
+    return Plan(
+        tuple(
+            Change(Action.RUN, f"notification:{node} to {to}", None, result)
+            for (node, to), result in zip(pairs, results, strict=True)
+        )
+    )

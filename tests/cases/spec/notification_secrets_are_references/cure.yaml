@@ -1,0 +1,2 @@
+notifications.webhook: secret:chat
+notifications.mail.password: secret:smtp

@@ -1,0 +1,187 @@
+"""The outbox against a real mail server and web server on loopback, and the service's setup."""
+
+from __future__ import annotations
+
+import logging
+import os
+import subprocess
+import sys
+from dataclasses import replace
+
+import pytest
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.notifications import desired, system, system_watcher
+from kvmha.notifications import system_outbox as outbox
+from kvmha.notifications.schema import Mail, Notifications
+from kvmha.notifications.system_delivery import deliver
+from kvmha.operations.notify.system_node import deliveries
+from tests import receivers
+from tests.conftest import ROOT
+from tests.contract.test_monitoring_units import Node
+
+LOOPBACK = "127.0.0.1"
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("servers")
+    key = f"-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout {folder}/key.pem"
+    name = f"-subj /CN=mail -addext subjectAltName=IP:{LOOPBACK}"
+    command = f"openssl req -x509 {key} {name} -out {folder}/cert.pem"
+    subprocess.run(command.split(), check=True, capture_output=True)
+    with receivers.started(folder, LOOPBACK) as started:
+        yield started
+
+
+@pytest.fixture(autouse=True)
+def _own_log(monkeypatch, caplog):
+    """Salt's handler would keep the records, and print them when pytest has closed its streams."""
+    log = logging.getLogger("kvmha.notifications")
+    monkeypatch.setattr(log, "propagate", False)
+    monkeypatch.setattr(log, "handlers", [caplog.handler])
+
+
+@pytest.fixture
+def servers(running, monkeypatch):
+    monkeypatch.setenv("SSL_CERT_FILE", str(running.folder / "cert.pem"))
+    for name in ("mail.jsonl", "webhook.jsonl", "down"):
+        files.remove(running.folder / name)
+    return running
+
+
+@pytest.fixture
+def deploy(servers, tmp_path):
+    def deployed(to=("ops@example.com",), password=receivers.PASSWORD, url=servers.url):
+        login = {"user": receivers.USER, "password": "secret:smtp"}
+        mail = Mail(server=LOOPBACK, port=servers.smtp, sender="kvmha@example.com", to=to, **login)
+        notifications = Notifications(mail=mail, webhook="secret:chat")
+        secrets = {"secret:smtp": password, "secret:chat": url}
+        settings = desired.Settings("alpha", "ha-host1", notifications, secrets)
+        system.apply(Node(tmp_path), settings, tmp_path)
+        return settings
+
+    return deployed
+
+
+def sentences(servers):
+    return [[item["sentence"] for item in servers.got(by)] for by in ("mail", "webhook")]
+
+
+def errors(root):
+    return {message.to: message.error for message in outbox.messages(root)}
+
+
+def test_a_message_arrives_once_by_mail_and_by_webhook(servers, deploy, tmp_path):
+    settings = deploy()
+    outbox.post("backup_failed", "The backup of db1 failed.", root=tmp_path)
+    for _ in range(2):
+        deliver(settings, tmp_path, retry=True)
+    (mail,), (post,) = servers.got("mail"), servers.got("webhook")
+    assert mail["logged_in"] and mail["to"] == ["ops@example.com"]
+    assert mail["headers"]["Subject"] == "[alpha] The backup of db1 failed."
+    assert mail["kind"] == post["kind"] == "backup_failed" and post["type"] == "application/json"
+    assert post["text"].startswith("[alpha] The backup of db1 failed. (")
+    assert [item.kind for item in outbox.messages(tmp_path, outbox.HISTORY)] == ["backup_failed"]
+
+
+def test_messages_wait_in_order_while_the_servers_are_down(servers, deploy, tmp_path):
+    settings = deploy()
+    (servers.folder / "down").touch()
+    for sentence in ("One.", "Two."):
+        outbox.post("test", sentence, root=tmp_path)
+    deliver(settings, tmp_path, retry=False)
+    assert errors(tmp_path) == {
+        "ops@example.com": "the server responded 451 4.3.0 try again later",
+        "webhook": "the server responded with HTTP status 503",
+    }
+    (servers.folder / "down").unlink()
+    deliver(settings, tmp_path, retry=False)
+    assert sentences(servers) == [[], []]
+    deliver(settings, tmp_path, retry=True)
+    assert sentences(servers) == [["One.", "Two."]] * 2 and not errors(tmp_path)
+
+
+def test_text_stays_text(servers, deploy, tmp_path):
+    settings = deploy()
+    sentence = "für\r\nBcc: x@example.com\n.\n<!channel> =?utf-8?q?=0D=0AX-Added:_1?="
+    outbox.post("test", sentence, root=tmp_path)
+    deliver(settings, tmp_path, retry=True)
+    (mail,), (post,) = servers.got("mail"), servers.got("webhook")
+    assert mail["sentence"] == post["sentence"] == " ".join(sentence.splitlines())
+    assert not {"Bcc", "X-Added"} & mail["headers"].keys() and mail["to"] == ["ops@example.com"]
+    assert "\n" not in mail["headers"]["Subject"] and "&lt;!channel&gt;" in post["text"]
+
+
+def test_errors_quote_no_secret(servers, deploy, tmp_path, caplog):
+    settings = deploy(password="wrong-password", url=f"{servers.url}-moved")
+    outbox.post("test", "One.", root=tmp_path)
+    deliver(settings, tmp_path, retry=True)
+    assert errors(tmp_path) == {
+        "ops@example.com": "the server responded 535 (secret)?",
+        "webhook": "the server responded with HTTP status 301",
+    }
+    assert "535" in caplog.text and "wrong-password" not in caplog.text
+
+
+def test_an_unknown_certificate_gets_no_mail(servers, deploy, tmp_path, monkeypatch):
+    settings = deploy()
+    monkeypatch.delenv("SSL_CERT_FILE")
+    outbox.post("test", "One.", root=tmp_path)
+    deliver(settings, tmp_path, retry=True)
+    assert "certificate verify failed" in errors(tmp_path)["ops@example.com"]
+    assert sentences(servers) == [[], ["One."]]
+
+
+def test_a_damaged_or_outdated_message_holds_up_no_other(servers, deploy, tmp_path):
+    settings = deploy()
+    files.write(files.below(tmp_path, outbox.OUTBOX) / "0.json", '{"id": "')
+    outbox.store(replace(outbox.compose(settings, "test", "Old.", "webhook"), time=1.0), tmp_path)
+    outbox.store(outbox.compose(settings, "test", "Gone.", "former@example.com"), tmp_path)
+    outbox.post("test", "One.", root=tmp_path)
+    deliver(settings, tmp_path, retry=True)
+    assert sentences(servers) == [["One."]] * 2 and not errors(tmp_path)
+
+
+def test_the_service_delivers_a_test_and_each_result_is_reported(servers, deploy, tmp_path):
+    settings = deploy(to=("nobody@example.com", "ops@example.com"))
+    argv = [sys.executable, "-m", system_watcher.__name__, str(tmp_path)]
+    environment = os.environ | {"PYTHONPATH": str(ROOT / "_utils"), "PATH": str(tmp_path)}
+    with subprocess.Popen(argv, env=environment) as service:
+        try:
+            results = deliveries(settings, tmp_path)
+        finally:
+            service.kill()
+    refusal = "the server responded 550 5.1.1 no such user"
+    assert results == {"webhook": "", "nobody@example.com": refusal, "ops@example.com": ""}
+    assert sentences(servers) == [["This is a test from ha-host1."]] * 2 and not errors(tmp_path)
+
+
+def test_the_setup_converges_hides_its_secrets_and_goes_whole(deploy, tmp_path):
+    settings, node = deploy(), Node(tmp_path)
+    assert [change.new for change in system.plan(node, settings, tmp_path).changes] == ["start"]
+    system.apply(node, settings, tmp_path)
+    assert not system.plan(node, settings, tmp_path)
+    assert not files.is_open(files.below(tmp_path, desired.SETTINGS))
+    others = (replace(settings, secrets={**settings.secrets, "secret:smtp": it}) for it in "ab")
+    one, other = (system.plan(node, it, tmp_path) for it in others)
+    assert one and one.to_dict() == other.to_dict()
+    outbox.post("test", "One.", root=tmp_path)
+    nobody = replace(settings, notifications=Notifications(), secrets={})
+    assert len(system.plan(node, nobody, tmp_path).changes) == 2
+    system.apply(node, nobody, tmp_path)
+    node.ran.clear()
+    outbox.post("test", "Two.", root=tmp_path)
+    assert not system.plan(node, nobody, tmp_path) and not node.ran and not node.active
+    assert not [path for path in tmp_path.rglob("*") if not path.is_dir()]
+
+
+@pytest.mark.parametrize(
+    "url", ["chat/T0P", "file:///T0P", "https://a:T0P@chat/", "http://c/T0P x"]
+)
+def test_a_bad_url_is_refused_and_not_shown(url, tmp_path):
+    settings = desired.Settings("alpha", "n", Notifications(webhook="secret:a"), {"secret:a": url})
+    with pytest.raises(KvmhaError, match="not a valid URL") as refusal:
+        system.plan(Node(tmp_path), settings, tmp_path)
+    assert "T0P" not in str(refusal.value)
