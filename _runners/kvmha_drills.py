@@ -132,8 +132,8 @@ def report(
     junit
         Path for JUnit XML. Not available through salt-api.
     now
-        Query the nodes and report the current state of the cluster instead (boolean). Default:
-        ``False``, which contacts no node.
+        Query the nodes and report the cluster's problems, hosts, storage, VMs and last events
+        instead (boolean). Default: ``False``, which contacts no node.
 
     The exit status is 0 if the report was created, even if the drill failed.
 

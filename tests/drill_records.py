@@ -110,13 +110,12 @@ def looks(end, *stories, every=2.0):
     samples = []
     time = 0.0
     while time <= end:
-        where, answers = {}, {}
+        where = {}
         for name, *turns in stories:
             place = [place for begin, place in turns if begin <= time][-1]
             if place:
                 where[name] = place
-            answers[name] = bool(place)
-        samples.append(Sample(time, where, answers))
+        samples.append(Sample(time, where))
         time += every
     return tuple(samples)
 

@@ -9,7 +9,8 @@ import pytest
 
 from kvmha.drills import report
 from tests.chromium import chromium
-from tests.drill_records import H1, H2, RECORDS, THREE, VIP, look
+from tests.drill_records import H1, H2, RECORDS
+from tests.unit.drills.test_cluster_page import crowded
 
 PHONE, DESK = 390, 1280
 PAGES = (*RECORDS, "status")
@@ -61,8 +62,7 @@ def browser(tmp_path_factory):
     folder = tmp_path_factory.mktemp("pages")
     for name, record in RECORDS.items():
         (folder / f"{name}.html").write_text(report.html(record()))
-    standing = look(THREE, [THREE], {"db1": H1}, vips={VIP: H2})
-    (folder / "status.html").write_text(report.html_of_snapshot(standing, "alpha", [VIP]))
+    (folder / "status.html").write_text(report.html_of_cluster(crowded()))
     driver = chromium(tmp_path_factory.mktemp("profile"))
     yield Browser(driver, folder)
     driver.quit()

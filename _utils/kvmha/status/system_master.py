@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 from kvmha.core import serialize
@@ -10,11 +11,14 @@ from kvmha.health import explain_text, system_fencing_history, system_gather
 from kvmha.health import support as health_support
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import status as status_of
+from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs import system_silence as silence
 from kvmha.salt_adapter.call_minions import Answers, call_minions_fast, doubtful
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.status.figures import Figures
 from kvmha.status.system_deleted import deleted_vms
+from kvmha.status.system_node import figures
 
 
 def observe(
@@ -87,6 +91,18 @@ def support(
     cluster = master.cluster(spec)[1]
     answers = _ask(master, cluster, "kvmha_observe.versions", silent)
     return health_support.facts(cluster, master.document(spec), answers)
+
+
+def host_figures(master: Master) -> dict[str, Figures]:
+    """Return the figures of the nodes that respond; the status reports those that do not."""
+    pillar, cluster = master.cluster(None)
+    entry, request = node_calls.request(figures)
+    answers = _ask(master, cluster, entry, system_gather.SILENT, spec=pillar, **request)
+    found = {}
+    for node, answer in answers.items():
+        with suppress(KvmhaError):
+            found[node] = node_calls.result(figures, node, answer or {})
+    return found
 
 
 def _ask(

@@ -21,10 +21,10 @@ from kvmha.drills import report
 from kvmha.drills.record import Breach, Record, StepRecord
 from kvmha.drills.report import facts, geometry, junit, lanes, page, palette, shapes
 from kvmha.drills.report import text as words
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.timeline import Sample
 from tests.conftest import ROOT
-from tests.drill_records import H1, H2, H3, RECORDS, THREE, VIP, look
+from tests.drill_records import H1, H2, H3, RECORDS, THREE, look
 
 CASES = ROOT / "tests/cases/report"
 GRAMMAR = etree.RelaxNG(etree.parse(ROOT / "tests" / "junit.rng"))
@@ -219,20 +219,6 @@ def test_an_outcome_comes_as_far_as_nodes_answer():
         assert not facts.came(wrong, step, whole)
 
 
-def test_a_cluster_as_it_stands_has_a_page_of_its_own():
-    well = look(THREE, [THREE], {"db1": H1}, vips={VIP: H2})
-    text = report.html_of_snapshot(well, "alpha", [VIP])
-    assert "Quorum: 3 of 3 nodes respond, all in one partition, DC ha-host1." in text
-    document = lxml.html.document_fromstring(text)
-    assert len(_of_class(document, "vip")) == 2  # the key's, and ha-host2's
-    assert document.xpath("//div[@id='verdict']/@class") == ["banner good"]
-    ill = look(THREE, [(H1,)], {}, silent=(H2, H3))
-    text = report.html_of_snapshot(ill, "alpha")
-    assert "No quorum: 1 of 3 nodes respond" in text
-    assert "banner bad" in text and words.of_snapshot(ill, "alpha").count("does not respond") == 2
-    assert report.html_of_snapshot(Snapshot(0, (ObservedNode("a"),)), "alpha")
-
-
 def test_records_that_stopped_early_or_saw_nonsense_have_reports():
     nothing = Record("x-1", "x", "", "c", "2026-11-27T19:00:00Z", 0.0, "interrupted", True)
     many = tuple(f"n{n}" for n in range(9))
@@ -249,7 +235,6 @@ def test_records_that_stopped_early_or_saw_nonsense_have_reports():
             document = lxml.html.document_fromstring(report.html(record))
             assert len(document.xpath("//g[@class='node']")) == len(snapshot.nodes)
             assert words.of_record(record) and junit.of_record(record)
-        assert report.html_of_snapshot(snapshot, "c") and words.of_snapshot(snapshot, "c")
     assert "No step was reached" in report.html(nothing)
 
 

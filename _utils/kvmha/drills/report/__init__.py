@@ -7,13 +7,12 @@ imported when one is asked for.
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.drills.record import Record
-from kvmha.health.snapshot import Snapshot
+from kvmha.drills.report.overview import Overview
 
 if TYPE_CHECKING:
     from types import ModuleType
@@ -35,12 +34,12 @@ def html(record: Record) -> str:
     return str(_page().of_record(record))
 
 
-def html_of_snapshot(snapshot: Snapshot, cluster: str, vips: Sequence[str] = ()) -> str:
-    """Return the page of ``cluster`` as it stands; ``vips`` are the addresses that it manages.
+def html_of_cluster(overview: Overview) -> str:
+    """Return the page of a cluster as it is now.
 
     Raises KvmhaError when drawsvg is not installed.
     """
-    return str(_page().of_snapshot(snapshot, cluster, vips))
+    return str(_page().of_cluster(overview))
 
 
 def _page() -> ModuleType:

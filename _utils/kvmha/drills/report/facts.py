@@ -11,6 +11,7 @@ from kvmha.drills.outcome import has_partitions
 from kvmha.drills.record import WRONG, Absence, Record, StepRecord
 from kvmha.health import timeline
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.status import Status
 
 _OFF = "shut off"  # libvirt's word
 _LATE = 5.0  # seconds by which an answer may be late
@@ -72,20 +73,15 @@ def standing(snapshot: Snapshot) -> str:
     return f"Quorum: {answered} respond, {who}, DC {quorate[0].dc or 'none'}{quiet}."
 
 
-def is_well(snapshot: Snapshot) -> bool:
-    """Tell whether all nodes answer and are in one partition, with quorum and a DC."""
-    return (
-        all(node.answered for node in snapshot.nodes)
-        and len(snapshot.partitions) == 1
-        and snapshot.partitions[0].quorate
-        and bool(snapshot.partitions[0].dc)
-        and len(snapshot.partitions[0].members) == len(snapshot.nodes)
-    )
+def condition(status: Status) -> str:
+    """Return how many problems a cluster has, and its quorum."""
+    count = _counted(len(status.problems), "problem") if status.problems else "No problems"
+    return f"{count}. {standing(status.snapshot)}"
 
 
 def addresses(record: Record) -> tuple[str, ...]:
     """Return the addresses that were watched: of all that hosts have, the ones that matter."""
-    names = {name for sample in record.watched for name in {*sample.where, *sample.answers}}
+    names = {name for sample in record.watched for name in sample.where}
     names |= {absence.name for absence in record.absences}
     return tuple(sorted(name for name in names if is_address(name)))
 

@@ -82,7 +82,7 @@ def described(record: Record) -> str:
 
 def watched(record: Record) -> list[str]:
     """Return what has a lane: VMs, then addresses."""
-    names = {name for sample in record.watched for name in {*sample.where, *sample.answers}}
+    names = {name for sample in record.watched for name in sample.where}
     return sorted(names, key=lambda name: (facts.is_address(name), name))
 
 
@@ -117,18 +117,6 @@ def _lane(record: Record, name: str, long: float, y: float) -> Iterator[Element]
         kinds = [palette.host(hosts.index(place)) for place in places]
         label = ", ".join(_short(place, hosts) for place in places)
         yield from _span(span, long, y + 16, kinds, tooltip=f"{name} on {span.text()}", label=label)
-    yield from _probe(record, name, long, y + 16 + _BAR)
-
-
-def _probe(record: Record, name: str, long: float, y: float) -> Iterator[Element]:
-    """A thin line below a lane: whether what runs there answered."""
-    states = {True: "responds", False: "does not respond", None: None}
-    values = {sample.time: states[sample.answers.get(name)] for sample in record.watched}
-    for span in spans(values, long):
-        kind = "answers" if span.value == "responds" else "mute"
-        bar = draw.Rectangle(percent(span.begin, long), y + 1, _wide(span, long), 3, class_=kind)
-        bar.append_title(f"{name} {span.text()}")
-        yield bar
 
 
 def _span(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 import jinja2
@@ -12,6 +12,7 @@ from kvmha.core.values import utc
 from kvmha.corosync.quorum import Outcome
 from kvmha.drills.record import Record
 from kvmha.drills.report import bars, facts, key, lanes, style, template, topology
+from kvmha.drills.report.overview import Overview
 from kvmha.drills.report.shapes import Element, svg
 from kvmha.drills.report.topology import Scene
 from kvmha.health.snapshot import Snapshot
@@ -24,6 +25,7 @@ _KINDS = {
     "not predicted": "bad",
     "broken": "bad",
 }
+_VMS = 12  # that are shown unfolded, or all that need attention
 _HEADS = ("Node", "Members seen", "Votes", "DC", "VMs", "Addresses", "Links down", "Besides")
 
 
@@ -32,6 +34,7 @@ def of_record(record: Record) -> str:
     hosts = facts.hosts(record)
     return _filled(
         template.DRILL,
+        refresh=0,
         title=f"Drill {record.scenario} on {record.cluster}",
         eyebrow=f"kvmha · {_moment(record.began)} · {record.id}",
         kind=_KINDS.get(record.verdict, "odd") if record.healed else "bad",
@@ -68,29 +71,44 @@ def of_record(record: Record) -> str:
     )
 
 
-def of_snapshot(snapshot: Snapshot, cluster: str, vips: Sequence[str] = ()) -> str:
-    """Return the page of a cluster as it stands; ``vips`` are the addresses that matter."""
+def of_cluster(overview: Overview) -> str:
+    """Return the page of a cluster as it is now."""
+    status = overview.status
+    snapshot, vips = status.snapshot, tuple(place.address for place in status.addresses)
     scene = Scene(
-        snapshot,
-        vips=tuple(vips),
-        letters=snapshot.partitions,
-        doubles=facts.doubles(snapshot, vips),
+        snapshot, vips=vips, letters=snapshot.partitions, doubles=facts.doubles(snapshot, vips)
     )
-    vms = {vm for node in snapshot.nodes for vm in facts.vm_labels(node).values()}
+    vms = overview.vms()
+    shown = max(_VMS, sum(any(cell.kind for cell in row) for row in vms))
+    running = sum(bool(place.nodes) for place in status.vms)
+    histories = filter(None, (snapshot.backups_of(place.name) for place in status.vms))
+    saved = sum(bool(history.backups.good.time) for history in histories)
     return _filled(
         template.STATUS,
-        title=f"Cluster {cluster}",
-        eyebrow=f"kvmha · {utc(snapshot.time)}",
-        kind="good" if facts.is_well(snapshot) and not scene.doubles else "bad",
-        verdict=facts.standing(snapshot),
+        refresh=300,
+        title=f"Cluster {status.cluster}",
+        eyebrow="kvmha",
+        kind="bad" if status.problems else "good",
+        verdict=facts.condition(status),
         proves="",
         facts=[
-            ("Responding nodes", f"{sum(node.answered for node in snapshot.nodes)}"),
-            ("Partitions", f"{len(snapshot.partitions)}"),
-            ("Running VMs", f"{len(vms)}"),
+            (
+                "Hosts responding",
+                f"{sum(n.answered for n in snapshot.nodes)} of {len(snapshot.nodes)}",
+            ),
+            ("VMs running", f"{running} of {len(vms)}"),
+            ("VMs with a backup", f"{saved} of {len(vms)}"),
+            ("As of", utc(snapshot.time)),
         ],
+        problems=overview.problems(),
+        notes=overview.notes(),
+        hosts=overview.hosts(),
+        storage=overview.storage(),
+        vms=vms[:shown],
+        more_vms=vms[shown:],
+        events=overview.events(),
         key=key.key(),
-        picture=_shown(topology.drawn(scene, "now", f"Cluster {cluster}")),
+        picture=_shown(topology.drawn(scene, "now", f"Cluster {status.cluster}")),
         lines=[*topology.partition_lines(snapshot.partitions, scene), *_besides(scene)],
         heads=_HEADS,
         rows=_nodes(snapshot, vips, scene),

@@ -65,10 +65,23 @@ tbody th{font-weight:600;overflow-wrap:anywhere}
 .plain.wide tbody th{white-space:normal;width:40%}
 tr.bad td,tr.bad th{color:var(--bad)}
 tr.step td,tr.step th{background:var(--page)}
+.now h2{margin-top:1.4em}
+.now td.bad,.now td.odd{font-weight:650}
+.now td.bad>span::before,.problems li::before{content:"\\2716\\a0"}
+.now td.odd>span::before{content:"\\25b2\\a0"}
+.now tbody tr:last-child>*{border-bottom:0}
+.problems{list-style:none;margin:0;padding:0}
+.problems li{padding:3px 0 3px 1.2em;text-indent:-1.2em}
+.problems li::before{color:var(--bad)}
+.bar{display:inline-block;width:90px;height:10px;margin-right:10px;border:1px solid;
+border-radius:3px}
+.bar i{display:block;height:100%;background:currentColor}
 footer{padding-bottom:40px;margin-top:40px}
 :focus-visible{outline:3px solid var(--link);outline-offset:2px}
 @media(min-width:860px){.pair{grid-template-columns:minmax(0,5fr) minmax(0,4fr)}
-figure .scaled{max-width:540px}}
+figure .scaled{max-width:540px}
+.now .even{table-layout:fixed}
+.now .log tbody th,.now .log td:nth-child(2){white-space:nowrap;width:1%;overflow-wrap:normal}}
 @media(max-width:620px){
 .stacked thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 .stacked tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}
@@ -136,8 +149,6 @@ fill:var(--ink)}
 .picture .on-bar{font-weight:500}
 .picture .lane-name,.picture .away{paint-order:stroke;stroke:var(--card);stroke-width:4px;
 stroke-linejoin:round}
-.picture .answers{fill:var(--good)}
-.picture .mute{fill:var(--bad)}
 .picture .tick{fill:var(--line)}
 .picture .step-line{fill:var(--ink);opacity:.55}
 .picture .breach-line{fill:var(--bad)}

@@ -10,9 +10,10 @@ from kvmha.drills import report as drill_report
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.report import junit as drill_junit
 from kvmha.drills.report import text as report_text
-from kvmha.health.snapshot import Snapshot
+from kvmha.drills.report.overview import Overview
+from kvmha.health.status import Status
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.status.system_master import status
+from kvmha.status.system_master import host_figures, status
 
 
 def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str, Any]:
@@ -36,12 +37,8 @@ def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str
 
 def report_cluster(master: Master, path: str) -> dict[str, Any]:
     """Write the cluster as it is now as an HTML page, if ``path`` is given; return ``text``."""
-    data = status(master, drift=False)
-    snapshot, name = serialize.from_dict(Snapshot, data["snapshot"]), data["cluster"]
+    found = serialize.from_dict(Status, status(master, drift=False))
     if path:
-        vips = [vip["address"] for vip in data["addresses"]]
-        files.write(path, drill_report.html_of_snapshot(snapshot, name, vips))
-    return {
-        "text": report_text.of_snapshot(snapshot, name),
-        "written": [path] if path else [],
-    }
+        overview = Overview(master.cluster(None)[1], found, host_figures(master))
+        files.write(path, drill_report.html_of_cluster(overview))
+    return {"text": report_text.of_cluster(found), "written": [path] if path else []}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.drills.record import WRONG, Record, StepRecord
 from kvmha.drills.report import facts
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.status import Status
 
 
 def of_record(record: Record) -> str:
@@ -25,12 +25,10 @@ def of_record(record: Record) -> str:
     return "\n".join([*lines, facts.verdict(record)])
 
 
-def of_snapshot(snapshot: Snapshot, cluster: str) -> str:
-    """Return how a cluster stands, in one line and one for each node that has something to say."""
-    lines = [f"{cluster}: {facts.standing(snapshot)}"]
-    for node in snapshot.nodes:
-        lines += [f"  {node.name}: {note}" for note in facts.notes(node, snapshot)]
-    return "\n".join(lines)
+def of_cluster(status: Status) -> str:
+    """Return the condition of a cluster in one line, and one for each problem."""
+    problems = (f"  ! {problem}" for problem in status.problems)
+    return "\n".join([f"{status.cluster}: {facts.condition(status)}", *problems])
 
 
 def _step(number: int, step: StepRecord, last: StepRecord | None) -> list[str]:

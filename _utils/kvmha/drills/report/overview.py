@@ -1,0 +1,211 @@
+"""The tables on the page of a cluster as it is now. In each, the worst row comes first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from kvmha.core.errors import texts
+from kvmha.core.values import age, rounded_size, timestamp, utc
+from kvmha.drills.report import facts
+from kvmha.health import capacity, guests
+from kvmha.health.problems_vms import is_hidden
+from kvmha.health.status import Place, Status
+from kvmha.notifications.events import FAILOVER, QUORUM_LOST, STORAGE_LOST
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.status.figures import Figures
+from kvmha.vm_backup.format_records import Attempts, History
+
+BAD, ODD = "bad", "odd"
+_TIGHT, _FULL = 0.9, 0.99  # used share
+_EVENTS = 20
+_ALIKE = 3  # problems with one code that are shown unfolded
+
+
+@dataclass(frozen=True)
+class Cell:
+    """A text that is BAD, ODD or neither, with a bar for a used ``share``."""
+
+    text: str = ""
+    kind: str = ""
+    share: float | None = None
+
+
+Row = tuple[Cell, ...]
+
+
+@dataclass(frozen=True)
+class Overview:
+    """``figures`` are those of the nodes that have responded."""
+
+    spec: ClusterSpec
+    status: Status
+    figures: Mapping[str, Figures]
+
+    def problems(self) -> list[tuple[list[str], list[str]]]:
+        """Return for each code its first problems, and the rest."""
+        by_code: dict[str, list[str]] = {}
+        for code, text in zip(self.status.problem_codes, self.status.problems, strict=True):
+            by_code.setdefault(code, []).append(text)
+        return [(lines[:_ALIKE], lines[_ALIKE:]) for lines in by_code.values()]
+
+    def notes(self) -> list[str]:
+        """Return the notes of the status, and whether the VMs fit if a host fails."""
+        memory = {name: figures.memory for name, figures in self.figures.items()}
+        return [*texts(capacity.notes(self.spec, memory)), *self.status.notes]
+
+    def hosts(self) -> list[Row]:
+        """Return name, state, VMs, free memory, vCPUs and uptime."""
+        return _worst_first(self._host(node.name) for node in self.spec.nodes)
+
+    def storage(self) -> list[Row]:
+        """Return name, type, free space and the hosts that have it."""
+        stores = {
+            store.name: ("volume group" if store.is_lock else store.kind, store.nodes)
+            for store in self.status.stores
+        }
+        if directory := self.spec.vm_backups.directory:
+            nodes = tuple(name for name, item in self.figures.items() if directory in item.space)
+            stores.setdefault(directory, ("VM backups", nodes))
+        return _worst_first(self._store(name, *rest) for name, rest in stores.items())
+
+    def vms(self) -> list[Row]:
+        """Return name, state, host, memory, last backup and last proof."""
+        memory = {vm.name: rounded_size(vm.memory) for vm in self.spec.vms}
+        rows = (
+            (
+                Cell(place.name),
+                self._state(place),
+                Cell(", ".join(place.nodes or place.believed)),
+                Cell(memory.get(place.name, "")),
+                *self._backups(place.name),
+            )
+            for place in sorted(self.status.vms, key=lambda place: place.name)
+        )
+        return _worst_first(rows)
+
+    def events(self) -> list[Row]:
+        """Return time, age and text of the last events, newest first."""
+        now = self.status.snapshot.time
+        newest = sorted(set(self._events()), reverse=True)[:_EVENTS]
+        return [
+            (Cell(utc(time, "%Y-%m-%d %H:%M:%S")), Cell(_ago(now - time)), Cell(text))
+            for time, text in newest
+        ]
+
+    def _host(self, name: str) -> Row:
+        snapshot = self.status.snapshot
+        node, figures = snapshot.node(name), self.figures.get(name)
+        if name in snapshot.out_of_service:
+            state = Cell("out of service", ODD)
+        elif lines := facts.notes(node, snapshot) or ([] if node.quorate else ["no quorum"]):
+            state = Cell("; ".join(lines), ODD if {*lines} <= {"standby", "maintenance"} else BAD)
+        else:
+            state = Cell("online, DC" if node.dc == name else "online")
+        if not figures:
+            return Cell(name), state, Cell(), Cell("unknown"), Cell(), Cell()
+        active = facts.vm_labels(node)
+        vms = [vm for vm in self.spec.vms if vm.name in active]
+        offered = next(item.capacity for item in self.spec.nodes if item.name == name)
+        memory = offered.memory if offered else figures.memory
+        cpus = (offered and offered.cpus) or figures.cpus
+        uncounted = f" ({len(active) - len(vms)} of unknown size)" if len(active) > len(vms) else ""
+        return (
+            Cell(name),
+            state,
+            Cell(f"{len(active)}{uncounted}"),
+            _free(sum(vm.memory for vm in vms), memory, when_full=ODD),
+            Cell(f"{sum(vm.vcpus for vm in vms)} of {cpus}"),
+            Cell(age(node.uptime)),
+        )
+
+    def _store(self, name: str, kind: str, nodes: Sequence[str]) -> Row:
+        space = next((it.space[name] for it in self.figures.values() if name in it.space), None)
+        free = _free(space.used, space.used + space.free) if space else Cell("unknown", ODD)
+        failing = [node.name for node in self.status.snapshot.nodes if name in node.failing_mounts]
+        if failing:
+            where = Cell(f"no response on {', '.join(failing)}", BAD)
+        else:
+            is_all = len(nodes) == len(self.spec.nodes)
+            where = Cell("all hosts" if is_all else ", ".join(nodes) or "no host")
+        return Cell(name), Cell(kind), free, where
+
+    def _state(self, place: Place) -> Cell:
+        snapshot = self.status.snapshot
+        if len(place.nodes) > 1:
+            return Cell("RUNS TWICE", BAD)
+        if snapshot.transition(place.resource):
+            return Cell(place.state, ODD)
+        if any("failed" in node.troubles.get(place.resource, ()) for node in snapshot.trusted):
+            return Cell("failed", BAD)
+        if place.nodes:
+            answers = f", {guests.ANSWERS}" if guests.passes_monitor(snapshot, place.name) else ""
+            is_paused = place.nodes == snapshot.paused(place.name)
+            return Cell("paused", BAD) if is_paused else Cell(f"running{answers}")
+        if is_hidden(self.status, place) or not snapshot.trusted:
+            return Cell("unknown", BAD)
+        return Cell("stopped") if snapshot.is_stopped(place.resource) else Cell("not running", BAD)
+
+    def _backups(self, vm: str) -> tuple[Cell, Cell]:
+        history = self.status.snapshot.backups_of(vm)
+        if history is None:
+            return Cell("no record"), Cell("no record")
+        return self._last(vm, history.backups, "BACKUP"), self._last(vm, history.proofs, "PROOF")
+
+    def _last(self, vm: str, attempts: Attempts, subject: str) -> Cell:
+        good = (
+            _ago(self.status.snapshot.time - attempts.good.time) if attempts.good.time else "never"
+        )
+        if attempts.last.error:
+            return Cell(f"failed; last good: {good}", BAD)
+        problems = zip(self.status.problem_codes, self.status.problems, strict=True)
+        overdue = (text for code, text in problems if code == f"{subject}_OVERDUE")
+        if any(f" of {vm} is " in text for text in overdue):
+            return Cell(f"overdue; last: {good}", BAD)
+        return Cell(good)
+
+    def _events(self) -> Iterator[tuple[float, str]]:
+        status = self.status
+        for event in status.fencing_history:
+            if time := timestamp(event.get("completed")):
+                verb = "was" if event.get("status") == "success" else "could not be"
+                done = "unfenced" if event.get("action") == "on" else "fenced"
+                yield int(time), f"Host {event.get('target')} {verb} {done}."
+        yield from (
+            (int(it.time), f"Host {it.node} was fenced.") for it in status.ledger if it.time
+        )
+        for failure in status.failures:
+            text, _, when = failure.rpartition(", ")
+            if time := timestamp(when):
+                yield time, f"Failed: {text}."
+        for node in status.snapshot.nodes:
+            for vm, cut in node.power_cuts.items():
+                yield cut, f"VM {vm} did not shut down, and was forced off on {node.name}."
+            for vm, history in node.backups.items():
+                yield from _failed_attempts(vm, history)
+        for figures in self.figures.values():  # the status has the other kinds
+            kinds = (FAILOVER, QUORUM_LOST, STORAGE_LOST)
+            yield from ((it.time, it.sentence) for it in figures.messages if it.kind in kinds)
+
+
+def _failed_attempts(vm: str, history: History) -> Iterator[tuple[float, str]]:
+    for noun, attempt in (("backup", history.backups.last), ("proof", history.proofs.last)):
+        if attempt.error:
+            yield attempt.time, f"The {noun} of {vm} failed: {attempt.error}"
+
+
+def _free(used: int, total: int, when_full: str = BAD) -> Cell:
+    share = used / total if total else 0.0
+    kind = when_full if share >= _FULL else ODD if share >= _TIGHT else ""
+    if used > total:
+        return Cell(f"{rounded_size(used - total)} more than its {rounded_size(total)}", kind, 1.0)
+    return Cell(f"{rounded_size(total - used)} free of {rounded_size(total)}", kind, share)
+
+
+def _ago(seconds: float) -> str:
+    return f"{age(seconds)} ago"
+
+
+def _worst_first(rows: Iterable[Row]) -> list[Row]:
+    """Any BAD cell counts more than an ODD one, and then the earlier column counts more."""
+    return sorted(rows, key=lambda row: [cell.kind != kind for kind in (BAD, ODD) for cell in row])

@@ -1,0 +1,29 @@
+"""What a report asks of each node besides its status."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from kvmha.notifications.format_message import Message
+
+
+@dataclass(frozen=True)
+class Space:
+    """Bytes of a filesystem or volume group."""
+
+    used: int
+    free: int
+
+
+@dataclass(frozen=True)
+class Figures:
+    """A host's ``memory`` in bytes, its ``cpus``, and the last notifications that it has posted.
+
+    ``space`` is by mount point or name of the volume group, for all storage that has responded.
+    """
+
+    memory: int
+    cpus: int
+    space: Mapping[str, Space] = field(default_factory=dict)
+    messages: tuple[Message, ...] = ()

@@ -1,0 +1,119 @@
+"""The page of a cluster as it is now, from the cases in tests/cases/status."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import lxml.html
+import pytest
+
+from kvmha.drills import report
+from kvmha.drills.report import text
+from kvmha.drills.report.overview import Overview
+from kvmha.health.snapshot import Snapshot
+from kvmha.health.status import status
+from kvmha.notifications.format_message import Message
+from kvmha.status.figures import Figures, Space
+from kvmha.vm_backup.format_records import Attempt, Attempts, History
+from tests.unit.health.test_status import CASES, SPEC, found_in
+
+GIB = 1024**3
+SPACE = {"/srv/vmstore": Space(120 * GIB, 380 * GIB), "vg-vms": Space(95 * GIB, 5 * GIB)}
+MARKUP = "<script>alert(1)</script>"
+
+
+def of_case(name: str) -> Overview:
+    found = found_in(name)
+    answering = (node.name for node in found.snapshot.nodes if node.answered)
+    return Overview(SPEC, found, dict.fromkeys(answering, Figures(16 * GIB, 8, SPACE)))
+
+
+def crowded() -> Overview:
+    """Return the healthy case with 300 VMs: seven are down, and one backup has failed."""
+    healthy = found_in("healthy").snapshot
+    vms = tuple(replace(SPEC.vms[n % 3], name=f"app-{n:03}", tier="") for n in range(300))
+    spec = replace(SPEC, vms=vms, tiers=())
+    hosts = {vm.name: f"ha-host{n % 3 + 1}" for n, vm in enumerate(vms) if not 200 <= n < 207}
+    good = Attempts().after(Attempt(healthy.time - 7200))
+    backups = dict.fromkeys(hosts, History(good, good))
+    backups["app-299"] = History(good.after(Attempt(healthy.time - 60, error=MARKUP)))
+    resources = {f"vm-{vm.name}": (hosts[vm.name],) if vm.name in hosts else () for vm in vms}
+    nodes = tuple(
+        replace(
+            node,
+            domains={vm: "running" for vm, host in hosts.items() if host == node.name},
+            resources={**node.resources, **resources},
+            backups=backups,
+        )
+        for node in healthy.nodes
+    )
+    sent = Message("1", healthy.time - 90, "alpha", "ha-host2", "failover", "Failover from there.")
+    figures = {node.name: Figures(200 * GIB, 64, SPACE, (sent,)) for node in nodes}
+    return Overview(spec, status(spec, Snapshot(healthy.time, nodes)), figures)
+
+
+def page_of(overview: Overview):
+    return lxml.html.document_fromstring(report.html_of_cluster(overview))
+
+
+def rows(page, section: str) -> list[list[str]]:
+    """Return the rows that are not folded."""
+    found = page.xpath(f"//section[@id='{section}']/div/table/tbody/tr")
+    return [[cell.text_content() for cell in row] for row in found]
+
+
+@pytest.mark.parametrize("case", [case.name for case in CASES])
+def test_each_problem_is_on_the_page_and_in_the_text(case):
+    overview = of_case(case)
+    page, problems = page_of(overview), overview.status.problems
+    assert sorted(page.xpath("//section[@id='problems']//li/text()")) == sorted(problems)
+    assert page.xpath("//div[@id='verdict']/@class") == [f"banner {'bad' if problems else 'good'}"]
+    assert all(problem in text.of_cluster(overview.status) for problem in problems)
+
+
+def test_a_lost_host_comes_first_and_the_others_show_their_room():
+    page = page_of(of_case("node_lost"))
+    assert [row[:5] for row in rows(page, "hosts")] == [
+        ["ha-host3", "does not respond", "", "unknown", ""],
+        ["ha-host1", "online", "2", "13.0GiB free of 16.0GiB", "2 of 8"],
+        ["ha-host2", "online, DC", "1", "15.0GiB free of 16.0GiB", "1 of 8"],
+    ]
+    assert [row[2] for row in rows(page, "storage")] == [
+        "5.0GiB free of 100.0GiB",
+        "380.0GiB free of 500.0GiB",
+    ]
+    assert rows(page, "events") == [
+        ["2026-11-27 17:59:02", "58 s ago", "Host ha-host3 was fenced."]
+    ]
+
+
+@pytest.mark.parametrize(
+    ("case", "state"),
+    [
+        ("vm_runs_twice", "RUNS TWICE"),
+        ("vm_is_paused", "paused"),
+        ("failed_action", "failed"),
+        ("minion_silent", "unknown"),
+    ],
+)
+def test_the_worst_vm_comes_first(case, state):
+    assert rows(page_of(of_case(case)), "vms")[0][1] == state
+
+
+def test_a_vm_that_is_stopped_on_purpose_is_not_marked():
+    page = page_of(of_case("vm_stopped_on_purpose"))
+    assert "stopped" in [row[1] for row in rows(page, "vms")]
+    assert not page.xpath("//section[@id='vms']//td[@class]")
+
+
+def test_of_300_vms_those_with_a_problem_are_unfolded_and_none_is_missing():
+    page = page_of(crowded())
+    shown = rows(page, "vms")
+    assert [row[:2] for row in shown[:7]] == [[f"app-{n}", "not running"] for n in range(200, 207)]
+    assert (shown[7][0], shown[7][4]) == ("app-299", "failed; last good: 2 h ago")
+    assert len(shown) == 12 and len(page.xpath("//section[@id='vms']//tbody/tr")) == 300
+    assert [row[2] for row in rows(page, "events")[:2]] == [
+        f"The backup of app-299 failed: {MARKUP}",
+        "Failover from there.",
+    ]
+    assert not page.xpath("//script")
