@@ -78,15 +78,15 @@ def _delivery(root: Path) -> Callable[[], None]:
 
 def _repeat(step: Callable[[], None], seconds: float) -> NoReturn:
     """No error ends the service, and one that persists is logged once."""
-    last = ""
+    last: type[Exception] | None = None
     while True:
         try:
             step()
-            last = ""
+            last = None
         except Exception as error:
-            if str(error) != last:
+            if type(error) is not last:
                 log.error("%s", error, exc_info=not isinstance(error, (KvmhaError, OSError)))
-            last = str(error)
+            last = type(error)
         pause(seconds)
 
 

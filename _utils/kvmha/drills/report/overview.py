@@ -150,19 +150,8 @@ class Overview:
         history = self.status.snapshot.backups_of(vm)
         if history is None:
             return Cell("no record"), Cell("no record")
-        return self._last(vm, history.backups, "BACKUP"), self._last(vm, history.proofs, "PROOF")
-
-    def _last(self, vm: str, attempts: Attempts, subject: str) -> Cell:
-        good = (
-            _ago(self.status.snapshot.time - attempts.good.time) if attempts.good.time else "never"
-        )
-        if attempts.last.error:
-            return Cell(f"failed; last good: {good}", BAD)
-        problems = zip(self.status.problem_codes, self.status.problems, strict=True)
-        overdue = (text for code, text in problems if code == f"{subject}_OVERDUE")
-        if any(f" of {vm} is " in text for text in overdue):
-            return Cell(f"overdue; last: {good}", BAD)
-        return Cell(good)
+        now = self.status.snapshot.time
+        return _last(history.backups, now), _last(history.proofs, now)
 
     def _events(self) -> Iterator[tuple[float, str]]:
         status = self.status
@@ -186,6 +175,11 @@ class Overview:
         for figures in self.figures.values():  # the status has the other kinds
             kinds = (FAILOVER, QUORUM_LOST, STORAGE_LOST)
             yield from ((it.time, it.sentence) for it in figures.messages if it.kind in kinds)
+
+
+def _last(attempts: Attempts, now: float) -> Cell:
+    good = _ago(now - attempts.good.time) if attempts.good.time else "never"
+    return Cell(f"failed; last good: {good}", BAD) if attempts.last.error else Cell(good)
 
 
 def _failed_attempts(vm: str, history: History) -> Iterator[tuple[float, str]]:

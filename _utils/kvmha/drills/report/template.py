@@ -170,7 +170,7 @@ STATUS = (
 {% endif %}
 {% if vms %}<section id="vms"><h2>Virtual machines</h2><div class="card">
 {{ cells("Virtual machines", vm_heads, vms, "even") }}
-{% if more_vms %}<details><summary>and {{ more_vms|length }} more without a problem</summary>
+{% if more_vms %}<details><summary>and {{ more_vms|length }} more</summary>
 {{ cells("More virtual machines", vm_heads, more_vms, "even") }}</details>{% endif %}
 </div></section>{% endif %}
 <section id="events"><h2>Last events</h2><div class="card">
