@@ -37,6 +37,7 @@ FREE = {
     "salt-run kvmha.import_vm": "writes a new VM directory, and overwrites nothing",
     "salt-run kvmha.init": "writes a new pillar file on the master",
     "salt-run kvmha.prove_backup": "boots a backup in isolation, and records the outcome",
+    "salt-run kvmha.notify": "sends a test message to the recipients in the pillar",
     "salt-run kvmha.report": "writes the files that it is given names for",
     "salt-run kvmha.schema": "writes the file that it is given a name for",
     "salt-run kvmha.snapshot_vm": "adds files to a VM's folder; the guest keeps running",
