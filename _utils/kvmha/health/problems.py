@@ -129,8 +129,7 @@ def _unobserved(
         known = disks | set(map(storage_at, node.failing_mounts))
         if node.failing_mounts:
             known |= {"heartbeats", "labels", "moves", "proofs", "test files"}  # read from there
-            known |= {"backups", "jobs"}
-            known |= {"snapshots"}
+            known |= {"backups", "jobs", "snapshots"}
         for subject, reason in node.errors.items():
             if subject not in known and (needs is None or subject in needs):
                 what = "the node" if subject == EVERYTHING else subject

@@ -8,8 +8,9 @@ from pathlib import Path
 
 from kvmha.core import files, serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.notifications import system_outbox as outbox
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import HISTORY, Attempt, History, Manifest, Record, parse
+from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History, Manifest, Record, parse
 from kvmha.vms.schema import Vm
 
 MANIFEST = "manifest.json"
@@ -62,8 +63,15 @@ def write_history(cluster: ClusterSpec, vm: Vm, record: History) -> None:
 
 
 def record_attempt(cluster: ClusterSpec, vm: Vm, kind: str, attempt: Attempt) -> None:
-    """Add a backup or a proof, good or failed, to the history. The caller has the VM's lock."""
-    write_history(cluster, vm, history(cluster, vm).after(kind, attempt))
+    """Add a backup or a proof to the history. The caller has the VM's lock.
+
+    A failure is sent to the recipients of notifications, unless the attempt before it failed too.
+    """
+    before = history(cluster, vm)
+    if attempt.error and not before.of(kind).last.error:
+        what = "backup" if kind == BACKUP else "proof of a backup"
+        outbox.post("backup_failed", f"The {what} of {vm.name} has failed: {attempt.error}")
+    write_history(cluster, vm, before.after(kind, attempt))
 
 
 def write(path: Path, record: Manifest | History) -> None:

@@ -25,15 +25,16 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup import desired, schedule
 from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.desired import TIMER
-from kvmha.vm_backup.format_records import BACKUP
+from kvmha.vm_backup.format_records import BACKUP, PROOF
 from kvmha.vm_backup.system_backup import back_up
 from kvmha.vm_backup.system_node import clean_up
+from kvmha.vm_backup.system_proof import prove
 from kvmha.vm_backup.system_turn import hosts_of
 from kvmha.vms.system_lock import holder
 
 _ROOT = Path("/")
 # What runs when it is due, in this order. Each takes the VM's lock, and writes its history.
-JOBS: dict[str, Callable[[Here, str], object]] = {BACKUP: back_up}
+JOBS: dict[str, Callable[[Here, str], object]] = {BACKUP: back_up, PROOF: prove}
 
 
 def plan(here: Here, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:

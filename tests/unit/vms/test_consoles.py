@@ -11,7 +11,8 @@ from kvmha.operations.vm_console.system_node import Consoles
 from kvmha.vms.libvirt.format_virsh import addresses
 
 DOMIFADDR = """\
-DOMIFADDR
+ lo         00:00:00:00:00:00    ipv4         127.0.0.1/8
+ eth0       52:54:00:56:02:ca    ipv4         192.168.56.202/24
 """
 
 

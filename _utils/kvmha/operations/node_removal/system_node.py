@@ -58,7 +58,6 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
     runner.run(["systemctl", "stop", "o2cb", METRICS, BACKUPS.unit], ok=None)
-    runner.run(["systemctl", "stop", "o2cb", METRICS], ok=None)
     notifications.remove(runner)
     _end_trust(runner, migration_user)
     copies = [path for folder in _COPIES for path in Path(folder).glob("*") if path.is_file()]

@@ -8,7 +8,7 @@ from typing import Any
 
 from lxml.builder import E
 
-from kvmha.core import xml_text
+from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
@@ -21,6 +21,11 @@ from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.vms import stop_time
 from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired import xml_path
+from kvmha.vms.schema import Vm
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots.format_catalogue import REVERT
 from kvmha.vms.system_lock import refuse_busy
 
 _ROLE = "meta_attributes/nvpair[@name='target-role']"
@@ -110,6 +115,7 @@ def plan_start(here: Here, vms: tuple[str, ...]) -> Plan:
         return Plan()
     for vm in due:
         refuse_busy(here.cluster.folder_of(here.vm(vm)))
+        _refuse_half_done(here, here.vm(vm))
     failed = [vm for vm in due if _forget_failures(root, vm)]
     result, expected = simulation.preview(here.runner, base, xml_text.text_of(root))
     after, changes = crm_simulate.expected(result), []
@@ -145,6 +151,16 @@ def start(here: Here, vms: tuple[str, ...]) -> Plan:
 
     status = _wait(here, down, seconds / 1000)
     return Plan(notes=tuple(f"{vm} runs on {retries.hosts(status, f'vm-{vm}')[0]}" for vm in vms))
+
+
+def _refuse_half_done(here: Here, vm: Vm) -> None:
+    """Raise KvmhaError if a restore or a revert was interrupted while it changed the VM's files."""
+    path = xml_path(here.cluster, vm)
+    if domain.is_unfinished(text := files.read(path) or ""):
+        domain.parse(text, where=path)  # says how to finish it
+    begun = catalogues.read(here.cluster, vm).begun
+    if begun and begun.command == REVERT:
+        raise Refused(f"the revert of {vm.name} has not finished", hint=begun.command_line(vm.name))
 
 
 def primitive(root: Any, vm: str) -> Any:
