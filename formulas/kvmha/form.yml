@@ -779,6 +779,12 @@ kvmha:
         $default: present
         $help: '''absent'' shuts the virtual machine down and removes it from the cluster. Its disks are
           kept.'
+      stopped:
+        $name: Stopped
+        $type: boolean
+        $default: false
+        $help: Keep the virtual machine in the cluster, but switched off. After you remove this key, 'kvmha.start_vm'
+          starts it.
       memory:
         $name: Memory
         $type: text

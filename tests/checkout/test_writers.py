@@ -36,7 +36,9 @@ EXCEPTIONS = {
         "draft.unlink": "the draft that this process has made",
         "path.mkdir": "below the master's configuration",
     },
-    "_utils/kvmha/vms/system_lock.py": {"stream.truncate": "on a file that files.opened has opened"},
+    "_utils/kvmha/vms/system_lock.py": {
+        "stream.truncate": "on a file that files.opened has opened"
+    },
     "lab/supervisor.py": {"disk.truncate": "on a file that files.opened has opened"},
     "lab/san.py": {"stream.truncate": "on a file that files.opened has opened"},
     "lab/images.py": {

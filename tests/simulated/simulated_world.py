@@ -29,17 +29,25 @@ from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
 from tests.simulated.simulated_imports import NodeWithImports
 from tests.simulated.simulated_node import REAL, Node
-from tests.simulated.simulated_restores import NodeWithRestores
-from tests.simulated.simulated_vm_backups import NodeWithVmBackups
-from tests.simulated.simulated_snapshots import NodeWithSnapshots
 from tests.simulated.simulated_notifications import NodeWithNotifications
+from tests.simulated.simulated_restores import NodeWithRestores
+from tests.simulated.simulated_snapshots import NodeWithSnapshots
+from tests.simulated.simulated_vm_backups import NodeWithVmBackups
 from tests.simulated.simulated_vms import NodeWithVms
 
 _EPOCH = 1_798_000_000.0
 _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
 
-class Minion(NodeWithNotifications, NodeWithImports, NodeWithRestores, NodeWithSnapshots, NodeWithVms, NodeWithBackups, NodeWithVmBackups):
+class Minion(
+    NodeWithNotifications,
+    NodeWithImports,
+    NodeWithRestores,
+    NodeWithSnapshots,
+    NodeWithVms,
+    NodeWithBackups,
+    NodeWithVmBackups,
+):
     """A node with all of its stand-ins."""
 
 

@@ -10,7 +10,15 @@ from kvmha.core import files, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.notifications import system_outbox as outbox
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History, Manifest, Record, parse
+from kvmha.vm_backup.format_records import (
+    BACKUP,
+    HISTORY,
+    Attempt,
+    History,
+    Manifest,
+    Record,
+    parse,
+)
 from kvmha.vms.schema import Vm
 
 MANIFEST = "manifest.json"

@@ -20,9 +20,9 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.vms import stop_time
-from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import xml_path
+from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.format_catalogue import REVERT
