@@ -1,4 +1,4 @@
-"""``python -m benchmarks`` with ``cib``, ``vms``, ``lab``, ``bootstrap`` or ``backup``."""
+"""``python -m benchmarks`` with the name of a benchmark; ``--help`` lists them."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "_utils"))
 
-from benchmarks import backup, bootstrap, cib, lab, peers, report, vms
+from benchmarks import backup, bootstrap, cib, commands, lab, peers, report, vms
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from lab.errors import LabError
@@ -28,8 +28,13 @@ def main() -> int:
     # A terminated run ends as Ctrl-C does; a shell's background ignores even that.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    commands = {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap, "backup": _backup}
-    return commands[args.command](args)
+    known = {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
+    return (known | {"backup": _backup, "commands": _commands})[args.command](args)
+
+
+def _commands(args: argparse.Namespace) -> int:
+    results = commands.Measured()
+    return _measured(args, results, lambda: commands.measure(results, _say), commands.text)
 
 
 def _backup(args: argparse.Namespace) -> int:
@@ -90,8 +95,8 @@ def _say(line: str) -> None:
 
 def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m benchmarks", description=__doc__)
-    commands = parser.add_subparsers(dest="command", required=True)
-    cib_parser = commands.add_parser(
+    names = parser.add_subparsers(dest="command", required=True)
+    cib_parser = names.add_parser(
         "cib", help="apply configurations of Pacemaker, beside other tools"
     )
     cib_parser.add_argument("--peers", type=_split, default=("crmsh", "pcs"), metavar="crmsh,pcs",
@@ -103,19 +108,18 @@ def _parse_arguments() -> argparse.Namespace:
     cib_parser.add_argument("--runs", type=int, default=3, help="runs of which the median is taken")
     sample_help = "objects to measure where a tool takes a command for each"
     cib_parser.add_argument("--sample", type=int, default=20, help=sample_help)
-    lab_parser = commands.add_parser(
-        "lab", help="failover and provisioning on a cluster in the lab"
-    )
+    lab_parser = names.add_parser("lab", help="failover and provisioning on a cluster in the lab")
     lab_parser.add_argument("--runs", type=int, default=3, help="runs of which the median is taken")
-    vms_parser = commands.add_parser("vms", help="plan a cluster with many VMs")
+    vms_parser = names.add_parser("vms", help="plan a cluster with many VMs")
     vms_parser.add_argument(
         "--sizes", type=_numbers, default=(30, 300, 3000), help="numbers of VMs"
     )
-    bootstrap_parser = commands.add_parser("bootstrap", help="build a cluster, beside crmsh")
-    backup_parser = commands.add_parser("backup", help="back up a VM, beside other tools")
+    names.add_parser("bootstrap", help="build a cluster, beside crmsh")
+    backup_parser = names.add_parser("backup", help="back up a VM, beside other tools")
     backup_parser.add_argument("--sizes", type=_numbers, default=(128, 1024), help="MiB of data")
     backup_parser.add_argument("--runs", type=int, default=1, help="runs for the median")
-    for command in (cib_parser, vms_parser, lab_parser, bootstrap_parser, backup_parser):
+    names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
+    for command in names.choices.values():
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
     args = parser.parse_args()
     if args.command != "cib":

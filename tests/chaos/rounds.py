@@ -12,6 +12,8 @@ from tests.chaos.tasks import TASKS, VMS, Losses, Prepare, Task
 from tests.cluster.story import Story, background
 from tests.long.day_two import boots, log, run, starts
 
+_NO_VM_JOB = "for f in /srv/*/.*.lock; do test ! -e $f || flock -s -n $f true || exit; done"
+
 
 def task_of(seed: int) -> Prepare:
     """Return the task of a round. Seeds are dealt like cards: each deck has every task once."""
@@ -65,5 +67,6 @@ def _disturbed(story: Story, chance: Random, task: Task, command: str) -> Losses
     else:
         story.lab.wait_minions()
     if status:
+        story.until(lambda: story.succeeds("ha-host1", _NO_VM_JOB))  # a node finishes its backup
         run(story, command)
     return excused

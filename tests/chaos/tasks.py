@@ -240,6 +240,51 @@ def erased_cib(story: Story, chance: Random) -> Task:
     return Task((f"restore {name} {confirm(story)}",), VMS)
 
 
+def power(_story: Story, chance: Random) -> Task:
+    vm, force = chance.choice(VMS), chance.choice([True, False])
+    return Task((f"stop_vm {vm} confirm={vm} force={force}", f"start_vm {vm}"), (vm,), 30)
+
+
+def move(_story: Story, chance: Random) -> Task:
+    return Task((f"move_vm db1 to={chance.choice(MEMBERS)}",), seconds=40, migrates=True)
+
+
+def snapshot(_story: Story, chance: Random) -> Task:
+    """Of db1, since web1 has a LUN."""
+    names = chance.sample(["one", "two"], 2)
+    deletions = (f"delete_snapshot db1 {name} confirm=db1" for name in names)
+    return Task(("snapshot_vm db1 one", "snapshot_vm db1 two", *deletions), seconds=25)
+
+
+def revert(story: Story, _chance: Random) -> Task:
+    """The VM is off since its snapshot, so that even a revert may lose no write."""
+    run(story, "stop_vm db1 confirm=db1")
+    run(story, "snapshot_vm db1 off")
+    commands = (f"{verb} db1 off confirm=db1" for verb in ("revert_vm", "delete_snapshot"))
+    return Task((*commands, "start_vm db1"), ("db1",), 25)
+
+
+def vm_backup(story: Story, _chance: Random) -> Task:
+    _name_backup_directory(story)
+    return Task(("backup_vm web1", "prove_backup web1"), seconds=40)
+
+
+def restore_vm(story: Story, _chance: Random) -> Task:
+    """The VM is off since its backup, so that even a restore may lose no write."""
+    _name_backup_directory(story)
+    run(story, "stop_vm db1 confirm=db1")
+    run(story, "backup_vm db1")
+    restore = "restore_vm db1 confirm=db1 allow='{data_loss: [db1]}'"
+    return Task((restore, "start_vm db1"), ("db1",), 25)
+
+
+def _name_backup_directory(story: Story) -> None:
+    """GFS2 stands in for a NAS."""
+    with edited(story) as pillar:
+        pillar["vm_backups"] = {"directory": "/srv/fast", "keep": 1}
+    run(story, "deploy")
+
+
 def drill(story: Story, chance: Random) -> Task:
     """Take any drill that this cluster can run with fencing on; a refusal is a finding."""
     return _drill(story, chance.choice(_possible_drills(story)))
@@ -284,4 +329,10 @@ TASKS: tuple[Prepare, ...] = (
     migration_key,
     erased_cib,
     storage_drill,
+    power,
+    move,
+    snapshot,
+    revert,
+    vm_backup,
+    restore_vm,
 )

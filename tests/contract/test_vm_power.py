@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import pytest
+from lxml.builder import E
 
+from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.vm_move import system_node as move
 from kvmha.operations.vm_power import system_node as power
 from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.desired import of_words
 from kvmha.pillar import load, load_part
+from kvmha.vms.domain import format as domain
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots.format_catalogue import REVERT, Begun, Catalogue
 from kvmha.vms.system_lock import vm_lock
 from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
@@ -57,6 +63,22 @@ def test_a_move_is_refused_to_an_avoided_node_and_during_a_backup(scheduled, tmp
         pytest.raises(Refused, match="busy with a backup"),
     ):
         move.plan(here, (vm,), other)
+
+
+def test_a_half_restored_or_half_reverted_vm_is_not_started(scheduled, tmp_path):
+    here = scheduled({})
+    root = cib.parse((tmp_path / "cib.xml").read_text())
+    meta = power.primitive(root, "ap1").find("meta_attributes")
+    meta.append(E.nvpair(id="off", name="target-role", value="Stopped"))
+    (tmp_path / "cib.xml").write_text(xml_text.text_of(root))
+    (tmp_path / "ap1").mkdir()
+    assert power.plan_start(here, ("ap1",))
+    catalogues.write(here.cluster, here.vm("ap1"), Catalogue(begun=Begun(REVERT, "one", 2)))
+    with pytest.raises(Refused, match="revert_vm ap1 one confirm=ap1"):
+        power.plan_start(here, ("ap1",))
+    (tmp_path / "ap1/ap1.xml").write_text(domain.unfinished("ap1", "restore_vm ap1"))
+    with pytest.raises(KvmhaError, match="restore of this VM has not finished"):
+        power.plan_start(here, ("ap1",))
 
 
 def test_a_stop_a_failed_start_and_a_start_with_a_real_pacemaker(example):

@@ -31,7 +31,8 @@ def test_a_vm_with_snapshots_migrates_and_its_disk_grows_and_moves(story):
         assert "was held for" in run(story, f"snapshot_vm web1 {name}")
     assert "two" in run(story, "snapshots")
     assert "No drift" in run(story, "drift")
-    run(story, "move_vm web1")
+    host = story.host_of("web1")
+    run(story, f"move_vm web1 to={next(node.name for node in story.nodes if node.name != host)}")
     with edited(story) as pillar:
         pillar["vms"][0]["disks"][0] |= {"filesystem": "fast", "size": "48MiB"}
     run(story, "deploy")

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.host import system as host
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.desired import TIMER
-from kvmha.vm_backup.format_records import BACKUP, HISTORY, SCRATCH, Attempt, History, parse
+from kvmha.vm_backup.format_records import BACKUP, HISTORY, SCRATCH, Attempt, History
 from kvmha.vms.system_lock import holder
 
 
@@ -22,7 +22,7 @@ def histories(spec: ClusterSpec) -> dict[str, History]:
     for vm, folder in _folders(spec) if spec.vm_backups.directory else ():
         try:
             if (text := files.read(folder / HISTORY)) is not None:
-                found[vm] = parse(History, text, str(folder / HISTORY))
+                found[vm] = records.parse(History, text, folder / HISTORY)
             elif schedule.intervals(spec, vm):
                 found[vm] = History()
         except KvmhaError as error:

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import json
 import logging
 import secrets
 import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TypeVar
 
-from kvmha.core import files, printable, serialize
+from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError, shown_urls
+from kvmha.core.records import Record
 from kvmha.notifications.desired import SETTINGS, Settings
 from kvmha.notifications.format_message import Message
 
@@ -22,7 +21,6 @@ FOLDER = "/var/lib/kvmha/notifications"
 OUTBOX, HISTORY = f"{FOLDER}/outbox", f"{FOLDER}/history"
 _LONGEST = 1000  # characters of a sentence
 _KEPT = 50  # messages in the history
-Record = TypeVar("Record", Settings, Message)
 
 
 def post(kind: str, sentence: str, *, root: Path = ROOT) -> None:
@@ -56,8 +54,7 @@ def compose(settings: Settings, kind: str, sentence: str, to: str = "") -> Messa
 
 def store(message: Message, root: Path, folder: str = OUTBOX) -> None:
     """Write ``message`` so that it survives a power cut."""
-    text = json.dumps(serialize.to_dict(message))
-    files.write(_path(message, root, folder), f"{text}\n", mode=0o600)
+    files.write(_path(message, root, folder), records.text_of(message), mode=0o600)
 
 
 def remove(message: Message, root: Path) -> None:
@@ -90,12 +87,5 @@ def _paths(root: Path, folder: str) -> list[Path]:
 
 
 def _read(kind: type[Record], path: Path) -> Record | None:
-    if (text := files.read(path)) is None:
-        return None
-    try:
-        data = json.loads(text)
-        if data["version"] > kind.version:
-            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
-        return serialize.from_dict(kind, data)
-    except (AttributeError, LookupError, TypeError, ValueError):  # these may quote a secret
-        raise KvmhaError(f"{path} is damaged") from None
+    text = files.read(path)
+    return None if text is None else records.parse(kind, text, path, is_secret=True)

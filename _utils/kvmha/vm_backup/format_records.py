@@ -2,13 +2,8 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import TypeVar
-
-from kvmha.core import serialize
-from kvmha.core.errors import KvmhaError
 
 VERSION = 1
 BACKUP, PROOF = "backup", "proof"
@@ -101,17 +96,3 @@ class History:
         """Return this history with ``attempt`` as the last one of its ``kind``."""
         attempts = self.of(kind).after(attempt)
         return replace(self, backups=attempts) if kind == BACKUP else replace(self, proofs=attempts)
-
-
-Record = TypeVar("Record", Manifest, History)
-
-
-def parse(kind: type[Record], text: str, path: str) -> Record:
-    """Return the record in the file ``path``; raise KvmhaError if it is damaged or newer."""
-    try:
-        data = json.loads(text)
-        if data["version"] > VERSION:
-            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
-        return serialize.from_dict(kind, data)
-    except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"{path} is damaged: {error}") from None

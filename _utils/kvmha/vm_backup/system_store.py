@@ -2,23 +2,15 @@
 
 from __future__ import annotations
 
-import json
 import re
 from pathlib import Path
 
-from kvmha.core import files, serialize
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
+from kvmha.core.records import Record
 from kvmha.notifications import system_outbox as outbox
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import (
-    BACKUP,
-    HISTORY,
-    Attempt,
-    History,
-    Manifest,
-    Record,
-    parse,
-)
+from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History, Manifest
 from kvmha.vms.schema import Vm
 
 MANIFEST = "manifest.json"
@@ -84,7 +76,7 @@ def record_attempt(cluster: ClusterSpec, vm: Vm, kind: str, attempt: Attempt) ->
 
 def write(path: Path, record: Manifest | History) -> None:
     """Write a record atomically."""
-    files.write(path, json.dumps(serialize.to_dict(record), indent=1) + "\n")
+    files.write(path, records.text_of(record))
 
 
 def _history_path(cluster: ClusterSpec, vm: Vm) -> Path:
@@ -93,4 +85,4 @@ def _history_path(cluster: ClusterSpec, vm: Vm) -> Path:
 
 def _read(kind: type[Record], path: Path) -> Record | None:
     text = files.read(path)
-    return None if text is None else parse(kind, text, str(path))
+    return None if text is None else records.parse(kind, text, path)

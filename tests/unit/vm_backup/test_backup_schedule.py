@@ -144,6 +144,19 @@ def test_a_node_takes_its_vms_and_the_leader_the_stopped_ones(cluster, monkeypat
     assert ran == expected
 
 
+def test_a_series_of_failures_is_announced_once(cluster, monkeypatch):
+    posted = []
+    monkeypatch.setattr(system_store.outbox, "post", lambda *words: posted.append(words))
+    for error in ("full", "full", "", "gone"):
+        system_store.record_attempt(cluster, cluster.vms[0], BACKUP, Attempt(1e9, error=error))
+    system_store.record_attempt(cluster, cluster.vms[0], PROOF, Attempt(1e9, error="mute"))
+    assert posted == [
+        ("backup_failed", "The backup of ap1 has failed: full"),
+        ("backup_failed", "The backup of ap1 has failed: gone"),
+        ("backup_failed", "The proof of a backup of ap1 has failed: mute"),
+    ]
+
+
 def test_without_backups_the_timer_costs_no_program_and_is_removed(example, tmp_path):
     here = Here(Runner(), load(example("three_node")), "ha-host1")
     assert not system_timer.plan(here, {}, tmp_path)

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from kvmha.core import files, serialize
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here, acts, looks
@@ -177,17 +176,9 @@ def _draft(folder: Path) -> Path:
 
 def _read(folder: Path) -> Record | None:
     text = files.read(folder / _RECORD) if folder.is_dir() else None
-    if text is None:
-        return None
-    try:
-        record = serialize.from_dict(Record, json.loads(text))
-    except (AttributeError, TypeError, ValueError):
-        record = None
-    if not record or record.version != _VERSION:
-        hint = "update kvmha, or import under another name: name=NAME"
-        raise KvmhaError(f"{folder / _RECORD} is damaged, or of a later release", hint=hint)
-    return record
+    hint = "import under another name: name=NAME"
+    return None if text is None else records.parse(Record, text, folder / _RECORD, hint=hint)
 
 
 def _write(folder: Path, record: Record) -> None:
-    files.write(folder / _RECORD, json.dumps(serialize.to_dict(record), indent=1) + "\n")
+    files.write(folder / _RECORD, records.text_of(record))

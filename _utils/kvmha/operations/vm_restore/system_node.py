@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, serialize, values
+from kvmha.core import files, records, values
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.disks import system_blockdev as blockdev
@@ -236,5 +236,5 @@ def _hidden(path: Path) -> Path:
 
 
 def _write_record(work: Restore, record: Record) -> None:
-    text = json.dumps(serialize.to_dict(record), indent=1) + "\n"
+    text = records.text_of(record)
     files.write(record_path(work.folder), text, mode=0o600)

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, serialize, values
-from kvmha.core.errors import InvalidInput, KvmhaError, Refused
+from kvmha.core import files, records, values
+from kvmha.core.errors import InvalidInput, Refused
 from kvmha.core.plan import DEPLOY
 from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_io as disk_io
@@ -156,13 +155,8 @@ def record_path(folder: Path) -> Path:
 def read_record(folder: Path) -> Record:
     """Return the record of the last restore; raise KvmhaError if it is damaged."""
     path = record_path(folder)
-    try:
-        record = serialize.from_dict(Record, json.loads(files.read(path) or "{}"))
-    except (AttributeError, TypeError, ValueError) as error:
-        raise KvmhaError(f"{path} is damaged: {error}", hint="delete it") from None
-    if record.version > _VERSION:
-        raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
-    return record
+    text = files.read(path)
+    return Record() if text is None else records.parse(Record, text, path, hint="delete it")
 
 
 def refuse_small(disk: Destination) -> None:

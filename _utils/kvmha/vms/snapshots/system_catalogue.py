@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import json
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.core import files, serialize
-from kvmha.core.errors import KvmhaError
+from kvmha.core import files, records
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots.format_catalogue import VERSION, Catalogue, Usage
+from kvmha.vms.snapshots.format_catalogue import Catalogue, Usage
 
 _SECTOR = 512  # the unit of st_blocks
 
@@ -29,14 +27,8 @@ def read(cluster: ClusterSpec, vm: Vm) -> Catalogue:
     path = _path(cluster, vm)
     if (text := files.read(path)) is None:
         return Catalogue()
-    try:
-        data = json.loads(text)
-        if data["version"] > VERSION:
-            raise KvmhaError(f"{path} was written by a newer kvmha", hint="update kvmha")
-        return serialize.from_dict(Catalogue, data)
-    except (AttributeError, LookupError, TypeError, ValueError) as error:
-        hint = "repair it: see docs/how-to/snapshots.md#files"
-        raise KvmhaError(f"{path} is damaged: {error}", hint=hint) from None
+    hint = "repair it: see docs/how-to/snapshots.md#files"
+    return records.parse(Catalogue, text, path, hint=hint)
 
 
 def write(cluster: ClusterSpec, vm: Vm, catalogue: Catalogue) -> None:
@@ -44,7 +36,7 @@ def write(cluster: ClusterSpec, vm: Vm, catalogue: Catalogue) -> None:
     if catalogue == Catalogue():
         files.remove(_path(cluster, vm))
     else:
-        files.write(_path(cluster, vm), json.dumps(serialize.to_dict(catalogue), indent=1) + "\n")
+        files.write(_path(cluster, vm), records.text_of(catalogue))
 
 
 def usages(cluster: ClusterSpec) -> dict[str, Usage]:
