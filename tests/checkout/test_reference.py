@@ -73,7 +73,7 @@ def test_every_code_of_the_status_is_on_its_page():
         *("health/problems.py", "health/problems_cluster.py", "health/problems_storage.py"),
         *("health/problems_vms.py", "health/disks.py", "pacemaker/retries.py"),
         "health/failover_result.py",
-        *("health/guests.py", "health/problems_backups.py"),
+        *("health/guests.py", "health/problems_backups.py", "vms/snapshots/listing.py"),
         "pacemaker/cib/marks.py",
         "status/system_master.py",
         "jobs/system_silence.py",
