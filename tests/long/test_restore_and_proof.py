@@ -162,7 +162,7 @@ def test_a_backup_that_does_not_boot_fails_although_its_firmware_talks(node):
     node.host.run(f"{VIRSH} destroy efi1")
     assert (Path(node.call("back_up", "efi1", FULL)) / "firmware/efi1_VARS.fd").exists()
     proofs = node.call("prove", "efi1")
-    assert "neither the guest agent nor the console answers" in proofs["last"]["error"]
+    assert "neither the guest agent nor the console responds" in proofs["last"]["error"]
     assert "BdsDxe" in node.host.run("cat /var/log/libvirt/qemu/proof@efi1-serial.log")
     assert not proofs["good"]["time"] and not node.leftovers()
 

@@ -199,8 +199,8 @@ class _Guest:
             raise KvmhaError(f"{_SCRATCH} is too full for the guest's writes", hint="free space")
         monitor = self.vm.monitor
         if self.vm.heartbeat != "serial" or (monitor and monitor.guest_agent):
-            return "the guest agent does not answer"
-        return "" if self._has_heartbeat() else "neither the guest agent nor the console answers"
+            return "the guest agent does not respond"
+        return "" if self._has_heartbeat() else "neither the guest agent nor the console responds"
 
     def _has_heartbeat(self) -> bool:
         """Count a beat if the console has grown, and has a whole line, long after the last beat."""

@@ -124,7 +124,8 @@ def _joined(package: Package, disk: Member, extents: tuple[Extent, ...]) -> Read
             member = package.member(extent.file)
             has = member.length - extent.offset if extent.kind == FLAT else _sparse_size(member)
             if has < extent.size:
-                raise KvmhaError(f"{member.name} is shorter than {disk.name} says", hint=COPY_AGAIN)
+                text = f"{member.name} is shorter than {disk.name} specifies"
+                raise KvmhaError(text, hint=COPY_AGAIN)
             if member.offset and extent.kind != FLAT:
                 hint = "unpack the archive, and name its .ovf file"
                 raise KvmhaError(f"{disk.name} is split into sparse files", hint=hint)

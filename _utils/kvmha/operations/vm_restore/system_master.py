@@ -101,8 +101,20 @@ def _node(job: Job, name: str) -> str:
     return job.leader(without=unfit if len(unfit) < len(snapshot.nodes) else ())
 
 
+def _least_loaded(job: Job, name: str) -> str:
+    """Return the node whose VMs have the least memory, of those with the folder of ``name``."""
+    cluster, snapshot = job.cluster, job.snapshot
+    home = cluster.filesystem_of(vm_named(cluster, name))
+    used = {
+        node.name: sum(vm.memory for vm in cluster.vms if node.name in snapshot.hosts(vm.name))
+        for node in snapshot.nodes
+        if node.quorate and home and home.mount in node.mounts
+    }
+    return min(used, key=used.__getitem__) if used else job.leader()
+
+
 def _prove(job: Job, vm: str, backup: str, node: str) -> Work:
-    node = node or _node(job, vm)
+    node = node or _least_loaded(job, vm)
     backup = printable.line(job.ask(node, system_proof.provable, vm, backup))
     todo = Plan(
         (Change(Action.RUN, f"vm:{vm}", None, f"boot backup {backup} on {node}, isolated"),)
