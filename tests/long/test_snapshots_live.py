@@ -28,7 +28,7 @@ def test_a_vm_with_snapshots_migrates_and_its_disk_grows_and_moves(story):
     guest = story.guest("web1")
     before = guest.wait()
     for name in ("one", "two"):
-        assert "was held for" in run(story, f"snapshot_vm web1 {name}")
+        assert "was quiesced for" in run(story, f"snapshot_vm web1 {name}")
     assert "two" in run(story, "snapshots")
     assert "No drift" in run(story, "drift")
     host = story.host_of("web1")

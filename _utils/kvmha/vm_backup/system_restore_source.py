@@ -176,9 +176,8 @@ def find(cluster: ClusterSpec, vm: str, name: str = "", former: str = "") -> Bac
     if not names:
         others = [path.parent.name for path in folder.parents[1].glob(f"*/{vm}") if path != folder]
         hint = f"add cluster=NAME for those of {printable.some(sorted(others), 5)}"
-        raise KvmhaError(
-            f"{folder} has no backup", hint=hint if others else f"see: ls {folder.parent}"
-        )
+        listing = "salt-run kvmha.vm_backups lists them, and salt-run kvmha.backup_vm takes one"
+        raise KvmhaError(f"{folder} has no backup", hint=hint if others else listing)
     if name and name not in names:
         hint = f"the newest are {printable.some(names[::-1], 5)}"
         raise KvmhaError(f"{folder} has no backup {name!r}", hint=hint)

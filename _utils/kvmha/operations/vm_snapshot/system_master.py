@@ -15,6 +15,7 @@ from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.vm_snapshot import system_node as snapshot_node
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.snapshots import listing
+from kvmha.vms.snapshots.system_checks import require_name
 
 _COLUMNS = ("vm", "snapshot", "state", "taken", "size", "quiesced", "description")
 
@@ -24,6 +25,7 @@ def create(
 ) -> dict[str, Any]:
     """Take a snapshot; see ``salt-run kvmha.snapshot_vm``."""
     name = name or values.utc(master.world.now(), "at-%Y%m%d-%H%M%S")
+    require_name(name)
 
     def work(job: Job) -> Work:
         node = _node(job, vm)

@@ -48,7 +48,7 @@ def plan_create(here: Here, vm: str, name: str) -> Plan:
         return unfinished.noted(f"{vm} already has the snapshot {name}, taken {taken}")
     running = None if begun else checks.before_create(machine, name)
     text = ", ".join(map(overlays.target_of, overlays.disks(machine.stored()).values()))
-    change = Change(Action.CREATE, f"vm:{vm}:snapshot[{name}]", None, f"of {text}", hits=(vm,))
+    change = Change(Action.CREATE, f"vm:{vm}:snapshot[{name}]", None, f"disks {text}", hits=(vm,))
     if running is None:
         return Plan((*unfinished.changes, change))
     frozen = f"the filesystems of {vm} are frozen for a moment"
@@ -121,9 +121,11 @@ def revert(here: Here, vm: str, name: str) -> Plan:
     started: list[str] = []
 
     def stop() -> None:
+        here.tell(f"powering off {vm}")
         power.stop(here, (vm,), force=True)
 
     def start() -> None:
+        here.tell(f"{vm} is reverted; starting it")
         started.extend(power.start(here, (vm,)).notes)
 
     done = _locked(here, vm, lambda machine: snapshots.revert(machine, name, stop, start))

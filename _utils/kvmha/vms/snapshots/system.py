@@ -167,7 +167,8 @@ def _switch(machine: Machine, saved: Saved) -> tuple[Saved, list[str]]:
                 raise
             reason = error.output
             continue
-        notes = [f"{name} was held for at most {time.monotonic() - began:.2f} s"]
+        state = "paused" if reason else "quiesced"
+        notes = [f"{name} was {state} for at most {time.monotonic() - began:.2f} s"]
         if reason:
             notes.append(f"the snapshot is like a power cut to the guest: {reason}")
         return replace(saved, time=time.time(), is_quiesced=not reason), notes

@@ -31,11 +31,16 @@ _UNFIT = {
 }
 
 
-def before_create(machine: Machine, name: str) -> Element | None:
-    """Return the running domain, or None; raise Refused if it cannot have the snapshot ``name``."""
+def require_name(name: str) -> None:
+    """Raise Refused unless a snapshot can have this ``name``."""
     if not _NAME.fullmatch(name):
         hint = "begin with a letter, and use at most 64 letters, digits, '.', '_' and '-'"
         raise Refused(f"{name!r} is not a valid name for a snapshot", hint=hint)
+
+
+def before_create(machine: Machine, name: str) -> Element | None:
+    """Return the running domain, or None; raise Refused if it cannot have the snapshot ``name``."""
+    require_name(name)
     vm, root = machine.vm.name, machine.stored()
     if reasons := list(_unfit(root)):
         hint = "use the snapshots of the storage array, or a backup"
