@@ -56,7 +56,7 @@ def test_it_is_reverted_and_its_snapshots_are_deleted(story):
     before = guest.status()
     run(story, "revert_vm web1 two confirm=web1")
     reverted = guest.wait(after=before)
-    assert reverted.found < before.found and reverted.journal == "intact"
+    assert reverted.found < before.acknowledged and reverted.journal == "intact"
     for name in ("one", "two"):
         run(story, f"delete_snapshot web1 {name} confirm=web1")
     assert guest.status().boot == reverted.boot and not guest.losses(reverted)
