@@ -16,11 +16,13 @@ from tests.long.day_two import edited, lived_in, run
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 
-# Holds the job up after the virsh command that /run/cut-after names. A reboot disarms it.
-_VIRSH = """#!/bin/sh
-/usr/bin/virsh "$@" || exit
-case "$*" in *"$(cat /run/cut-after 2>/dev/null || echo never)"*) touch /run/cut; sleep 600;; esac
+# Holds the job up after the command that /run/cut-after names. A reboot disarms it.
+_WRAPPER = """#!/bin/sh
+/usr/bin/${0##*/} "$@" || exit
+step=$(cat /run/cut-after 2>/dev/null) || exit 0
+case "$0 $*" in *"$step"*) touch /run/cut; sleep 600;; esac
 """
+_PROGRAMS = ("/usr/local/bin/virsh", "/usr/local/bin/qemu-img")
 
 
 @pytest.fixture(scope="module")
@@ -32,7 +34,7 @@ def story(tmp_path_factory):
             pillar["vm_backups"] = {"directory": "/srv/fast", "keep": 1}
         run(made, "deploy allow='{resource_restart: [web1]}'")
         yield made
-        made.everywhere("rm -f /usr/local/bin/virsh")
+        made.everywhere(f"rm -f {' '.join(_PROGRAMS)}")
 
 
 def cut_after(story, step, command):
@@ -40,7 +42,8 @@ def cut_after(story, step, command):
     guest = story.guest("web1")
     guest.wait()
     host = story.lab.node(story.host_of("web1"))
-    host.run("cat >/usr/local/bin/virsh; chmod 755 /usr/local/bin/virsh; sync", text=_VIRSH)
+    for path in _PROGRAMS:
+        host.run(f"cat >{path}; chmod 755 {path}; sync", text=_WRAPPER)
     host.run("cat >/run/cut-after", text=step)
     with background(story.start(*shlex.split(f"kvmha.{command}"))) as process:
         story.until(lambda: story.succeeds(host.name, "test -e /run/cut"), during=process)
@@ -90,7 +93,7 @@ def test_a_revert_that_has_stopped_the_vm(story):
     before = guest.wait()
     run(story, "snapshot_vm web1 two")
     taken = guest.status()
-    cut_after(story, "destroy", command)
+    cut_after(story, "qemu-img create", command)
     recover(story)
     story.lab.wait_minions()
     assert command in run(story, "start_vm web1", status=1)
