@@ -19,7 +19,7 @@ def __virtual__() -> str | tuple[bool, str]:
 
 @typed
 def import_vm(  # noqa: PLR0917 - Salt fills arguments by their names
-    path: str,
+    source: str,
     name: str = "",
     networks: str | dict[str, Any] = "",
     filesystem: str = "",
@@ -31,7 +31,7 @@ def import_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
     Starts no VM and overwrites nothing. Repeat the command to continue an interrupted run.
 
-    :param str path: The file on the nodes: on a cluster filesystem, or below
+    :param str source: The file on the nodes: on a cluster filesystem, or below
         ``vm_backups.directory``.
     :param str name: Name of the new VM. Default: its name in the file.
     :param networks: Bridge or libvirt network for all cards, or one for each of the VM's
@@ -47,5 +47,5 @@ def import_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.import_vm /srv/vmstore/import/web9.ova networks=br0 test=True
     """
-    options = {"request": Request(path, name, filesystem), "networks": networks, "virtio": virtio}
+    options = {"request": Request(source, name, filesystem), "networks": networks, "virtio": virtio}
     return job(__opts__, __context__, "import_vm", vm_import.apply, minion, test=test, **options)

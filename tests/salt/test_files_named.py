@@ -17,7 +17,7 @@ from tests.salt.test_public_functions import RUNNER, Function, document, functio
 REFUSED = "file paths are accepted only in local calls"
 NO_TEXT = " must be a string"  # a list with the file's name
 # What arguments are called that name a file. Others are tried all the same.
-FILES = {"path", "*paths", "cib_file", "xml", "junit"}
+FILES = {"path", "*paths", "cib_file", "xml", "junit", "screenshot"}
 # Arguments that never name a thing.
 CONSENT = {"spec", "expect", "confirm", "test"}
 FOREIGN = "root:PLANTED:19000:0:99999:7:::\nPLANTED\n\t- PLANTED: {PLANTED\n"
