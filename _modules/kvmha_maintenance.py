@@ -62,6 +62,7 @@ def restart_vm_apply(
     to: str = "",
     spec: dict[str, Any] | None = None,
     expect: str | None = None,
+    *,
     force: bool = False,
 ) -> dict[str, Any]:
     """Shut down ``vm`` through Pacemaker and start it again, on the node ``to`` if specified.

@@ -366,7 +366,8 @@ def _with_arguments(
 ) -> Callable[..., Any]:
     """Show ``more`` arguments, and their defaults, to Salt: it refuses those it cannot see.
 
-    Salt 3006 sees no arguments that are keywords alone.
+    Salt 3006 sees no arguments that are keywords alone. Those of ``signature`` are shown as the
+    last ordinary ones, so that a new argument moves none of ``more``.
     """
     added = [
         inspect.Parameter(name, inspect.Parameter.POSITIONAL_OR_KEYWORD, default=default)
@@ -374,6 +375,10 @@ def _with_arguments(
     ]
     listed = [*signature.parameters.values(), *added]
     listed.sort(key=lambda parameter: parameter.kind)
+    listed = [
+        it.replace(kind=it.POSITIONAL_OR_KEYWORD) if it.kind is it.KEYWORD_ONLY else it
+        for it in listed
+    ]
     function.__signature__ = signature.replace(parameters=listed)  # type: ignore[attr-defined]
     function.module_globals = function.__wrapped__.__globals__  # type: ignore[attr-defined]
     del function.__wrapped__  # type: ignore[attr-defined]  # Salt would look at that one
