@@ -10,8 +10,9 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from lab import chroot, control, images, linux_guest, recipe, saltmaster, shell
+from lab import chroot, control, recipe, saltmaster, shell
 from lab.api import Lab
+from lab.build import build
 from lab.errors import LabError, NotUp
 from lab.guest_client import Guest
 
@@ -41,10 +42,8 @@ def _up(lab: Lab, args: argparse.Namespace) -> int:
 
 
 def _build(_: Lab, args: argparse.Namespace) -> int:
-    for kind in recipe.IMAGES:
-        images.image(kind, args.release)
-    images.master_venv(args.salt)
-    linux_guest.build()
+    for kind in args.image or recipe.IMAGES:
+        build(kind, args.release, args.salt, recipe.default_kernel(), print)
     return 0
 
 
@@ -164,9 +163,10 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument("--pillar", type=Path, help="default: pillar/examples/lab.sls")
     up.add_argument("--bmc", action="store_true", help="add a BMC (IPMI) to each node")
     up.add_argument("--iscsi", action="store_true", help="with an iSCSI target (CHAP, two portals)")
-    build = verb("build", _build, "build the kernel and the disk images, unless they are cached")
-    build.add_argument("--salt", choices=sorted(recipe.SALT_VERSIONS), default="3006")
-    build.add_argument("--release", choices=recipe.RELEASES, default=recipe.default_release())
+    builds = verb("build", _build, "build the kernel and the disk images, unless they are cached")
+    builds.add_argument("--image", choices=recipe.IMAGES, action="append", help="default: all")
+    builds.add_argument("--salt", choices=sorted(recipe.SALT_VERSIONS), default="3006")
+    builds.add_argument("--release", choices=recipe.RELEASES, default=recipe.default_release())
     down = verb("down", _down, "stop the lab and delete its disks")
     down.add_argument("--all", action="store_true", help="every lab of this machine")
     verb("status", _status, "show nodes, cuts and failed disks")

@@ -5,27 +5,16 @@ Each verb returns when what it promises holds, or raises LabError that says what
 
 from __future__ import annotations
 
-import contextlib
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 from types import TracebackType
 from typing import Any
 
 from kvmha.core import files
-from lab import (
-    control,
-    evidence,
-    images,
-    kernel,
-    linux_guest,
-    needs,
-    progress,
-    recipe,
-    saltmaster,
-    shell,
-)
+from lab import control, evidence, needs, recipe, saltmaster, shell
+from lab.build import build
 from lab.errors import LabError
 from lab.model import CHECKOUT, MAX_NODES, STATE_ROOT, LabSpec, check_name, paths_of
 from lab.shell import Command, Result
@@ -129,11 +118,12 @@ class Lab:
     def up(
         self, nodes: int = 3, salt: str = "3006", image: str = "prepared", mem: str = "1024M",
         pillar: Path | str | None = None, *, release: str = "", bmc: bool = False,
-        iscsi: bool = False,
+        iscsi: bool = False, kernel: str = "",
     ) -> Lab:  # fmt: skip
         """Boot the lab and wait until every minion answers ``test.ping``.
 
         ``release`` is the nodes' Debian; by default ``recipe.default_release()``.
+        ``kernel`` is one of ``recipe.KERNELS``; by default ``recipe.default_kernel()``.
         ``bmc`` gives each node a board controller, see ``lab.bmc``.
 
         Images are built when they are not in the cache (minutes). Whatever goes wrong, Ctrl-C
@@ -147,10 +137,16 @@ class Lab:
         release = release or recipe.default_release()
         needs.check(bmc=bmc, iscsi=iscsi, sles=bool(recipe.release(release).sles))
         start = time.monotonic()
-        extras = {"bmc": bmc, "iscsi": iscsi}
-        spec = self._prepare(
-            nodes, salt, image, mem, _pillar_file(pillar), release=release, extras=extras
-        )
+        pillar = _pillar_file(pillar)
+        built = build(image, release, salt, kernel or recipe.default_kernel(), self._say)
+        files.make_folder(STATE_ROOT, mode=0o700)
+        files.make_folder(self.paths.root)
+        spec = LabSpec(
+            name=self.name, nodes=nodes, salt=salt, kind=image, mem=mem, pillar=pillar, bmc=bmc,
+            iscsi=iscsi, release=release, beside=len(control.names()) - 1, **built,
+        )  # fmt: skip
+        spec.save()
+        shell.write_ssh_config(spec)
         daemon = None
         try:
             daemon = control.start(spec)
@@ -163,29 +159,6 @@ class Lab:
             raise
         self._say(f"lab '{self.name}' is up: {time.monotonic() - start:.1f} s")
         return self
-
-    def _prepare(
-        self, nodes: int, salt: str, kind: str, mem: str, pillar: str, *,
-        release: str, extras: dict[str, bool],
-    ) -> LabSpec:  # fmt: skip
-        with self._timed("kernel", "kernel"):
-            system = kernel.kernel()
-        with self._timed(f"image {kind} of {release}", "wheels", "roots"):
-            image, repository = images.image(kind, release), images.roots(release) / "apt"
-        with self._timed(f"salt {recipe.SALT_VERSIONS[salt]} for the master"):
-            venv = images.master_venv(salt)
-        with self._timed("Linux guest"):
-            linux_guest.build()
-        files.make_folder(STATE_ROOT, mode=0o700)
-        files.make_folder(paths_of(self.name).root)
-        spec = LabSpec(
-            name=self.name, nodes=nodes, salt=salt, kind=kind, mem=mem, kernel=str(system),
-            image=str(image), repository=str(repository), venv=str(venv), pillar=pillar,
-            release=release, beside=len(control.names()) - 1, **extras,
-        )  # fmt: skip
-        spec.save()
-        shell.write_ssh_config(spec)
-        return spec
 
     def _wait_up(self) -> None:
         start = time.monotonic()
@@ -318,13 +291,6 @@ class Lab:
         """Return the command words that run what follows on a node."""
         self.node(node)
         return [*control.inside(self.paths), *shell.ssh_words(self.spec, node)]
-
-    @contextlib.contextmanager
-    def _timed(self, task: str, *builds: str) -> Iterator[None]:
-        start = time.monotonic()
-        with progress.shown(self._say, *builds):
-            yield
-        self._say(f"  {task}: {time.monotonic() - start:.1f} s")
 
 
 def _check_disk(disk: str) -> None:

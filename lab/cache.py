@@ -79,6 +79,17 @@ def made(name: str, key: str, make: Maker) -> Path:
         return final
 
 
+def is_being_made(name: str) -> bool:
+    """Return True while any process makes a thing called ``name``."""
+    files.make_folder(cache_root())
+    with files.opened(cache_root() / f"{name}.lock", "append") as handle:
+        try:
+            fcntl.flock(handle, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False
+
+
 @contextmanager
 def _locked(path: Path) -> Iterator[None]:
     files.make_folder(path.parent)

@@ -11,7 +11,7 @@ import time
 from typing import Any
 
 from kvmha.core import files
-from lab import control, saltmaster
+from lab import control, recipe, saltmaster
 from lab.api import Lab, Node
 from lab.errors import LabError
 from lab.guest_client import Guest
@@ -32,7 +32,7 @@ def main(argv: list[str] | None = None) -> int:
     keep = False
     try:
         _say(f"== Booting three {args.image} nodes, a SAN and a Salt {args.salt} master")
-        lab.up(salt=args.salt, image=args.image, mem=args.mem, pillar=PILLAR)
+        lab.up(salt=args.salt, image=args.image, mem=args.mem, pillar=PILLAR, kernel=args.kernel)
         report = _story(lab)
         if args.report:
             files.write(args.report, json.dumps(report, indent=2) + "\n")
@@ -142,6 +142,9 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--keep", action="store_true", help="leave the lab up")
     parser.add_argument("--salt", choices=("3006", "3008"), default="3008")
     parser.add_argument("--image", choices=("bare", "prepared"), default="bare")
+    parser.add_argument(
+        "--kernel", choices=recipe.KERNELS, default="packaged", help="drills need a compiled one"
+    )
     parser.add_argument("--mem", default="1024M", help="memory of a node")
     parser.add_argument("--name", default="demo", help="name of the lab")
     return parser

@@ -1,7 +1,8 @@
 """Root file systems of the nodes, the package repository, and the Salt environments.
 
 Three layers, each cached by a hash of its recipe: *wheels* (and the master's venvs), *roots*
-(mmdebstrap: ``bare.tar``, ``prepared.tar`` and the repository), *image* (root + overlay as ext4).
+(mmdebstrap: ``bare.tar``, ``prepared.tar`` and the repository), *image* (root, kernel modules
+and overlay as ext4).
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ import sys
 from pathlib import Path
 
 from kvmha.core import files
-from lab import cache, chroot, kernel, recipe, sources
+from lab import cache, chroot, recipe, sources
 from lab.cache import run_logged
 from lab.errors import LabError
 
@@ -74,11 +75,10 @@ def roots(release: str) -> Path:
     packages = recipe.release(release)
     suite = recipe.SUITE if packages.sles else release
     suse = [HERE / "suse.sh", HERE.parent / "suse.py"] if packages.sles else []
-    system = kernel.kernel()
     key = cache.digest(
         release, recipe.BASE_PACKAGES, packages.host_packages, packages.cluster_packages,
         recipe.SHELF_PACKAGES, recipe.DISABLED_UNITS,
-        recipe.REQUIREMENTS, recipe.SALT_EXTRAS, system.name,
+        recipe.REQUIREMENTS, recipe.SALT_EXTRAS,
         HERE / "bare.sh", HERE / "prepared.sh", OVERLAY / "etc/dpkg/dpkg.cfg.d/lab", *suse,
     )  # fmt: skip
 
@@ -87,7 +87,6 @@ def roots(release: str) -> Path:
         files.write(lists, sources.of_suite(suite))
         environment = {
             "WHEELS": wheels(suite),
-            "MODULES": system / "modules",
             "SALT_LINES": " ".join(recipe.SALT_VERSIONS),
             "PACKAGES": " ".join(packages.cluster_packages),
             "SHELF": " ".join(recipe.SHELF_PACKAGES),
@@ -102,6 +101,8 @@ def roots(release: str) -> Path:
         lists.unlink()
         (folder / "tmp").rmdir()
 
+    if not cache.path_of("roots", key).is_dir():
+        wheels(suite)  # first, or their time would count as that of the roots
     return cache.made("roots", key, make)
 
 
@@ -139,10 +140,10 @@ def _index(repository: Path) -> None:
     files.write(repository / "Release", release)
 
 
-def image(kind: str, release: str) -> Path:
-    """Return a folder with ``root.ext4`` of ``kind`` and the key that opens its nodes."""
+def image(kind: str, release: str, kernel: Path) -> Path:
+    """Return a folder with ``root.ext4`` of ``kind`` for ``kernel``, and the key to its nodes."""
     base = roots(release)
-    key = cache.digest(base.name, recipe.IMAGE_SIZE, OVERLAY)
+    key = cache.digest(base.name, kernel.name, recipe.IMAGE_SIZE, OVERLAY)
 
     def make(folder: Path) -> None:
         tree = folder / "tree"
@@ -150,6 +151,11 @@ def image(kind: str, release: str) -> Path:
         run_logged(kind, ["tar", "-C", tree, "--numeric-owner", "--xattrs", "-xpf",
                        base / f"{kind}.tar"])  # fmt: skip
         _add_mount_points(tree)
+        shutil.copytree(
+            kernel / "modules", tree / "usr/lib/modules", symlinks=True, dirs_exist_ok=True
+        )
+        for version in (kernel / "modules").iterdir():
+            run_logged(kind, ["depmod", "--basedir", tree, version.name])
         run_logged(kind, ["cp", "-a", "--no-preserve=ownership", f"{OVERLAY}/.", tree])
         run_logged(kind, ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f",
                        folder / "key"])  # fmt: skip

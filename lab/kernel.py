@@ -1,8 +1,8 @@
-"""The nodes' kernel: User Mode Linux, built from a newer Debian's source.
+"""The nodes' kernel: User Mode Linux of a newer Debian, compiled or as Debian has packaged it.
 
 Debian 12's own (6.1) cannot start a program where the processor has AMX ("ptrace set fp regs
 failed"), and a fork in it costs seven times what it costs in one that catches system calls by
-seccomp. The newer packages of it leave out IP packet filters, which a drill cannot do without.
+seccomp. The newer package leaves out IP packet filters, which drills and firewalls need.
 """
 
 from __future__ import annotations
@@ -21,9 +21,32 @@ CONFIG = Path(__file__).parent / "image/kernel.config"
 FLAGS = ("KCFLAGS=-O1 -ftree-vrp", "CFLAGS_arena.o=-O2")
 
 
-def kernel() -> Path:
-    """Return a folder with the kernel, ``linux.uml``, and its ``modules/``."""
+def kernel(kind: str) -> Path:
+    """Return a folder with ``linux.uml`` and its ``modules/``; ``kind`` is one of ``KERNELS``."""
+    if kind not in recipe.KERNELS:
+        raise LabError(f"no kernel is called '{kind}'", f"kernels: {', '.join(recipe.KERNELS)}")
+    return _packaged() if kind == "packaged" else _compiled()
 
+
+def _packaged() -> Path:
+    """Debian's package needs the C library of its own suite, which is put beside it."""
+    name = "packaged-kernel"
+    key = cache.digest(recipe.KERNEL_SUITE)
+    libraries = cache.path_of(name, key) / "lib"
+
+    def make(folder: Path) -> None:
+        root = _unpacked(name, folder / "apt", "user-mode-linux")
+        files.rename(root / "usr/bin/linux.uml", folder / "linux.uml")
+        files.rename(root / "usr/lib/uml/modules", folder / "modules")
+        files.rename(root / "usr/lib/x86_64-linux-gnu", folder / "lib")
+        loader = ["--set-interpreter", libraries / "ld-linux-x86-64.so.2", "--set-rpath", libraries]
+        cache.run_logged(name, ["patchelf", *loader, folder / "linux.uml"])
+        shutil.rmtree(root)
+
+    return cache.made(name, key, make)
+
+
+def _compiled() -> Path:
     def make(folder: Path) -> None:
         tree = _source(folder / "apt")
         build = ["make", "-C", tree, "ARCH=um", *FLAGS, f"-j{os.cpu_count()}"]
@@ -42,7 +65,16 @@ def kernel() -> Path:
 
 
 def _source(apt: Path) -> Path:
-    """Unpack the kernel's source of another suite; this machine's own lists stay as they are."""
+    """Return the tree of the kernel's source."""
+    _unpacked("kernel", apt, "linux-source")
+    (archive,) = (apt / "usr/src").glob("linux-source-*.tar.*")
+    cache.run_logged("kernel", ["tar", "-C", apt, "-xf", archive])
+    (tree,) = apt.glob("linux-source-*/")
+    return tree
+
+
+def _unpacked(log: str, apt: Path, package: str) -> Path:
+    """Unpack another suite's ``package`` with its dependencies; this machine's lists stay."""
     for folder in ("sources", "lists/partial", "cache/archives/partial"):
         files.make_folder(apt / folder)
     text = sources.of_suite(recipe.KERNEL_SUITE)
@@ -57,15 +89,12 @@ def _source(apt: Path) -> Path:
         "APT::Sandbox::User": "root",
     }
     words = ["apt-get", "--quiet", *(f"-o{name}={value}" for name, value in settings.items())]
-    cache.run_logged("kernel", [*words, "update"])
-    wanted = ["--yes", "--download-only", "--no-install-recommends", "install", "linux-source"]
-    cache.run_logged("kernel", [*words, *wanted])  # it depends on the one with the version
-    (package,) = (apt / "cache/archives").glob("linux-source-*.deb")
-    cache.run_logged("kernel", ["dpkg-deb", "--extract", package, apt])
-    (archive,) = (apt / "usr/src").glob("linux-source-*.tar.*")
-    cache.run_logged("kernel", ["tar", "-C", apt, "-xf", archive])
-    (tree,) = apt.glob("linux-source-*/")
-    return tree
+    cache.run_logged(log, [*words, "update"])
+    wanted = ["--yes", "--download-only", "--no-install-recommends", "install", package]
+    cache.run_logged(log, [*words, *wanted])
+    for archive in (apt / "cache/archives").glob("*.deb"):
+        cache.run_logged(log, ["dpkg-deb", "--extract", archive, apt])
+    return apt
 
 
 def _check_config(got: str) -> None:

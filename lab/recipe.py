@@ -9,7 +9,8 @@ from pathlib import Path
 from lab.errors import LabError
 
 SUITE = "bookworm"  # this machine's, and the nodes' unless a lab is asked for another release
-KERNEL_SUITE = "forky"  # its source; Debian 12's own kernel is too old, see lab/kernel.py
+KERNEL_SUITE = "forky"  # Debian 12's own kernel is too old, see lab/kernel.py
+KERNELS = ("compiled", "packaged")  # the latter saves ten minutes, and filters no IP packets
 
 REQUIREMENTS = Path(__file__).parent.parent / "requirements"
 SALT_VERSIONS = {
@@ -112,6 +113,11 @@ def default_release() -> str:
     return os.environ.get("KVMHA_LAB_RELEASE") or SUITE
 
 
+def default_kernel() -> str:
+    """Return the kernel of labs unless told otherwise: ``$KVMHA_LAB_KERNEL``, else the compiled."""
+    return os.environ.get("KVMHA_LAB_KERNEL") or KERNELS[0]
+
+
 def release(name: str) -> Release:
     """Return the release ``name``; LabError when the lab does not know it."""
     if name not in RELEASES:
@@ -178,6 +184,7 @@ NEEDED_PROGRAMS = {
     "depmod": "kmod",
     "systemctl": "systemd",
     "gcc": "build-essential",
+    "patchelf": "patchelf",
 }
 # The same for board controllers.
 BMC_PROGRAMS = {"ipmi_sim": "openipmi"}
@@ -187,5 +194,9 @@ ISCSI_PROGRAMS = {"tgtd": "tgt", "tgtadm": "tgt"}
 # What `--release sles-...` needs beyond that.
 SUSE_PROGRAMS = {"rpmbuild": "rpm", "createrepo_c": "createrepo-c"}
 
-# How many lines a whole build writes to its log: what its progress is reckoned by.
-LOG_LINES = {"kernel": 2330, "wheels": 297, "roots": 941}
+# The builds that take long: what they are called, and their usual minutes on two cores.
+SLOW_BUILDS = {
+    "kernel": ("the kernel", 10),
+    "wheels": ("Salt's wheels", 2),
+    "roots": ("the nodes' root filesystem", 3),
+}

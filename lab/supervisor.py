@@ -157,7 +157,7 @@ class Supervisor:
             f"vec0:transport=tap,ifname={tap(self.number)},depth=64,gro=1,mac={self._mac()}",
             "con=null", "con0=null,fd:1", "ssl=null",
             f"umid={self.name}", f"uml_dir={paths.root}/u",
-            "seccomp=on", "noreboot", "panic=1", "cgroup_disable=cpu",
+            "seccomp=on", "noreboot", "panic=1", "cgroup_disable=cpu", "lsm=apparmor",
             "initcall_blacklist=harddog_miscdev_init",  # else /dev/watchdog is not softdog's
             f"systemd.machine_id={self.number:032x}",
             f"lab.id={self.number}", f"lab.salt={self._spec.salt}", f"lab.disks={wrapped}",

@@ -7,7 +7,7 @@ die() { printf 'error: %s\n' "$1" >&2; [ -z "${2:-}" ] || printf 'hint: %s\n' "$
 # Packages that boot the lab.
 LAB_PACKAGES="python3 python3-venv python3-dev python3-pip build-essential flex bison bc
  mmdebstrap eatmydata apt-utils e2fsprogs openssh-client iproute2 nftables util-linux procps kmod
- zstd tgt openipmi libvirt-dev pkg-config python3-yaml"
+ patchelf zstd tgt openipmi libvirt-dev pkg-config python3-yaml"
 # The tools that the contract tests call: real ones, without their daemons.
 CONTRACT_PACKAGES="strace openssh-server iptables firewalld iputils-ping dmsetup corosync pacemaker pacemaker-cli-utils resource-agents cluster-glue sbd
  ocfs2-tools gfs2-utils xfsprogs lvm2 open-iscsi multipath-tools xorriso libvirt-clients libvirt-daemon libvirt-daemon-driver-qemu qemu-system-x86

@@ -1,16 +1,11 @@
 #!/bin/sh
 # mmdebstrap customize hook: finish the bare image in ROOT ($1) and save it as a tar.
 # Needs WHEELS (directory of wheels, one subdirectory a line), SALT_LINES (their names),
-# MODULES (kernel modules), OUT (where bare.tar goes).
+# OUT (where bare.tar goes).
 set -eu
 root=$1
 
-mkdir -p "$root/lib/modules" "$root/wheels"
-cp -a "$MODULES"/. "$root/lib/modules/"
-for version in "$root"/lib/modules/*; do
-    depmod -b "$root" "${version##*/}"
-done
-
+mkdir -p "$root/wheels"
 cp -a "$WHEELS"/. "$root/wheels/"
 for line in $SALT_LINES; do
     chroot "$root" python3 -m venv --system-site-packages "/opt/salt-$line"

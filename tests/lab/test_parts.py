@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from traces import eventually
 from lab import cache, chroot, images, needs, recipe, sources
 from lab.api import Lab
 from lab.errors import LabError
-from lab.progress import Meter, shown
+from lab.progress import shown
 
 # What a system needs to be entered.
 FOLDERS = ("dev", "etc/ssl/certs", "home", "mnt", "proc", "run", "sys", "tmp", "usr")
@@ -104,7 +105,7 @@ def test_unknown_release_is_refused_wherever_it_is_named(
     refused = r"no release is called 'potato' \(hint: releases: bookworm, trixie, %s\)"
     monkeypatch.setenv("KVMHA_LAB_RELEASE", "potato")
     with pytest.raises(LabError, match=refused % "sles-15, sles-16"):
-        images.image("bare", recipe.default_release())
+        images.image("bare", recipe.default_release(), Path("kernel"))
     with pytest.raises(LabError, match=refused % "sid"):
         chroot.words("potato")
     assert not list(cached.iterdir())
@@ -154,30 +155,12 @@ def test_a_verb_on_a_lab_that_is_not_up_says_so() -> None:
         Lab("t-none").heal()
 
 
-def test_a_build_says_how_far_it_is_and_how_long_it_takes(tmp_path: Path) -> None:
-    now, log = [0.0], tmp_path / "kernel.log"
-    meter = Meter(log, expected=1000, clock=lambda: now[0])
-    assert meter.text() == ""  # nothing is built
-
-    log.write_text("x\n" * 250)
-    now[0] = 60.0
-    assert meter.text() == "25 %, about 3 min left"
-    assert meter.text() == ""  # it does not move
-
-    log.write_text("x\n" * 2000)
-    assert meter.text() == "99 %"  # it writes more than expected
-
-    now[0] = 100.0
-    log.write_text("x\n" * 100)  # another build has begun
-    meter.text()
-    now[0] = 110.0
-    log.write_text("x\n" * 200)
-    assert meter.text() == "20 %, about 40 s left"
-
-
-def test_a_build_of_another_process_is_shown(cached: Path) -> None:
+def test_a_build_is_shown_while_it_lasts_with_its_usual_time(cached: Path) -> None:
     lines: list[str] = []
-    with shown(lines.append, "kernel", interval=0.01):
-        cache.log_path("kernel").write_text("x\n" * 10)
-        eventually(lambda: bool(lines), "nothing is said")
-    assert lines[0].startswith("    building the kernel: 0 %")
+    assert not cache.is_being_made("kernel")
+    with shown(lines.append, interval=0.01):
+        cache.made(
+            "kernel", "key", lambda _: eventually(lambda: "" if lines else "nothing is said")
+        )
+    assert not cache.is_being_made("kernel")
+    assert re.fullmatch(r"    building the kernel: \d+ s of about 10 min on two cores", lines[0])
