@@ -136,6 +136,7 @@ class Lab:
         control.remove_leftovers()
         release = release or recipe.default_release()
         needs.check(bmc=bmc, iscsi=iscsi, sles=bool(recipe.release(release).sles))
+        needs.allow_mappings(self._say)
         start = time.monotonic()
         pillar = _pillar_file(pillar)
         built = build(image, release, salt, kernel or recipe.default_kernel(), self._say)

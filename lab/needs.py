@@ -6,11 +6,16 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
 from lab import recipe
 from lab.errors import LabError
+
+_MAPPINGS = Path("/proc/sys/vm/max_map_count")
+_ENOUGH_MAPPINGS = 1048576
 
 
 def check(*, bmc: bool = False, iscsi: bool = False, sles: bool = False) -> None:
@@ -28,6 +33,22 @@ def check(*, bmc: bool = False, iscsi: bool = False, sles: bool = False) -> None
         packages = sorted({programs[p] for p in absent})
         hint = f"apt-get install --yes {' '.join(packages)}" if packages else ""
         raise LabError("this machine lacks " + "; ".join(missing), hint)
+
+
+def allow_mappings(say: Callable[[str], None]) -> None:
+    """Raise this machine's limit of memory mappings to Debian 13's, until its next boot.
+
+    Each page of a node's process can be a mapping of its own here. At Debian 12's limit, which
+    256 MiB reach, that process takes the same page fault for ever.
+    """
+    if int(_MAPPINGS.read_text()) >= _ENOUGH_MAPPINGS:
+        return
+    command = f"sysctl vm.max_map_count={_ENOUGH_MAPPINGS}"
+    say(f"  {command}")
+    try:
+        files.set_value(_MAPPINGS, str(_ENOUGH_MAPPINGS))
+    except (KvmhaError, OSError):
+        say("  that is not allowed here: a node's process above 256 MiB may hang")
 
 
 def _machine() -> list[str]:
