@@ -8,19 +8,14 @@ job and for QEMU stands in for a power cut; it cannot show what a disk's own cac
 from __future__ import annotations
 
 import itertools
-import os
 import re
 import shutil
-import signal
 import struct
-import traceback
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 
 from kvmha.core import files
-from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.operations.vm_power import system_node as power
 from kvmha.operations.vm_snapshot import system_node as node
@@ -28,14 +23,10 @@ from kvmha.vms.snapshots import system_guest
 from lab import linux_guest
 from tests.contract import agent_guest
 from tests.contract.snapshot_site import Site, opened
+from tests.long import job_steps
 
 pytestmark = [pytest.mark.timeout(3600), pytest.mark.filterwarnings("ignore:.*fork")]
 CUTS = pytest.mark.parametrize("cut", ["job", "job and QEMU"])
-_COMMANDS = re.compile(
-    r"qemu-img (?:create|commit|rebase)|snapshot-create|(?:at|de)tach-device|blockcommit|--pivot"
-    r"|resume web1|destroy web1"
-)
-_FILES = {".snapshots.json": "catalogue", "web1.xml": "XML"}
 
 
 @pytest.fixture(scope="module")
@@ -83,42 +74,6 @@ def on_disk(site: Site, most: int) -> int:
     return sum(0 < number == place for place, (number,) in enumerate(numbers))
 
 
-def killed(site: Site, number: int, job: Callable[[], object]) -> str:
-    """Kill ``job`` after its step ``number``; return that step, or nothing if it ended before."""
-    note, count = site.cib.with_name("step"), itertools.count(1)
-    note.write_text("")
-
-    def watch(owner: object, name: str, step_of: Callable[..., str]) -> None:
-        real = getattr(owner, name)
-
-        def call(*args, **kwargs):
-            step = step_of(*args)
-            result = real(*args, **kwargs)
-            if step and next(count) == number:
-                note.write_text(step)
-                os.kill(os.getpid(), signal.SIGKILL)
-            return result
-
-        setattr(owner, name, call)
-
-    if not (child := os.fork()):
-        try:
-            for name in ("run", "follow"):
-                watch(
-                    Runner, name, lambda _, argv, *__: ", ".join(_COMMANDS.findall(" ".join(argv)))
-                )
-            watch(files, "write", lambda path, _: _FILES.get(Path(path).name, ""))
-            watch(files, "rename", lambda _, path: _FILES.get(Path(path).name, ""))
-            watch(files, "remove", lambda path: "overlay removed" if "kvmha-" in str(path) else "")
-            job()
-            os._exit(0)
-        finally:
-            traceback.print_exc()
-            os._exit(1)
-    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) in (0, -signal.SIGKILL)
-    return note.read_text()
-
-
 def at_each_step(
     site: Site, cut: str, title: str, job: Callable[[], object], undo: Callable[[], object]
 ) -> None:
@@ -126,7 +81,7 @@ def at_each_step(
     ends = set()
     for number in itertools.count(1):
         writes_on(site)
-        if step := killed(site, number, job):
+        if step := job_steps.start(job, number)():
             if not (is_paused := site.guest.is_suspended()):
                 writes_on(site)  # a write that a stale XML would lose
             if cut == "job":
@@ -202,7 +157,7 @@ def test_reverting(site, tmp_path, monkeypatch):
         shutil.rmtree(site.home)
         shutil.copytree(tmp_path / "before", site.home)
         start_paused()
-        if not (step := killed(site, number, revert)):
+        if not (step := job_steps.start(revert, number)()):
             break
         if site.guest.root() is not None:
             site.kill_qemu()

@@ -7,9 +7,15 @@ import re
 import pytest
 import yaml
 
-from tests.long.day_two import edited, lived_in, run
+from tests.cluster.story import background
+from tests.long.day_two import edited, lived_in, log, run, starts
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+
+_SLOW_COPY = """#!/bin/sh
+[ "$1" != convert ] || { shift; set -- convert -r 100 "$@"; }
+exec /usr/bin/qemu-img "$@"
+"""
 
 
 @pytest.fixture(scope="module")
@@ -56,3 +62,21 @@ def test_a_restore_in_place_needs_consent_and_brings_the_journal_back(story, sav
     assert before.acknowledged <= guest.wait(after=before).found <= after.acknowledged + 1
     assert guest.losses(before) == []
     assert ", full," in run(story, "backup_vm web1")
+
+
+def test_maintenance_ends_a_backup_and_jobs_work_without_the_first_node(story, saved):
+    first = story.nodes[0]
+    run(story, f"move_vm db1 to={first.name}")
+    first.run("cat >/usr/local/bin/qemu-img; chmod 755 /usr/local/bin/qemu-img", text=_SLOW_COPY)
+    maintenance = f"maintenance {first.name} confirm={first.name}"
+    before = starts(story, "db1")
+    with background(story.start("kvmha.backup_vm", "db1")) as backup:
+        story.until(lambda: story.succeeds(first.name, "pgrep -f '[c]onvert -r'"), during=backup)
+        run(story, f"{maintenance} allow='{{resource_restart: [web1]}}'")
+        assert backup.wait(60) == 1 and "maintenance" in log(story), log(story)
+    first.run("rm /usr/local/bin/qemu-img")
+    for job in ("backup_vm db1", "snapshot_vm db1 one", "delete_snapshot db1 one confirm=db1"):
+        run(story, job)
+    assert "db1" in run(story, "vm_backups")
+    run(story, f"{maintenance} end=True")
+    assert starts(story, "db1") == before

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from tests.long.day_two import edited, lived_in, run, starts, undisturbed
+from tests.long.day_two import OFFER, edited, lived_in, run, starts, undisturbed
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 
@@ -46,8 +46,22 @@ def test_a_forced_restart_is_no_failure_and_loses_no_write(story):
     assert "failed" not in run(story, "status silent=20")
 
 
+def test_a_slow_guest_is_waited_for(story):
+    guest = story.guest("web1")
+    written = guest.wait()
+    guest.delay_shutdown(60)
+    assert "force" not in run(story, "stop_vm web1 confirm=web1")
+    assert story.host_of("web1") is None and story.counts("web1")[-1] > written.acknowledged + 20
+    run(story, "start_vm web1")
+    guest.wait(after=written)
+    assert not guest.losses(written)
+
+
 def test_a_stopped_vm_stays_stopped_until_it_is_started(story):
     run(story, "stop_vm web1 confirm=web1")
+    story.nodes[0].run(OFFER.format(script="touch /run/reboot-required"), timeout=300)
+    run(story, "patch confirm=alpha")
+    assert listed(story, "web1")["state"] == "stopped"
     with edited(story) as pillar:
         pillar["vms"][0]["stopped"] = True
     story.deploy()

@@ -1,0 +1,104 @@
+"""Kills a job on a VM after one of its steps: a call that changes a file, or what QEMU does.
+
+On a node of the lab, ``python -m`` this runs several at once. It reads JSON: the ``pillar``, the
+``node``, and as ``jobs`` the words and the last step for each VM. It prints the steps by VM.
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+import re
+import signal
+import sys
+import traceback
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.runner import Runner
+from kvmha.jobs.system_node_calls import Here
+from kvmha.operations.vm_snapshot import system_node as snapshots
+from kvmha.pillar import load
+from kvmha.vm_backup import system_backup
+
+_COMMANDS = re.compile(
+    r"qemu-img (?:create|commit|rebase)|snapshot-create|(?:at|de)tach-device|blockcommit|--pivot"
+    r"|(?<= )(?:resume|destroy)(?= )|backup-begin|--copy-on-read|domjobabort|checkpoint-delete"
+)
+_FILES = {
+    r"\.snapshots\.json": "catalogue",
+    r"(?<!domain)\.xml": "XML",
+    r"\.backups\.json": "history",
+    r"manifest\.json": "manifest",
+    r"/\d{8}T\d{6}Z": "backup named",
+}
+_JOBS = {
+    "snapshot_vm": snapshots.create,
+    "delete_snapshot": snapshots.delete,
+    "revert_vm": snapshots.revert,
+    "backup_vm": system_backup.back_up,
+}
+
+
+def start(job: Callable[[], object], number: int) -> Callable[[], str]:
+    """Run ``job`` in a child that is killed after its step ``number``.
+
+    The result waits for the child, and returns that step; nothing if the job ended before it.
+    """
+    told, tell = os.pipe()
+    if not (child := os.fork()):
+        try:
+            _die_after(number, tell)
+            job()
+            os._exit(0)
+        finally:
+            traceback.print_exc()
+            os._exit(1)
+    os.close(tell)
+
+    def wait() -> str:
+        assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) in (0, -signal.SIGKILL)
+        with os.fdopen(told) as pipe:
+            return pipe.read()
+
+    return wait
+
+
+def _die_after(number: int, tell: int) -> None:
+    count = itertools.count(1)
+
+    def watch(owner: object, name: str, step_of: Callable[..., str]) -> None:
+        real = getattr(owner, name)
+
+        def call(*args, **kwargs):
+            step = step_of(*args)
+            result = real(*args, **kwargs)
+            if step and next(count) == number:
+                os.write(tell, step.encode())
+                os.kill(os.getpid(), signal.SIGKILL)
+            return result
+
+        setattr(owner, name, call)
+
+    for name in ("run", "follow"):
+        watch(Runner, name, lambda _, argv, *__: ", ".join(_COMMANDS.findall(" ".join(argv))))
+    watch(files, "write", lambda path, _: _written(path))
+    watch(files, "rename", lambda _, path: _written(path))
+    watch(files, "remove", lambda path: "overlay removed" if ".kvmha-" in str(path) else "")
+
+
+def _written(path: str | Path) -> str:
+    return next((step for end, step in _FILES.items() if re.search(f"{end}$", str(path))), "")
+
+
+if __name__ == "__main__":
+    asked = json.load(sys.stdin)
+    here = Here(Runner(), load(asked["pillar"]), asked["node"])
+    running = {
+        vm: start(partial(_JOBS[command], here, vm, *words), number)
+        for vm, ((command, *words), number) in asked["jobs"].items()
+    }
+    print(json.dumps({vm: wait() for vm, wait in running.items()}))
