@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
+from kvmha.health.system import power_cuts
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
@@ -40,7 +41,7 @@ def look(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
 @user_errors
 @disruptive("performs the step {name}")
 def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> dict[str, Any]:
-    """Perform the step ``name``, and return its ``result``.
+    """Perform the step ``name``, and return its ``result`` and this host's ``power_cuts``.
 
     CLI Example:
 
@@ -48,7 +49,8 @@ def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> d
 
         salt ha-host1 kvmha_job.act operations.vm_power.system_node.start confirm=alpha
     """
-    return node_calls.answer(_here(spec), "act", name, arguments or {})
+    answer = node_calls.answer(_here(spec), "act", name, arguments or {})
+    return answer | {"power_cuts": power_cuts()}
 
 
 def _here(spec: str) -> node_calls.Here:

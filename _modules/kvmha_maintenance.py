@@ -14,6 +14,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.fencing.system_start_delay import start_delay
 from kvmha.health.gates import gate
+from kvmha.health.system import power_cuts
 from kvmha.host import system_packages as packages
 from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
@@ -80,7 +81,8 @@ def restart_vm_apply(
     limit = vm_restart.longest(cluster, plan) or gate("vms").deadline(cluster) / 1000
     began = time.monotonic()
     host = vm_restart.apply(Runner(), vm, plan, limit, force=force)
-    return plan.noted(f"{vm} runs on {host} after {time.monotonic() - began:.0f} s").to_dict()
+    done = plan.noted(f"{vm} runs on {host} after {time.monotonic() - began:.0f} s")
+    return done.to_dict() | {"power_cuts": power_cuts()}
 
 
 @user_errors

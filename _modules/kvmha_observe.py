@@ -239,7 +239,7 @@ def node(  # noqa: PLR0917 - Salt fills arguments by their names
     """
     if settle:
         health.await_transitions(Runner(), settle)
-    busy = None if light else at_work(__salt__)
+    busy = at_work(__salt__)
     with one_look():
         return _node(spec, drift, seconds, light=light, thorough=thorough) | {"busy": busy}
 

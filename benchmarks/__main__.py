@@ -13,7 +13,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "_utils"))
 
-from benchmarks import backup, bootstrap, cib, commands, lab, peers, report, vms
+from benchmarks import backup, bootstrap, cib, commands, lab, peers, report, snapshot, vms
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from lab.errors import LabError
@@ -29,7 +29,15 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     known = {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
-    return (known | {"backup": _backup, "commands": _commands})[args.command](args)
+    known |= {"backup": _backup, "commands": _commands, "snapshot": _snapshot}
+    return known[args.command](args)
+
+
+def _snapshot(args: argparse.Namespace) -> int:
+    results = snapshot.Measured()
+    return _measured(
+        args, results, lambda: snapshot.measure(results, args.data, args.runs, _say), snapshot.text
+    )
 
 
 def _commands(args: argparse.Namespace) -> int:
@@ -116,8 +124,11 @@ def _parse_arguments() -> argparse.Namespace:
     )
     names.add_parser("bootstrap", help="build a cluster, beside crmsh")
     backup_parser = names.add_parser("backup", help="back up a VM, beside other tools")
-    backup_parser.add_argument("--sizes", type=_numbers, default=(128, 1024), help="MiB of data")
-    backup_parser.add_argument("--runs", type=int, default=1, help="runs for the median")
+    backup_parser.add_argument("--sizes", type=_numbers, default=(512, 4096), help="MiB of data")
+    backup_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
+    snapshot_parser = names.add_parser("snapshot", help="the guest's pauses for a snapshot")
+    snapshot_parser.add_argument("--data", type=int, default=1024, help="MiB on the large disk")
+    snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")
     names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
     for command in names.choices.values():
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")

@@ -24,16 +24,20 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
 from tests.backup_site import Site, run, site
 
-CONVERT, HASHED = "qemu-img convert", "qemu-img convert, sha256sum"
+CONVERT, HASHED = "qemu-img convert", "qemu-img convert, SHA-256"
 FULL, UNCHANGED = "kvmha, full", "kvmha, unchanged"
 PEER_FULL, PEER_UNCHANGED = "virtnbdbackup, full", "virtnbdbackup, unchanged"
 
 
 @dataclass(frozen=True)
 class Figures:
-    """``peak`` is the memory of the largest process, ``read`` what QEMU has read, both in MiB."""
+    """``peak`` is the memory of the largest process, ``read`` what QEMU has read, both in MiB.
+
+    ``cpu`` is the seconds of all processes, QEMU included.
+    """
 
     seconds: float
+    cpu: float
     peak: float
     read: float
 
@@ -77,16 +81,16 @@ def measure(results: Measured, sizes: Sequence[int], runs: int, say: Callable[[s
 
 
 def _ways(vm: Site, image: Path) -> dict[str, Callable[[], object]]:
-    """Like QEMU, qemu-img reads past the page cache."""
+    """Like QEMU, qemu-img reads past the page cache. Like kvmha, OpenSSL uses the CPU's SHA."""
 
     def shell(script: str, name: str) -> Callable[[], object]:
         files.make_folder(folder := vm.nas / name)
-        return partial(os.execvp, "sh", ["sh", "-ec", f"cd {folder}; {script}; sync ./*"])
+        return partial(os.execvp, "sh", ["sh", "-ec", f"cd {folder}; {script}; sync ./* ."])
 
     convert = f"qemu-img convert -U -T none -O qcow2 {image} vda.qcow2"
     ways = {
         CONVERT: shell(convert, "plain"),
-        HASHED: shell(f"{convert}; sha256sum vda.qcow2 > sums", "hashed"),
+        HASHED: shell(f"{convert}; openssl sha256 vda.qcow2 > sums", "hashed"),
         FULL: partial(vm.back_up, full=True),
         UNCHANGED: vm.back_up,
     }
@@ -100,7 +104,8 @@ def _ways(vm: Site, image: Path) -> dict[str, Callable[[], object]]:
 
 
 def _timed(vm: Site, way: str, act: Callable[[], object]) -> Figures:
-    read, began = _read_by_qemu(vm), time.monotonic()
+    os.sync()  # no way pays for the one before it
+    read, busy, began = _read_by_qemu(vm), _cpu_of_qemu(vm), time.monotonic()
     if (child := os.fork()) == 0:
         try:
             act()
@@ -112,7 +117,13 @@ def _timed(vm: Site, way: str, act: Callable[[], object]) -> Figures:
     seconds = time.monotonic() - began
     if status:
         raise KvmhaError(f"{way} failed, see above")
-    return Figures(seconds, usage.ru_maxrss / 1024, (_read_by_qemu(vm) - read) / MIB)
+    cpu = usage.ru_utime + usage.ru_stime + _cpu_of_qemu(vm) - busy
+    return Figures(seconds, cpu, usage.ru_maxrss / 1024, (_read_by_qemu(vm) - read) / MIB)
+
+
+def _cpu_of_qemu(vm: Site) -> float:
+    fields = Path(f"/proc/{vm.qemu()}/stat").read_text(encoding="ascii").rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def _read_by_qemu(vm: Site) -> int:
@@ -122,11 +133,11 @@ def _read_by_qemu(vm: Site) -> int:
 
 def text(results: Measured) -> str:
     """Return the table, and the targets."""
-    head = ["way", "MiB", "seconds", "to convert", "peak MiB", "MiB read by QEMU"]
+    head = ["way", "MiB", "seconds", "to convert", "CPU seconds", "peak MiB", "MiB read by QEMU"]
     median, rows = results.median, []
     for size, way in results.runs:
         seconds = median(size, way)
-        figures = (seconds, ratio(seconds, median(size, CONVERT)))
+        figures = (seconds, ratio(seconds, median(size, CONVERT)), median(size, way, "cpu"))
         more = (median(size, way, "peak"), median(size, way, "read"))
         rows.append(
             [way, str(size), *(f"{it:.2f}" for it in figures), *(f"{it:.1f}" for it in more)]

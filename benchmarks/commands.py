@@ -20,15 +20,21 @@ GOAL = 4  # pings
 _RESOURCE = f"crm_resource --resource vm-{VM}"
 _ROLE = f"{_RESOURCE} --meta --set-parameter target-role --parameter-value"
 _WAIT = "crm_resource --wait"
+# crm_resource --wait returns while a last action still runs, and else up to 2 s late.
+_UNTIL = f"until crm_mon -1r | grep -Eq 'vm-{VM}\\s.*:\\s+{{}}\\s*$'; do sleep 0.3; done"
 
 
 @dataclass
 class Measured:
-    """Seconds of each of the ``commands``, of the same by Pacemaker ``alone``, and of ``pings``."""
+    """Seconds of each of the ``commands``, of the same by Pacemaker ``alone``, and of ``pings``.
+
+    ``jobs`` are the Salt jobs of each command.
+    """
 
     commands: dict[str, float] = field(default_factory=dict)
     alone: dict[str, float] = field(default_factory=dict)
     pings: list[float] = field(default_factory=list)
+    jobs: dict[str, int] = field(default_factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
         """Return plain data for the JSON."""
@@ -50,18 +56,32 @@ def measure(results: Measured, say: Say) -> None:
         }
         for name, words in commands.items():
             run = story.lab.master.run
+            story.nodes[0].run(_WAIT, timeout=600)
             results.pings.append(_timed(run, "salt '*' test.ping"))
+            before = _jobs(story)
             results.commands[name] = _timed(run, f"salt-run kvmha.{name} {words}")
+            results.jobs[name] = len(_jobs(story) - before)
             say(f"{name}: {results.commands[name]:.1f} s, test.ping {results.pings[-1]:.1f} s")
 
 
 def _alone(story: Story, results: Measured) -> None:
-    run, alone = story.nodes[0].run, results.alone
-    alone["move_vm"] = _timed(run, f"{_RESOURCE} --move --node {_elsewhere(story)} && {_WAIT}")
-    run(f"{_RESOURCE} --clear && {_WAIT}", timeout=600)
-    alone["stop_vm"] = _timed(run, f"{_ROLE} Stopped && {_WAIT}")
-    alone["start_vm"] = _timed(run, f"{_RESOURCE} --meta --delete-parameter target-role && {_WAIT}")
+    """Time each change from a cluster at rest until crm_mon shows its outcome."""
+    run, alone, to = story.nodes[0].run, results.alone, _elsewhere(story)
+
+    def until(command: str, state: str) -> float:
+        run(_WAIT, timeout=600)
+        return _timed(run, f"{command} && {_UNTIL.format(state)}")
+
+    alone["move_vm"] = until(f"{_RESOURCE} --move --node {to}", f"Started {to}")
+    run(f"{_WAIT} && {_RESOURCE} --clear", timeout=600)
+    alone["stop_vm"] = until(f"{_ROLE} Stopped", r"Stopped \(disabled\)")
+    alone["start_vm"] = until(f"{_RESOURCE} --meta --delete-parameter target-role", r"Started \S+")
     alone["restart_vm"] = alone["stop_vm"] + alone["start_vm"]
+    run(_WAIT, timeout=600)
+
+
+def _jobs(story: Story) -> set[Path]:
+    return {path.parent for path in (story.lab.paths.salt / "cache/jobs").glob("*/*/ha-host*")}
 
 
 def _elsewhere(story: Story) -> str:
@@ -83,6 +103,7 @@ def text(results: Measured) -> str:
         alone = results.alone.get(name, 0)
         pings = (seconds - alone) / ping
         verdict = "met" if pings <= GOAL else "missed"
-        rows.append([name, verdict, f"{seconds:.1f}", f"{alone:.1f}", f"{pings:.1f}"])
+        figures = (f"{figure:.1f}" for figure in (seconds, alone, pings))
+        rows.append([name, verdict, *figures, str(results.jobs[name])])
     head = ["command", f"goal: {GOAL} pings", "seconds", "Pacemaker alone", "the rest in pings"]
-    return f"{table(head, rows)}\n\ntest.ping: {ping:.1f} s"
+    return f"{table([*head, 'Salt jobs'], rows)}\n\ntest.ping: {ping:.1f} s"

@@ -133,6 +133,7 @@ class Node:
         look = recorded("kvmha_observe.node")
         slots = {disk: dict.fromkeys(self.cluster.hosts, "clear") for disk in look["slots"]}
         seen = {**to_dict(self._observed()), "disks": look["disks"], "slots": slots}
+        seen["busy"] = []
         if thorough:
             seen["files"] = {
                 "corosync.conf": hashlib.sha256(self._written.text.encode()).hexdigest()

@@ -204,7 +204,8 @@ def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
         hit = kwargs["vm"] if module_name == "kvmha_adopt" else node.spec.cluster.name
         refuse_unconfirmed(kwargs.get("confirm", ""), hit, function)
     if module_name == "kvmha_job":
-        return _step_of_job(node, name, kwargs["name"], kwargs["arguments"])
+        answer = _step_of_job(node, name, kwargs["name"], kwargs["arguments"])
+        return answer | {"power_cuts": {}} if name == "act" else answer
     if stand_in := getattr(node, f"{module_name}__{name}", None):
         return stand_in(**kwargs)
     raise Violation(f"the simulation has no {function}: add it to simulated_node.py")

@@ -302,6 +302,11 @@ class Snapshot:
         names = (node.name for node in self.nodes)
         return tuple(name for name in names if not self.is_member(name) and self.reason_of(name))
 
+    @property
+    def has_marks(self) -> bool:
+        """Whether a DC has told what operators did. Without that, ``is_stopped`` knows nothing."""
+        return any(node.dc == node.name and not node.is_unobserved("marks") for node in self.nodes)
+
     def is_stopped(self, resource: str) -> bool:
         """Tell whether an operator has stopped ``resource``: that is told as a note."""
         marks = (mark for node in self.nodes for mark in node.marks)

@@ -98,7 +98,7 @@ def observe(
         "locks_over": system_lockspaces.locks_over,
         "uptime": host.uptime,
         "monitors": lambda: _monitored(spec),
-        "power cuts": _power_cuts,
+        "power cuts": power_cuts,
         "storage-watch": storage_health.unreachable,
     }
     if spec.fencing.sbd:
@@ -348,7 +348,8 @@ def _monitored(spec: ClusterSpec) -> list[str]:
     return [name for name, script in scripts.items() if f'"{script}"' in cib]
 
 
-def _power_cuts() -> dict[str, int]:
+def power_cuts() -> dict[str, int]:
+    """Return the VMs whose last stop on this host was forced, each with the epoch time."""
     times = {path.name: (files.read(path) or "").strip() for path in POWER_CUTS.glob("*")}
     return {vm: int(time) for vm, time in times.items() if time.isdecimal()}
 

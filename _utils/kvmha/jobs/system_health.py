@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem, texts
@@ -114,12 +115,16 @@ def remember(master: Master, snapshot: Snapshot) -> None:
 
     This needs no comparison of clocks, and survives the reboot of a host.
     """
-    cuts = master.context.setdefault(_CUTS, {})
     for node in snapshot.nodes:
         if node.answered and not node.is_unobserved("power cuts"):
-            now = set(node.power_cuts.items())
-            old, seen = cuts.get(node.name, (now, now))
-            cuts[node.name] = (old, seen | now)
+            remember_power_cuts(master, node.name, node.power_cuts)
+
+
+def remember_power_cuts(master: Master, node: str, times: Mapping[str, int]) -> None:
+    """Do the same for one answer of ``node``."""
+    cuts, now = master.context.setdefault(_CUTS, {}), set(times.items())
+    old, seen = cuts.get(node, (now, now))
+    cuts[node] = (old, seen | now)
 
 
 def forget_power_cuts(master: Master) -> None:
@@ -139,10 +144,18 @@ def latest(master: Master, spec: dict[str, Any] | str | None) -> Snapshot:
 
 
 def observe(
-    master: Master, cluster: ClusterSpec, pillar: str, *, thorough: bool = False, settle: int = 0
+    master: Master,
+    cluster: ClusterSpec,
+    pillar: str,
+    *,
+    thorough: bool = False,
+    light: bool = False,
+    settle: int = 0,
 ) -> Snapshot:
     """Return a new snapshot. A node that is still working on its answer is waited for."""
     kwargs = {"spec": pillar, "thorough": thorough} | ({"settle": settle} if settle else {})
+    if light:
+        kwargs |= {"light": True, "seconds": cluster.deadlines.check / 1000}
     returned = call_minions(
         master.cmd,
         cluster,

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from kvmha.core import printable
+from kvmha.core import printable, serialize
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Disruption, Plan
@@ -16,7 +17,7 @@ from kvmha.health.leader import leader
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_node_calls as node_calls
-from kvmha.jobs.system_health import forget_power_cuts, observe
+from kvmha.jobs.system_health import forget_power_cuts, observe, remember_power_cuts
 from kvmha.jobs.system_node_calls import Here
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
@@ -34,6 +35,8 @@ class Job:
     """A job on ``cluster``, with the digest of its ``pillar``; ``snapshot`` is the latest.
 
     The runner sets ``allowed``, the disruption that its preview had, and the ``command`` as typed.
+    A snapshot that ``is_light`` has membership, resources and domains, but nothing from shared
+    disks, and neither operators' marks nor scheduled actions.
     """
 
     master: Master
@@ -42,6 +45,8 @@ class Job:
     snapshot: Snapshot
     allowed: Allowance = field(default_factory=Allowance)
     command: str = ""
+    is_light: bool = False
+    _told_cuts: set[str] = field(default_factory=set)  # nodes, in their answers to the last call
 
     @classmethod
     def of(cls, master: Master, spec: dict[str, Any] | None = None) -> Job:
@@ -50,7 +55,9 @@ class Job:
         return cls(master, pillar, cluster, observe(master, cluster, pillar))
 
     @classmethod
-    def begin(cls, master: Master, title: str, *, test: bool, node: str = "") -> Job:
+    def begin(
+        cls, master: Master, title: str, *, test: bool, node: str = "", light: bool = False
+    ) -> Job:
         """Lock the cluster for ``title``, unless this is a ``test``, and look at it.
 
         Raises KvmhaError where the pillar has no ``node``, and Refused where Pacemaker may run but
@@ -64,7 +71,8 @@ class Job:
             lock.acquire(master, cluster, title)
             master.progress("plan: checking the cluster")
         forget_power_cuts(master)  # a job begins again after its wait for a window
-        job = cls(master, pillar, cluster, observe(master, cluster, pillar))
+        snapshot = observe(master, cluster, pillar, light=light)
+        job = cls(master, pillar, cluster, snapshot, is_light=light)
         busy = [node.name for node in job.snapshot.nodes if node.answered and node.busy != ()]
         if busy and not test:
             waited = lock.wait_until_idle(master, cluster, lambda: job.activity(busy))
@@ -83,10 +91,20 @@ class Job:
         if reasons and not self.snapshot.trusted:
             refuse([*reasons, "If the hosts are only busy, try again or raise deadlines.check."])
 
-    def look(self) -> Snapshot:
+    def look(self, *, light: bool = False) -> Snapshot:
         """Ask the nodes for a new ``snapshot``, and return it."""
-        self.snapshot = observe(self.master, self.cluster, self.pillar)
+        self.snapshot = observe(self.master, self.cluster, self.pillar, light=light)
+        self.is_light = light
         return self.snapshot
+
+    def hosts(self, vms: Collection[str]) -> list[str]:
+        """Return the nodes that run one of ``vms``."""
+        return sorted({host for vm in vms for host in self.snapshot.hosts(vm)})
+
+    def find_power_cuts(self, hosts: Collection[str]) -> None:
+        """Learn which VMs ``hosts`` have forced off, unless they said so in the last call."""
+        if not self._told_cuts.issuperset(hosts):
+            self.look(light=True)
 
     def away(self) -> list[str]:
         """Return the nodes that are not members."""
@@ -102,19 +120,27 @@ class Job:
         """From now on, neither ask ``nodes`` nor wait for them."""
         self.master.context[OUT] = tuple(nodes)
 
-    def leader(self, *, without: Collection[str] = ()) -> str:
+    def leader(self, *, without: Collection[str] = (), preferring: Collection[str] = ()) -> str:
         """Return the leader among the nodes that can change the CIB; Refused without quorum."""
         nodes = [node for node in self.snapshot.nodes if node.name not in without]
         nodes = [node for node in nodes if node.pacemaker and node.quorate]
         if not nodes:
             raise Refused("quorum could not be confirmed on any node", hint="salt-run kvmha.status")
-        return leader([node.name for node in nodes], nodes[0].online, nodes[0].flags)
+        names = sorted((node.name for node in nodes), key=lambda name: name not in preferring)
+        return leader(names, nodes[0].online, nodes[0].flags)
 
     def call(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
         """Call ``function``, by default one of ``kvmha_maintenance``; return node -> answer."""
         function = function if "." in function else f"kvmha_maintenance.{function}"
         kwargs = {"spec": self.pillar, **kwargs}
-        return call_all_minions(self.master.cmd, self.cluster, function, kwargs, nodes=nodes)
+        answers = call_all_minions(self.master.cmd, self.cluster, function, kwargs, nodes=nodes)
+        self._told_cuts = set()
+        for node, answer in answers.items():
+            with suppress(AttributeError, LookupError, TypeError, ValueError):  # a look finds them
+                cuts = serialize.load(Mapping[str, int], answer["power_cuts"])
+                remember_power_cuts(self.master, node, printable.data(cuts, printable.line))
+                self._told_cuts.add(node)
+        return answers
 
     def order(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
         """Call a disruptive ``function``, which needs the cluster's name as its confirmation."""

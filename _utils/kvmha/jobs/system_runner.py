@@ -68,14 +68,16 @@ def run(
     allow: AllowanceLike | None = None,
     node: str = "",
     window: str = "",
+    light: bool = False,
 ) -> dict[str, Any]:
     """Return the preview of the work that ``plan`` returns, or perform it and return the result.
 
     ``title`` names the job to others that find the cluster locked, and ``node`` is an argument
     that must be a node. Without ``allow``, the confirmation permits all. After the wait for
-    ``window``, which holds no lock, the work is planned and checked again.
+    ``window``, which holds no lock, the work is planned and checked again. With ``light``, a
+    light snapshot is enough for ``plan``: see ``Job``.
     """
-    job = Job.begin(master, title, test=test or bool(window), node=node)
+    job = Job.begin(master, title, test=test or bool(window), node=node, light=light)
     work = plan(job)
     if not work.steps:
         return Plan(notes=tuple(work.notes)).to_dict()
@@ -93,7 +95,9 @@ def run(
     if window:
         master.progress(f"{title} {when[0]}")
         master.world.pause(max(start.timestamp() - master.world.now(), 0))
-        return run(master, title, plan, confirm=confirm, test=False, allow=allow, node=node)
+        return run(
+            master, title, plan, confirm=confirm, test=False, allow=allow, node=node, light=light
+        )
     gaps = around_change(master, work.backup, prune=work.prunes_backups) if work.backup else Plan()
     try:
         done = perform(job, work.steps)

@@ -66,10 +66,15 @@ def _with_state(text: str, node: str, state: Mapping[str, str]) -> str:
 
 def played(runner: Runner, text: str) -> str:
     """Return the CIB in ``text`` as it is when the cluster has done what it would do now."""
+    return rehearsed(runner, text)[1]
+
+
+def rehearsed(runner: Runner, text: str) -> tuple[Any, str]:
+    """Return the results of ``simulate`` and ``played``, for one run of the scheduler."""
     with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
         options = [_CARRY_OUT, f"--save-output={folder}/cib.xml"]
-        _run_simulation(runner, text, options, ok=(0, _LEFT_OVER))
-        return files.read(f"{folder}/cib.xml") or text
+        root = _run_simulation(runner, text, options, ok=(0, _LEFT_OVER))
+        return root, files.read(f"{folder}/cib.xml") or text
 
 
 def explained(runner: Runner, text: str) -> Any:

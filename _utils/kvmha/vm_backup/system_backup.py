@@ -137,7 +137,7 @@ def _take(here: Here, vm: Vm, base: Base, running: Running | None) -> Manifest:
         disks = running.exported(name, None if base.why_full else previous)
     else:
         disks = stopped.opened(here, vm, previous)
-    with directory.draft(base.folder) as draft:
+    with directory.draft(base.folder, partial(turn.refuse_paused, here)) as draft:
         with disks as instant:
             for file, content in _beside_disks(here, vm):
                 draft.add(file, content)
@@ -153,7 +153,7 @@ def _take(here: Here, vm: Vm, base: Base, running: Running | None) -> Manifest:
             is_quiesced=instant.is_quiesced,
             bitmap=instant.bitmap,
         )
-        return draft.publish(manifest, partial(turn.refuse_paused, here))
+        return draft.publish(manifest)
 
 
 def _name_after(names: list[str], now: float) -> str:
@@ -177,10 +177,8 @@ def _beside_disks(here: Here, vm: Vm) -> Iterator[tuple[str, bytes]]:
 
 def _save(here: Here, vm: Vm, source: Source, draft: Draft, base: Base) -> SavedDisk:
     disk, runner, previous = source.disk, here.runner, base.previous
-    path, size = (
-        draft.add(f"{disk.target}.qcow2"),
-        images.info(runner, source.image)["virtual-size"],
-    )
+    name, size = f"{disk.target}.qcow2", images.info(runner, source.image)["virtual-size"]
+    path = draft.path / name
     sizes = {it.target: it.size for it in previous.disks} if previous and not base.why_full else {}
     is_incremental = source.changes is not None and sizes.get(disk.target) == size
     tell = percents(here.tell, f"{vm.name}: copying {disk.target}")
@@ -190,12 +188,13 @@ def _save(here: Here, vm: Vm, source: Source, draft: Draft, base: Base) -> Saved
         tell(percent)
 
     try:
-        if previous and is_incremental:
-            images.create(runner, path, size)
-            images.copy_changes(runner, source, path, on_percent)
-            images.put_on(runner, path, previous.name)
-        else:
-            images.copy_all(runner, source.image, path, on_percent)
+        with draft.filling(name):
+            if previous and is_incremental:
+                images.create(runner, path, size)
+                images.copy_changes(runner, source, path, on_percent)
+                images.put_on(runner, path, previous.name)
+            else:
+                images.copy_all(runner, source.image, path, on_percent)
         images.check(runner, path)
     except CommandFailed as error:
         if host.free_space(base.folder) < 4 * MIB:

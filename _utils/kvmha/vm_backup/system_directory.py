@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Callable, Iterator, Mapping
-from concurrent.futures import ThreadPoolExecutor
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
@@ -22,6 +22,7 @@ from kvmha.vm_backup.format_records import Manifest
 
 SUMS = "SHA256SUMS"
 _PARTIAL = ".partial"
+_FLUSH_SECONDS = 0.5
 # Mount points of the host's own disks, with the subvolumes of SUSE's root filesystem.
 _OF_THE_HOST = ("/", "/home", "/opt", "/root", "/run", "/srv", "/tmp", "/usr", "/usr/local", "/var")
 
@@ -38,62 +39,86 @@ def mounted_folder(cluster: ClusterSpec, vm: str) -> Path:
 
 
 class Draft:
-    """A backup that is being written into ``path``, which no listing shows."""
+    """A backup that is being written into ``path``, which no listing shows.
 
-    def __init__(self, path: Path, stack: ExitStack) -> None:
-        self.path, self._stack = path, stack
-        self._streams: dict[str, BinaryIO] = {}
+    Its files are flushed and hashed in the background. ``go_on`` may raise to give up.
+    """
 
-    def add(self, name: str, content: bytes = b"") -> Path:
-        """Create a file for root alone; a program may fill it then. Return its path.
+    def __init__(self, path: Path, stack: ExitStack, go_on: Callable[[], None]) -> None:
+        self.path, self._go_on = path, go_on
+        self._streams = stack.enter_context(ExitStack())
+        self._flusher = stack.enter_context(ThreadPoolExecutor(max_workers=1))
+        self._hashers = stack.enter_context(ThreadPoolExecutor(max_workers=8))
+        self._is_over = False
+        stack.callback(setattr, self, "_is_over", True)
+        self._flushes: list[Future[None]] = []
+        self._digests: dict[str, Future[str]] = {}
+
+    def add(self, name: str, content: bytes) -> None:
+        """Add a small file."""
+        with self.filling(name, content):
+            pass
+
+    @contextmanager
+    def filling(self, name: str, content: bytes = b"") -> Iterator[None]:
+        """Create a file for root alone, which programs may write until the block ends.
 
         It stays open: NFS reports a late write error only to those who had the file open by then.
         """
-        path = self.path / name
+        path, filled = self.path / name, threading.Event()
         files.make_folder(path.parent, mode=0o700)
         files.write(path, content, mode=0o600)
-        self._streams[name] = self._stack.enter_context(path.open("rb", buffering=0))
-        return path
+        stream = self._streams.enter_context(path.open("rb", buffering=0))
+        self._flushes.append(self._flusher.submit(_flush, stream, filled))
+        try:
+            yield
+        finally:
+            filled.set()
+        self._digests[name] = self._hashers.submit(self._sha256, stream)
 
-    def publish(self, manifest: Manifest, go_on: Callable[[], None]) -> Manifest:
-        """Add the checksums, and give the backup its name. ``go_on`` may raise to give up."""
-        manifest = replace(manifest, checksums=self._checksums(go_on))
-        lines = (f"{digest}  {name}\n" for name, digest in manifest.checksums.items())
+    def publish(self, manifest: Manifest) -> Manifest:
+        """Add the checksums, and give the backup its name."""
+        for flush in self._flushes:
+            flush.result()
+        checksums = {name: digest.result() for name, digest in self._digests.items()}
+        self._go_on()
+        manifest = replace(manifest, checksums=checksums)
+        lines = (f"{digest}  {name}\n" for name, digest in checksums.items())
         files.write(self.path / SUMS, "".join(lines), mode=0o600)
         store.write(self.path / store.MANIFEST, manifest)
         files.rename(self.path, self.path.with_name(manifest.name))
         return manifest
 
-    def _checksums(self, go_on: Callable[[], None]) -> Mapping[str, str]:
-        """The files are hashed side by side, while the kernel writes them out."""
-        with ThreadPoolExecutor(max_workers=8) as pool:
-            digests = pool.map(partial(_sha256, go_on=go_on), self._streams.values())
-            for name, stream in self._streams.items():
-                try:
-                    os.fsync(stream.fileno())
-                except OSError as error:
-                    error.filename = str(self.path / name)
-                    raise
-            return dict(zip(self._streams, digests, strict=True))
+    def _sha256(self, stream: BinaryIO) -> str:
+        digest = hashlib.sha256()
+        while block := stream.read(MIB):
+            if self._is_over:
+                raise KvmhaError("the backup was given up")
+            digest.update(block)
+            self._go_on()
+        return digest.hexdigest()
 
 
-def _sha256(stream: BinaryIO, go_on: Callable[[], None]) -> str:
-    digest = hashlib.sha256()
-    while block := stream.read(MIB):
-        digest.update(block)
-        go_on()
-    return digest.hexdigest()
+def _flush(stream: BinaryIO, filled: threading.Event) -> None:
+    """Keep the target busy from the start of a copy, and flush a last time after its end."""
+    try:
+        while not filled.wait(_FLUSH_SECONDS):
+            os.fsync(stream.fileno())
+        os.fsync(stream.fileno())
+    except OSError as error:
+        error.filename = str(stream.name)
+        raise
 
 
 @contextmanager
-def draft(folder: Path) -> Iterator[Draft]:
+def draft(folder: Path, go_on: Callable[[], None]) -> Iterator[Draft]:
     """Yield a new draft in the ``folder`` of a VM; it is removed unless it was published."""
     path = folder / _PARTIAL
     files.remove_folder(path)
     files.make_folder(path, mode=0o700)
     try:
         with ExitStack() as stack:
-            yield Draft(path, stack)
+            yield Draft(path, stack, go_on)
     finally:
         files.remove_folder(path)
 

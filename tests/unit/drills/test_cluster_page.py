@@ -100,6 +100,24 @@ def test_the_worst_vm_comes_first(case, state):
     assert rows(page_of(of_case(case)), "vms")[0][1] == state
 
 
+def test_without_the_word_of_the_dc_a_stopped_vm_is_not_called_down():
+    seen = found_in("vm_stopped_on_purpose").snapshot
+    late = {"pacemaker": False, "dc": "", "marks": (), "errors": {"pacemaker": "timed out"}}
+    nodes = tuple(replace(it, **late) if it.dc == it.name else it for it in seen.nodes)
+    page = page_of(Overview(SPEC, status(SPEC, Snapshot(seen.time, nodes)), {}))
+    states = [row[1] for row in rows(page, "vms")]
+    assert "unknown" in states and "not running" not in states
+
+
+@pytest.mark.parametrize(("errors", "word"), [({}, "never"), ({"backups": "hangs"}, "unknown")])
+def test_a_vm_without_a_history_was_never_backed_up_if_its_folder_was_read(errors, word):
+    spec = replace(SPEC, vm_backups=replace(SPEC.vm_backups, directory="/mnt/nas"))
+    seen = found_in("healthy").snapshot
+    nodes = tuple(replace(node, errors=errors) for node in seen.nodes)
+    page = page_of(Overview(spec, status(spec, Snapshot(seen.time, nodes)), {}))
+    assert {row[4] for row in rows(page, "vms")} == {word}
+
+
 def test_a_vm_that_is_stopped_on_purpose_is_not_marked():
     page = page_of(of_case("vm_stopped_on_purpose"))
     assert "stopped" in [row[1] for row in rows(page, "vms")]

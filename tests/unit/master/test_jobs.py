@@ -68,22 +68,26 @@ def test_no_vm_is_called_foreign_because_pacemaker_was_late(make_master, example
 
 
 class Restarting:
-    """Nodes of a healthy cluster; after the restart, the host of web1 has the power ``cuts``."""
+    """Nodes of a healthy cluster; after the restart, the host of web1 has the power ``cuts``.
 
-    def __init__(self, healthy, cuts) -> None:
-        self.healthy, self.cuts = healthy, cuts
+    Unless the node ``tells`` them with its result, it has the code of an earlier release.
+    """
+
+    def __init__(self, healthy, cuts, tells) -> None:
+        self.healthy, self.cuts, self.tells = healthy, cuts, tells
 
     def cmd(self, minions, function, **_options):
-        if function.endswith("restart_vm_apply"):
-            self.healthy["ha-host1"]["power_cuts"] = self.cuts
         plan = Plan((Change(Action.RUN, "vm:web1", None, "restart"),)).to_dict()
+        if function.endswith("restart_vm_apply"):
+            (plan if self.tells else self.healthy["ha-host1"])["power_cuts"] = self.cuts
         answers = self.healthy if function == "kvmha_observe.node" else dict.fromkeys(minions, plan)
         return {name: {"ret": answers[name], "retcode": 0} for name in minions}
 
 
 @pytest.mark.parametrize(("cuts", "count"), [({}, 0), ({"web1": 5}, 0), ({"web1": 60}, 1)])
-def test_a_restart_tells_its_own_power_cut_only(make_master, example, healthy, cuts, count):
+@pytest.mark.parametrize("tells", [True, False])
+def test_a_restart_tells_its_own_power_cut_only(make_master, example, healthy, cuts, count, tells):
     healthy["ha-host1"]["power_cuts"] = {"web1": 5}
-    master = make_master(Restarting(healthy, cuts), {"kvmha": example("lab")})
+    master = make_master(Restarting(healthy, cuts, tells), {"kvmha": example("lab")})
     notes = vm_restart.apply(master, ["web1"], confirm="web1")["notes"]
     assert sum("web1 did not shut down: its power was cut" in note for note in notes) == count

@@ -142,16 +142,29 @@ class Overview:
             answers = f", {guests.ANSWERS}" if guests.passes_monitor(snapshot, place.name) else ""
             is_paused = place.nodes == snapshot.paused(place.name)
             return Cell("paused", BAD) if is_paused else Cell(f"running{answers}")
-        if is_hidden(self.status, place) or not snapshot.trusted:
+        if is_hidden(self.status, place) or not snapshot.has_marks:
             return Cell("unknown", BAD)
         return Cell("stopped") if snapshot.is_stopped(place.resource) else Cell("not running", BAD)
 
     def _backups(self, vm: str) -> tuple[Cell, Cell]:
         history = self.status.snapshot.backups_of(vm)
         if history is None:
-            return Cell("no record"), Cell("no record")
+            cell = Cell("never" if self._has_read_folder(vm) else "unknown")
+            return cell, cell
         now = self.status.snapshot.time
         return _last(history.backups, now), _last(history.proofs, now)
+
+    def _has_read_folder(self, name: str) -> bool:
+        vm = next((vm for vm in self.spec.vms if vm.name == name), None)
+        if not vm or not self.spec.vm_backups.directory:
+            return True  # kvmha has no backups of it
+        filesystem, snapshot = self.spec.filesystem_of(vm), self.status.snapshot
+        hosts = snapshot.active_on(f"vm-{name}")  # only its host reports a running VM's history
+        return any(
+            filesystem and filesystem.mount in node.mounts and not node.is_unobserved("backups")
+            for node in snapshot.nodes
+            if not hosts or node.name in hosts
+        )
 
     def _events(self) -> Iterator[tuple[float, str]]:
         status = self.status

@@ -161,6 +161,9 @@ def failing_moves(job: Job, todo: Plan) -> list[str]:
     Pacemaker answers a live migration that fails by a restart, so it is checked before. Without
     a change, the moves are those of an earlier run, and under way.
     """
+    own = {f"vm-{vm.name}" for vm in job.cluster.vms}
+    if job.is_light and todo.placement.keys() - own:
+        job.look()  # for the names of adopted VMs
     return migration.check_moves(job.master, moves(todo, job.snapshot)) if todo else []
 
 

@@ -31,7 +31,7 @@ def console(master: Master, vm: str, screenshot: str = "") -> dict[str, Any]:
     """Return the ``host`` of ``vm``, its serial ``output``, and the ``commands`` to connect."""
     vm_named(master.cluster(None)[1], vm)
     path = own_path(master.opts, screenshot)
-    job = Job.begin(master, f"the console of {vm}", test=True)
+    job = Job.begin(master, f"the console of {vm}", test=True, light=True)
     if not (hosts := job.snapshot.hosts(vm)):
         raise Refused(f"{vm} is not running", hint=f"salt-run kvmha.explain {vm}")
     found = job.ask(hosts[0], consoles, vm, bool(path))

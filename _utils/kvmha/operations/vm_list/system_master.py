@@ -54,7 +54,7 @@ def _state(snapshot: Snapshot, vm: str) -> str:
         return "paused" if hosts == snapshot.paused(vm) else "running"
     if snapshot.is_stopped(resource):
         return "stopped"
-    is_seen = any(node.quorate and node.pacemaker for node in snapshot.nodes)
+    is_seen = snapshot.has_marks and any(node.quorate and node.pacemaker for node in snapshot.nodes)
     return "down" if is_seen and not snapshot.active_on(resource) else "unknown"
 
 

@@ -21,21 +21,20 @@ def apply(
     """Move ``vms`` to the node ``to``; see ``salt-run kvmha.move_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work, title = partial(_work, vms=tuple(vms), to=to), f"the move of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, test=test, node=to or "?")
+    return run(master, title, work, confirm=confirm, test=test, node=to or "?", light=True)
 
 
 def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
-    leader = job.leader()
-    todo = job.ask(leader, system_node.plan, vms, to)
+    todo = job.ask(job.leader(), system_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
     if not any(job.snapshot.transition(f"vm-{vm}") for vm in vms):
         refuse(failing_moves(job, todo))
 
     def act() -> Plan:
-        done = job.ask(leader, system_node.move, vms, to)
-        if todo.interrupted:
-            job.look()  # for power cuts
+        hosts = job.hosts(todo.interrupted)
+        done = job.ask(job.leader(preferring=hosts), system_node.move, vms, to)
+        job.find_power_cuts(hosts)
         return Plan(todo.changes, notes=done.notes)
 
     return Work(

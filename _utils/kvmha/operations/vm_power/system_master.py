@@ -21,19 +21,20 @@ def stop(
     """Stop ``vms`` and keep them stopped; see ``salt-run kvmha.stop_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work = partial(_stop, vms=tuple(vms), force=force)
-    return run(master, f"the stop of {', '.join(vms)}", work, confirm=confirm, test=test)
+    title = f"the stop of {', '.join(vms)}"
+    return run(master, title, work, confirm=confirm, test=test, light=True)
 
 
 def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
-    leader, names = job.leader(), ", ".join(vms)
+    hosts, names = job.hosts(vms), ", ".join(vms)
+    leader = job.leader(preferring=hosts)  # only a VM's host knows whether it was forced off
     todo = job.ask(leader, system_node.plan_stop, vms, force)
-    hosts = {host for vm in vms for host in job.snapshot.hosts(vm)}
 
     def act() -> Plan:
-        nodes = sorted(hosts) if force and hosts else [leader]
+        nodes = hosts if force and hosts else [leader]
         done = job.ask_each(nodes, system_node.stop, vms, force)
         if not force:
-            job.look()  # for power cuts
+            job.find_power_cuts(hosts)
         return Plan(todo.changes, notes=done[nodes[0]].notes)
 
     if not todo:
@@ -51,7 +52,8 @@ def start(master: Master, vms: Sequence[str], *, confirm: str, test: bool) -> di
     named = vms_named(master.cluster(None)[1], vms)
     refuse([f"{vm.name} has stopped: true in the pillar {hint}" for vm in named if vm.stopped])
     work = partial(_start, vms=tuple(vms))
-    return run(master, f"the start of {', '.join(vms)}", work, confirm=confirm, test=test)
+    title = f"the start of {', '.join(vms)}"
+    return run(master, title, work, confirm=confirm, test=test, light=True)
 
 
 def _start(job: Job, vms: tuple[str, ...]) -> Work:

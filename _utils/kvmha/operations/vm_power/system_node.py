@@ -178,14 +178,15 @@ def _wait(
 
     def missing() -> str:
         nonlocal status
-        is_resting = not pacemaker.pending(here.runner)
+        # While an action runs, the scheduler need not be asked whether anything is left to do.
+        is_resting = not (status.get("transitions") or pacemaker.pending(here.runner))
         status = pacemaker.status(here.runner)
         if (lines := left(status)) and is_resting:
             hint = f"salt-run kvmha.explain {lines[0].split()[0]}"
             raise KvmhaError("; ".join(lines), hint=hint)
         return "; ".join(lines)
 
-    eventually(missing, timeout=seconds, interval=0.2)
+    eventually(missing, timeout=seconds, interval=0.3)
     return status
 
 

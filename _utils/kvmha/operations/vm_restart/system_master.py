@@ -32,7 +32,7 @@ def apply(
     vms_named(master.cluster(None)[1], vms)
     options = {"to": to, "force": True} if force else {"to": to}  # older nodes lack the argument
     work, title = partial(_work, vms=vms, options=options), f"the restart of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, test=test, node=to, window=window)
+    return run(master, title, work, confirm=confirm, test=test, node=to, window=window, light=True)
 
 
 def _work(job: Job, vms: Sequence[str], options: dict[str, Any]) -> Work:
@@ -52,7 +52,9 @@ def _step(job: Job, vm: str, options: dict[str, Any]) -> Step:
 
     def restart() -> Plan:
         done = job.apply(node, "restart_vm", todo, vm=vm, **options)
-        job.look()  # for power cuts
+        # The VMs that stop with it may be anywhere after an earlier step.
+        everywhere = job.master.in_service(job.cluster)
+        job.find_power_cuts(everywhere if len(todo.interrupted) > 1 else [node])
         return Plan(todo.changes, notes=done.notes)
 
     return Step(todo, restart, if_failed=f"{vm} may be down")

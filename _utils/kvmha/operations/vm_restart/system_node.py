@@ -86,9 +86,8 @@ def _rehearse(
     soon = time.time() + 600
     stop, start = steering.nowhere(resource, soon), steering.on_node(resource, target, soon)
     for constraints in ([stop, start], [start], []):
-        new = _with_only(text, resource, constraints)
-        yield consequences.compare(crm_simulate.actions(simulation.simulate(runner, new)), ())
-        text = simulation.played(runner, new)
+        result, text = simulation.rehearsed(runner, _with_only(text, resource, constraints))
+        yield consequences.compare(crm_simulate.actions(result), ())
 
 
 def _with_only(text: str, resource: str, constraints: list[Any]) -> str:
