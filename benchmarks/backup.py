@@ -72,7 +72,8 @@ def measure(results: Measured, sizes: Sequence[int], runs: int, say: Callable[[s
             for number in range(runs):
                 say(f"{size} MiB, run {number + 1}")
                 for way, act in _ways(vm, image).items():
-                    results.runs[size, way].append(_timed(vm, way, act))
+                    figures = _timed(vm, way, act)
+                    results.runs[size, way].append(figures)
                 for name in vm.virsh("checkpoint-list", "--name").split():  # virtnbdbackup's
                     vm.virsh("checkpoint-delete", name)
                 for path in vm.nas.iterdir():
@@ -104,7 +105,6 @@ def _ways(vm: Site, image: Path) -> dict[str, Callable[[], object]]:
 
 
 def _timed(vm: Site, way: str, act: Callable[[], object]) -> Figures:
-    os.sync()  # no way pays for the one before it
     read, busy, began = _read_by_qemu(vm), _cpu_of_qemu(vm), time.monotonic()
     if (child := os.fork()) == 0:
         try:

@@ -86,7 +86,9 @@ class Restarting:
 
 @pytest.mark.parametrize(("cuts", "count"), [({}, 0), ({"web1": 5}, 0), ({"web1": 60}, 1)])
 @pytest.mark.parametrize("tells", [True, False])
-def test_a_restart_tells_its_own_power_cut_only(make_master, example, healthy, cuts, count, tells):
+def test_a_restart_tells_its_own_power_cut_only(
+    make_master, example, healthy, cuts, count, *, tells
+):
     healthy["ha-host1"]["power_cuts"] = {"web1": 5}
     master = make_master(Restarting(healthy, cuts, tells), {"kvmha": example("lab")})
     notes = vm_restart.apply(master, ["web1"], confirm="web1")["notes"]
