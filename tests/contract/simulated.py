@@ -61,7 +61,7 @@ class Simulated:
 
     def set_option(self, resource: str, name: str, value: str) -> None:
         """Set a meta attribute of ``resource``, as crm_resource(8) does."""
-        root = etree.fromstring(self.text.encode())
+        root: Any = etree.fromstring(self.text.encode())
         (home,) = root.xpath("//primitive[@id=$id]", id=resource)
         home.append(etree.fromstring(
             f'<meta_attributes id="by-hand-{resource}">'

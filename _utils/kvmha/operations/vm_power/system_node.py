@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 from lxml.builder import E
 
 from kvmha.core import files, xml_text
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -144,13 +145,25 @@ def start(here: Here, vms: tuple[str, ...]) -> Plan:
 
     pacemaker.edit(here.runner, edit)
     for vm in sorted(failed):
-        here.runner.run(["crm_resource", "--cleanup", f"--resource=vm-{vm}"], timeout=120)
+        _clean_up(here.runner, vm)
 
     def down(status: Mapping[str, Any]) -> list[str]:
         return [f"{vm} has not started" for vm in vms if not retries.hosts(status, f"vm-{vm}")]
 
     status = _wait(here, down, seconds / 1000)
     return Plan(notes=tuple(f"{vm} runs on {retries.hosts(status, f'vm-{vm}')[0]}" for vm in vms))
+
+
+def _clean_up(runner: Runner, vm: str) -> None:
+    """The fail count leaves the CIB a little later; until then, Pacemaker seems to give up."""
+
+    def counted() -> str:
+        root = cib.parse(pacemaker.require_cib(runner))
+        return "the fail count" if root.xpath(_FAILURES, id=f"vm-{vm}") else ""
+
+    runner.run(["crm_resource", "--cleanup", f"--resource=vm-{vm}"], timeout=120)
+    with suppress(TimedOut):  # it has failed again
+        eventually(counted, timeout=10, interval=0.2)
 
 
 def _refuse_half_done(here: Here, vm: Vm) -> None:
