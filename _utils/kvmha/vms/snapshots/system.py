@@ -227,16 +227,15 @@ def _commit(
 def _pivot(machine: Machine, target: str, root: Element) -> float:
     """Switch the guest and its XML to the lower file; return the seconds of the pause."""
     machine.draft(root)
-    began, is_paused = time.monotonic(), False
+    began = time.monotonic()
     try:
         machine.guest.pivot(target)
-        is_paused = True
     finally:
-        _follow(machine, is_paused=is_paused)
+        _follow(machine)
     return time.monotonic() - began
 
 
-def _follow(machine: Machine, *, is_paused: bool = False) -> None:
+def _follow(machine: Machine) -> None:
     """Make the XML name the files that the guest writes, and only then let it go on."""
     if (running := machine.running()) is None:
         return
@@ -250,7 +249,7 @@ def _follow(machine: Machine, *, is_paused: bool = False) -> None:
         overlays.point(disk, overlays.file_of(live), overlays.format_of(live))
     if stale:
         machine.store(root)
-    machine.guest.resume(running, is_paused=is_paused)
+    machine.guest.resume(running)
 
 
 def _require_merged(machine: Machine, base: str, path: str, begun: Begun) -> None:

@@ -135,15 +135,12 @@ class Guest(Virsh):
         """Pause the guest, and have it use the lower file. Both are equal until ``resume``."""
         self._run_all(["suspend", self.name], ["blockjob", self.name, target, "--pivot"])
 
-    def resume(self, root: Element, *, is_paused: bool = False) -> None:
-        """Let the guest ``root`` go on, without the leases that a killed run has plugged.
-
-        If the caller knows that it ``is_paused``, no question to libvirt prolongs the pause.
-        """
+    def resume(self, root: Element) -> None:
+        """Let the guest ``root`` go on, without the leases that a killed run has plugged."""
         leases = _plugged(root)
         with suppress(CommandFailed):  # a paused guest holds only those that a commit has taken
             self._unplug(leases)
-        if is_paused or self.is_suspended():
+        if self.is_suspended():
             self.run("resume", self.name)
         if leases and (resumed := self._root()) is not None:
             self._unplug(_plugged(resumed))
