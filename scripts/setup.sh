@@ -13,7 +13,6 @@ CONTRACT_PACKAGES="strace openssh-server iptables firewalld iputils-ping dmsetup
  ocfs2-tools gfs2-utils xfsprogs lvm2 open-iscsi multipath-tools xorriso libvirt-clients libvirt-daemon libvirt-daemon-driver-qemu qemu-system-x86
  ovmf swtpm swtpm-tools qemu-utils libxml2-utils rpm createrepo-c zypper chromium chromium-driver prometheus-node-exporter
  python3-aiosmtpd openssl"
-LONG_PACKAGES="openvswitch-switch"
 
 need_root() {
     [ "$(id -u)" = 0 ] || die "this needs root: it makes a network namespace and installs packages" \
@@ -44,8 +43,8 @@ need_packages() {
     # Only what was installed just now: a cluster that this machine had before stays as it is.
     for name in $missing; do
         case $name in
-            corosync | pacemaker | sbd | firewalld | prometheus-node-exporter | openvswitch-switch)
-                systemctl disable "$name" ;;
+            corosync | pacemaker | sbd | firewalld | prometheus-node-exporter) systemctl disable "$name" ;;
+            openvswitch-switch) systemctl disable openvswitch-switch ;;
             openssh-server) systemctl disable ssh ;;
             ocfs2-tools) systemctl disable o2cb ocfs2 ;;
         esac >/dev/null 2>&1 || true
