@@ -17,6 +17,11 @@ from saltfactories.plugins.event_listener import EventListener
 ROOT = Path(__file__).parent.parent
 
 
+def slow(*values: object) -> Any:
+    """Return a case for ``parametrize`` that is left to ``./check --long``."""
+    return pytest.param(*values, marks=pytest.mark.slow)
+
+
 def pytest_configure() -> None:
     """Let the programs that tests start receive SIGINT.
 

@@ -124,6 +124,7 @@ def test_new_container_finds_the_files_of_an_older_version(packages, server):
     assert key.read_text() == "key"
 
 
+@pytest.mark.slow
 def test_a_later_build_of_the_same_version_is_an_update(packages, server, tmp_path_factory):
     rpm(server, "-i", packages[0])
     rpm(server, "-U", build(ROOT, tmp_path_factory.mktemp("again")))

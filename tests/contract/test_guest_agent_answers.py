@@ -17,6 +17,7 @@ from tests.contract.test_guest_monitor_agent import resource_agent
 from tests.contract.test_libvirt import private_libvirtd, virsh
 
 __all__ = ["private_libvirtd", "resource_agent"]  # fixtures
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(name="spec")

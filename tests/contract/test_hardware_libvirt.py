@@ -98,6 +98,7 @@ def addresses(root):
     return {name: device.xpath("address[@type='pci']/@*") for name, device in devices}
 
 
+@pytest.mark.slow
 def test_linux_boots_on_the_default_hardware_and_loses_the_right_disk(site):
     system = {"file": "os.raw", "size": "32MiB", "source": str(linux_guest.image())}
     scratch, data = ({"file": f"{n}.raw", "size": f"{n}MiB"} for n in (1, 2))

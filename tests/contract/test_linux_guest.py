@@ -17,7 +17,7 @@ from kvmha.core.wait import eventually
 from lab import guest_client, linux_guest, shell
 from lab.guest_client import Guest, Status
 
-pytestmark = pytest.mark.timeout(900)
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 MAC = "52:54:00:56:02:c9"
 
 
@@ -128,7 +128,6 @@ def test_acknowledged_writes_survive_a_power_loss_and_a_lost_one_is_reported(boo
 
 
 @pytest.mark.parametrize("damage", [b"\x02\0\0\0junk", bytes(512)], ids=["changed", "missing"])
-@pytest.mark.slow
 def test_a_damaged_journal_is_reported(boot, disk, damage):
     first = boot()
     before = first.writes(2)
@@ -154,7 +153,6 @@ def test_a_second_writer_is_noticed(boot):
     assert any(line.startswith("conflict kvmha") for line in first.serial() + second.serial())
 
 
-@pytest.mark.slow
 def test_it_can_ignore_the_power_button_and_the_agent_or_take_its_time(boot):
     machine = boot()
     machine.guest.wait()
@@ -174,7 +172,6 @@ def test_it_can_ignore_the_power_button_and_the_agent_or_take_its_time(boot):
     assert machine.process.wait(timeout=120) == 0
 
 
-@pytest.mark.slow
 def test_it_answers_while_its_disk_stalls_or_fails_and_then_goes_on(boot):
     machine = boot()
     before = machine.guest.wait()

@@ -24,6 +24,7 @@ from kvmha.vms.domain import system as vm_files
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.libvirt.system_client import Libvirt
 from lab import guest
+from tests.conftest import slow
 from tests.contract.libvirtd import QEMU_CONF, private
 from tests.contract.test_guest_boots import count_reaches
 from tests.contract.test_vm_leaves import Reading
@@ -127,7 +128,7 @@ def kill_after(site, word: str, **arguments) -> None:
     assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 9
 
 
-@pytest.mark.parametrize("word", ["blockcopy", "suspend", "--pivot", "resume"])
+@pytest.mark.parametrize("word", [slow("blockcopy"), slow("suspend"), "--pivot", slow("resume")])
 @pytest.mark.filterwarnings("ignore:.*fork")
 def test_a_killed_move_is_continued_and_the_xml_always_names_current_data(site, word):
     kill_after(site, word, filesystem="fast")

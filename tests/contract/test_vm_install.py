@@ -123,6 +123,7 @@ def test_an_installer_that_fails_shows_its_console_and_the_next_run_installs(ins
     assert left == {"disk0.qcow2", "disks.json"}
 
 
+@pytest.mark.slow
 def test_the_next_run_waits_for_an_installer_and_notices_that_it_was_destroyed(installer, libvirt):
     with pytest.raises(TimedOut, match="the installer of web1 is still running after 1s"):
         installer.run("write=half ask=1", timeout=1000)

@@ -95,7 +95,7 @@ def take_over(config: Path) -> None:
 
 def save_form(root: Path, minions: list[str], document: dict[str, Any]) -> None:
     """Fill the form in with ``document`` and save it for a group of these minions."""
-    form = yaml.safe_load((root / FORM).read_text(encoding="utf-8"))
+    form = yaml.load((root / FORM).read_text(encoding="utf-8"), yaml.CSafeLoader)
     pillar = pillar_from(form, {"kvmha": copy.deepcopy(document)})
     for minion in minions:
         (root / "srv/forms" / f"{minion}.json").write_text(json.dumps(pillar), encoding="utf-8")
