@@ -26,6 +26,7 @@ from kvmha.core import files  # isort: skip - importing lab has put it on the pa
 Plan = dict[Part, list[str]]  # the test files of each part
 
 _PLUGIN = ("-p", "scripts.long_record")
+_OWNER = "KVMHA_LONG_RECORD"  # a lab's daemon inherits it, and is recognised by it
 # These would change which tests run, or where.
 _NOT_INHERITED = ("PYTEST_ADDOPTS", "KVMHA_LAB", "KVMHA_LAB_RELEASE")
 
@@ -72,11 +73,15 @@ def current(part: Part, test_files: Sequence[str]) -> list[Result]:
     ]
 
 
+def due(part: Part, known: list[Result]) -> list[Result]:
+    """Return those of a part's results whose files have to run."""
+    wanting = [each for each in known if each.verdict != "passed"]
+    return known if wanting and part.runs_whole else wanting
+
+
 def run(part: Part, test_files: Sequence[str]) -> None:
     """Run the files that have not passed. If pytest dies in one, go on with the next."""
-    known = current(part, test_files)
-    due = [each for each in known if each.verdict != "passed"]
-    left = {each.file: each.digest for each in (known if due and part.runs_whole else due)}
+    left = {each.file: each.digest for each in due(part, current(part, test_files))}
     while left:
         print(f"\n== {part.name}: {len(left)} of {len(test_files)} files to run", flush=True)
         before = len(results())
@@ -89,12 +94,13 @@ def run(part: Part, test_files: Sequence[str]) -> None:
 
 def _pytest(part: Part, wanted: dict[str, str]) -> None:
     variables = {RUN: json.dumps({"part": part.name, "digests": wanted})}
+    variables |= {"KVMHA_LAB_RELEASE": part.nodes, _OWNER: str(record_path())}
     # However this process ends, pytest gets one signal to clean up. A chroot only ends by a kill.
     ending = ["setpriv", "--pdeathsig", "KILL" if "--release" in part.command else "INT"]
     with _only_lab(part) as locks:
         subprocess.run(
             [*ending, *part.command, *_PLUGIN, "--durations=10", *wanted],
-            env=_environment(variables | {"KVMHA_LAB_RELEASE": part.nodes}),
+            env=_environment(variables),
             stdin=subprocess.DEVNULL,
             start_new_session=True,
             pass_fds=locks,
@@ -124,7 +130,7 @@ def _stop_own_labs() -> list[str]:
     others = []
     for name in control.names():
         if pid := control.daemon_pid(paths_of(name)):
-            if f"{RUN}=".encode() in Path(f"/proc/{pid}/environ").read_bytes():
+            if f"{_OWNER}={record_path()}\0".encode() in Path(f"/proc/{pid}/environ").read_bytes():
                 control.stop(paths_of(name))
             else:
                 others.append(name)

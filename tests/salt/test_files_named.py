@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from tests.conftest import slow
 from tests.salt.conftest import MASTER
 from tests.salt.test_public_functions import RUNNER, Function, document, functions, trial
 
@@ -79,7 +80,7 @@ def test_a_daemon_opens_no_file_that_an_argument_names(ask, role, program):
     assert not [answer for answer in naming if REFUSED not in answer and NO_TEXT not in answer]
 
 
-@pytest.mark.parametrize(("role", "program"), [("ha-host1", "salt-call"), (RUNNER, "salt-run")])
+@pytest.mark.parametrize(("role", "program"), [("ha-host1", "salt-call"), slow(RUNNER, "salt-run")])
 def test_a_file_of_another_kind_is_opened_on_its_host_and_not_quoted(ask, role, program):
     """What a command answers goes to the master's job cache too."""
     asked = [record for record in ask(role, program) if record["argument"] in FILES]

@@ -12,6 +12,8 @@ import pytest
 
 from scripts.long_digests import digests
 from scripts.long_parts import PARTS, Traits
+from scripts.long_record import Result
+from scripts.long_run import due
 from tests.conftest import ROOT
 
 CONFTEST = """
@@ -118,6 +120,14 @@ def test_file_with_a_deselected_test_has_not_passed(checkout):
     )
     checkout.long_tests(a=PASSES + "def test_more(): pass")
     assert checkout.run() == (1, {"a": "unfinished"}, ["a"])
+
+
+@pytest.mark.parametrize(("name", "again"), [("sles-16/cluster", "ab"), ("debian-12/breadth", "b")])
+def test_files_of_the_main_job_run_together_or_not_at_all(name, again):
+    (part,) = (part for part in PARTS if part.name == name)
+    passed, new = Result(name, "a", "", True, outcomes={"passed": 1}), Result(name, "b", "")
+    assert [each.file for each in due(part, [passed, new])] == list(again)
+    assert due(part, [passed]) == []
 
 
 @pytest.mark.parametrize(

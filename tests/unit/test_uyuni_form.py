@@ -25,7 +25,7 @@ FOLDER = ROOT / "formulas" / "kvmha"
 
 @pytest.fixture
 def form():
-    return yaml.safe_load((FOLDER / "form.yml").read_text())
+    return yaml.load((FOLDER / "form.yml").read_text(), yaml.CSafeLoader)
 
 
 def told(pillar):
