@@ -176,7 +176,7 @@ class Snapshot:
 
     def node(self, name: str) -> ObservedNode:
         """Return what ``name`` says; a node that nobody asked is a silent one."""
-        return next((node for node in self.nodes if node.name == name), ObservedNode(name))
+        return next((node for node in self.nodes if node.name == name), None) or ObservedNode(name)
 
     @property
     def partitions(self) -> tuple[Partition, ...]:
