@@ -44,6 +44,7 @@ need_packages() {
     for name in $missing; do
         case $name in
             corosync | pacemaker | sbd | firewalld | prometheus-node-exporter) systemctl disable "$name" ;;
+            openvswitch-switch) systemctl disable openvswitch-switch ;;
             openssh-server) systemctl disable ssh ;;
             ocfs2-tools) systemctl disable o2cb ocfs2 ;;
         esac >/dev/null 2>&1 || true
