@@ -11,7 +11,7 @@ from typing import Any
 
 from salt.exceptions import SaltException
 
-from kvmha.core import files
+from kvmha.core import files, limits
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
@@ -177,7 +177,8 @@ def export(xml: str = "", vm: str = "", text: str = "") -> dict[str, Any]:
     if [bool(xml), bool(vm), bool(text)].count(True) != 1:
         hint = "specify one of xml=PATH, vm=NAME and text=XML"
         raise KvmhaError("expected exactly one domain to export", hint=hint)
-    domain_xml = text or (Libvirt(Runner()).xml(vm) if vm else files.read(own_path(__opts__, xml)))
+    saved = files.read_saved(own_path(__opts__, xml), limits.DOMAIN) if xml else text
+    domain_xml = Libvirt(Runner()).xml(vm) if vm else saved
     if domain_xml is None:
         raise KvmhaError(f"{xml} does not exist", hint="virsh dumpxml NAME --inactive > FILE")
     return {"vms": [desired_xml.export(domain_format.parse(domain_xml, where=xml or vm or "text"))]}

@@ -84,8 +84,8 @@ OUT_OF_RANGE:
   - "The value is too small or too large."
   - "Use a value within the limits in the [pillar reference](pillar.md)."
 REREAD:
-  - "YAML changes this number: it drops a leading zero, or reads colons as base 60."
-  - "Put the value in quotes."
+  - "This number may not be read as you meant it: YAML drops leading and trailing zeros, and reads colons as base 60. A point never separates thousands."
+  - "Put text in quotes, and write numbers without separators."
 SECRET_INLINE:
   - "A password appears in the `kvmha` document."
   - "Move it to `kvmha_secrets` and refer to it by name. For URLs, kernel command lines and domain XML, follow the hint."
@@ -95,6 +95,9 @@ SECRET_MISSING:
 TOO_DEEP:
   - "The document is nested too deeply."
   - "Check for a YAML alias that refers to itself, or a faulty template."
+TOO_LARGE:
+  - "The pillar exceeds one of the [limits](limits.md)."
+  - "Check for a faulty template and for nested aliases, or split the cluster."
 TOO_LONG:
   - "The file contains a number with thousands of digits."
   - "Fix or remove the number."

@@ -255,9 +255,12 @@ def test_the_lab_needs_no_more_than_python_our_errors_and_our_writer():
     assert not problems, listed(problems)
 
 
-def test_the_writer_of_files_needs_no_more_than_python_and_our_errors():
+def test_the_writer_of_files_needs_no_more_than_python_and_our_errors_and_limits():
     ours = {n for n in imported(LIBRARY / "core/files.py") if n.startswith("kvmha")}
-    assert ours == {"kvmha.core.errors.UnsafePath"}
+    assert ours == {
+        *("kvmha.core.errors.UnsafePath", "kvmha.core.saved_text"),
+        *("kvmha.core.limits.FILE", "kvmha.core.limits.Limit"),
+    }
 
 
 def test_a_file_can_be_read_in_one_sitting():

@@ -15,13 +15,13 @@ GREETING = "kvmha:\n  cluster: {name: älpha}\n"
     [
         (
             GREETING.encode("latin-1"),
-            "2:19: file: is not valid UTF-8 at this position (hint: save it",
+            "2:19: file: is not valid UTF-8 (hint: save it",
         ),
         (
             GREETING.encode("utf-16"),
-            "1:1: file: is not valid UTF-8 at this position (hint: save it",
+            "1:1: file: is encoded in UTF-16 (hint: save it",
         ),
-        (b"kvmha: " + b"[" * 1000 + b"]" * 1000, "1:1: file: is nested too deeply"),
+        (b"kvmha: " + b"[" * 1000 + b"]" * 1000, "1:135: file: is nested too deeply"),
         (b"kvmha:\n  vms: " + b"9" * 5000, "2:8: file: contains a number that is too long"),
     ],
     ids=["latin-1", "utf-16", "deep", "long"],

@@ -160,7 +160,7 @@ BOMB = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n" + "".join(
         ("corosync:\n\ttoken: 9s", "is not YAML: line 2"),
         (BOMB, "line 2: aliases (*NAME) are not allowed"),
         ("vms: &x [*x]", "line 1: aliases (*NAME) are not allowed"),
-        ("vms: " + 900 * "[" + 900 * "]", "line 1: more than 50 levels deep"),
+        ("vms: " + 900 * "[" + 900 * "]", "line 1: exceeds the limit of 128 levels of nesting"),
         ("vms:\n- name: 2026-02-30", "line 2: invalid number or date"),
         ("web1", "contains no pillar keys"),
         ("cluster: {name: beta}", "sets a cluster name or nodes that differ"),

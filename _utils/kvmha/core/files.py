@@ -19,9 +19,11 @@ import stat
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import BinaryIO
+from typing import IO, BinaryIO
 
+from kvmha.core import saved_text
 from kvmha.core.errors import UnsafePath
+from kvmha.core.limits import FILE, Limit
 
 _PATH = os.O_PATH | os.O_NOFOLLOW | os.O_CLOEXEC
 _FOLDER = os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC
@@ -41,18 +43,34 @@ def below(root: Path, path: str) -> Path:
     return root / path.lstrip("/")
 
 
-def read(path: str | Path) -> str | None:
+def read(path: str | Path, limit: Limit = FILE) -> str | None:
     """Return the text of ``path``, or None when there is no such file.
 
     Raises UnsafePath where another user could have another file read in its place: by a symbolic
     link, or by a second name in a folder that is not ours alone. Bytes that are no UTF-8, as in
-    old comments, are ``surrogateescape``d; ``write`` undoes it.
+    old comments, are ``surrogateescape``d; ``write`` undoes it. KvmhaError past ``limit``.
     """
     try:
         with io.TextIOWrapper(reading(path), "utf-8", errors="surrogateescape") as stream:
+            limit.check(os.fstat(stream.fileno()).st_size, path)
             return stream.read()
     except FileNotFoundError:
         return None
+
+
+def read_saved(path: str | Path, limit: Limit, *, errors: str = "strict") -> str | None:
+    """Return what ``read`` does, of a file in any encoding: see ``saved_text.decode``."""
+    with suppress(FileNotFoundError), reading(path) as stream:
+        return saved_text.decode(content(stream, path, limit), str(path), errors=errors)
+    return None
+
+
+def content(stream: IO[bytes], name: str | Path, limit: Limit) -> bytes:
+    """Return all of an open file, pipe or archive; raise KvmhaError if it is past ``limit``."""
+    limit.check(os.fstat(stream.fileno()).st_size, name)
+    data = stream.read(limit.most + 1)
+    limit.check(len(data), name)
+    return data
 
 
 def reading(path: str | Path) -> BinaryIO:

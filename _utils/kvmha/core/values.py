@@ -26,6 +26,7 @@ _DURATION = re.compile(rf"^(\d{{1,15}}(?:\.\d{{1,9}})?)\s*({'|'.join(MS_PER)})?$
 _CTIME = re.compile(r"(?:\w{3} )?(\w{3}) +(\d{1,2}) (\d\d:\d\d:\d\d) (\d{4})")
 _MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 MIB = 1024**2
+SECTOR = 512
 # The letters of sizes: each is 1024 times the one before.
 POWERS = "KMGTP"
 _SIZE = re.compile(rf"^(\d{{1,15}}(?:\.\d{{1,9}})?)\s*([{POWERS}]?)(iB|B)?$", re.IGNORECASE)
@@ -140,6 +141,11 @@ def size(count: int) -> str:
         if count and count % 1024**power == 0:
             return f"{count // 1024**power}{unit}"
     return f"{count}B"
+
+
+def rounded_up(count: int, step: int = SECTOR) -> int:
+    """Return bytes rounded up to a multiple of ``step``, as QEMU does with the size of a disk."""
+    return -(-count // step) * step
 
 
 def rounded_size(count: int) -> str:

@@ -1,30 +1,68 @@
-"""XML as text: what other programs and people wrote is read without entities and the network."""
+"""The one reader of XML, which follows neither entities nor the network; and XML as text."""
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from lxml import etree
 
+from kvmha.core import limits, saved_text
 from kvmha.core.errors import KvmhaError
+from kvmha.core.limits import Limit
+
+_REMARKS = "//comment() | //processing-instruction()"
+_REMARK_TAGS = (etree.Comment, etree.PI)
+_TOO_DEEP = "/*" * (limits.DEPTH.most + 1)
+_BEFORE_DECLARATION = re.compile(r"\A\s+(?=<\?xml\s)")
 
 
-def parser(**options: Any) -> Any:
-    """Return a parser of lxml that follows no references out of the text."""
-    return etree.XMLParser(resolve_entities=False, no_network=True, **options)
+class NotXml(KvmhaError):
+    """Text that is not well-formed; ``reason`` is the parser's."""
+
+    def __init__(self, name: str, reason: str, hint: str) -> None:
+        super().__init__(f"{name} is not valid XML: {reason}", hint=hint)
+        self.reason = reason
 
 
-def parse(text: str | bytes, name: str, *, hint: str = "", **options: Any) -> Any:
+def parse(
+    text: str | bytes, name: str, *, hint: str = "", limit: Limit = limits.CIB, **options: Any
+) -> Any:
     """Return the root element of ``text``; raise KvmhaError, calling it ``name``, if it is no XML.
 
-    ``options`` are those of lxml's XMLParser.
+    Bytes may have any encoding. The ``text`` of an element is its whole value, even if a comment
+    stood in it. ``options`` are those of lxml's XMLParser.
     """
-    data = text.encode() if isinstance(text, str) else text
+    limit.check(len(text), name)
+    if isinstance(text, str):
+        text = saved_text.as_saved(text)
+        saved_text.refuse_wide(text, name)
+    decoded = _BEFORE_DECLARATION.sub("", saved_text.decode(text, name), count=1)
+    parser = etree.XMLParser(encoding="utf-8", resolve_entities=False, no_network=True, **options)
     try:
-        return etree.fromstring(data, parser(**options))
-    except (etree.XMLSyntaxError, UnicodeError) as error:
-        why = getattr(error, "msg", None) or error
-        raise KvmhaError(f"{name} is not valid XML: {why}", hint=hint) from None
+        root = etree.fromstring(saved_text.as_saved(decoded), parser)
+    except etree.XMLSyntaxError as error:
+        if not str(error.msg).startswith("Excessive depth"):
+            raise NotXml(name, str(error.msg).replace("\n", ""), hint) from None
+        root = None
+    if root is None or root.xpath(_TOO_DEEP):
+        raise KvmhaError(f"{name} {limits.DEPTH.excess}", hint=limits.DEPTH.hint)
+    if "<!--" in decoded or "<?" in decoded:
+        _join_values(root)
+    return root
+
+
+def _join_values(root: Any) -> None:
+    """Move comments out of values, to before their element: lxml ends ``text`` at the first."""
+    for element in dict.fromkeys(remark.getparent() for remark in root.xpath(_REMARKS)):
+        if element is None or any(child.tag not in _REMARK_TAGS for child in element):
+            continue
+        value = "".join([element.text or "", *(remark.tail or "" for remark in element)])
+        if value.strip():
+            for remark in list(element):
+                remark.tail = None
+                element.addprevious(remark)
+            element.text = value
 
 
 def text_of(element: Any) -> str:

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from kvmha.core.errors import InvalidInput, Problem
+from kvmha.core import limits, saved_text
+from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.values import canonical
 
 FILE = "corosync.conf"
@@ -79,6 +80,8 @@ def parse(text: str) -> Section:
     Raises InvalidInput with every line that corosync 3 would refuse, and those that are
     not UTF-8 (``surrogateescape``d in ``text``) outside of comments.
     """
+    limits.COROSYNC_CONF.check(len(text), FILE)
+    refuse_encoding(text, FILE)
     root = Section()
     open_sections = [root]
     problems = []
@@ -93,6 +96,7 @@ def parse(text: str) -> Section:
         elif "{" in line:
             section = Section(line[:-1].strip(" \t\r"))
             open_sections[-1].items.append(section)
+            limits.DEPTH.check(len(open_sections), FILE)
             open_sections.append(section)
         elif ":" in line:
             key, value = line.split(":", 1)
@@ -104,6 +108,16 @@ def parse(text: str) -> Section:
     if problems:
         raise InvalidInput(FILE, problems)
     return root
+
+
+def refuse_encoding(text: str, name: str) -> None:
+    """Raise KvmhaError for UTF-16 and for a byte order mark: corosync starts with neither."""
+    saved_text.refuse_wide(saved_text.as_saved(text[:4]), name)
+    if text.startswith(saved_text.BOM):
+        raise KvmhaError(
+            f"{name} begins with a byte order mark (BOM), which corosync cannot read",
+            hint="save it as UTF-8 without BOM",
+        )
 
 
 def _refused(line: str, depth: int) -> str:

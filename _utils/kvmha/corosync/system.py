@@ -6,13 +6,14 @@ import hashlib
 import logging
 import re
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files
+from kvmha.core import files, limits, saved_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.memo import once
 from kvmha.core.plan import Action, Change, Disruption, Plan
@@ -47,10 +48,13 @@ def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
 
     Raises KvmhaError when there is none, InvalidInput for what cannot be read or said.
     """
-    content = text or _conf(path)
+    read = partial(files.read_saved, errors="surrogateescape")  # comments may be Latin-1
+    content = text.removeprefix(saved_text.BOM) if text else _conf(path, read)
     if content is None:
         raise KvmhaError(f"there is no {path}", hint="specify the file with path=")
     document = corosync_conf.parse(content)
+    if not corosync_conf.flatten(document):
+        raise KvmhaError(f"{'the text' if text else path} is empty", hint="specify another file")
     for note in misplaced.notes(document):  # the result is pillar data, and has no room for notes
         logging.getLogger(__name__).warning(note)
     return export.export(document)
@@ -269,17 +273,18 @@ def _self_fencing() -> int:
     return int(seconds) if seconds.isdigit() and not running.get("SBD_DEVICE") else 0
 
 
-def _conf(path: Path) -> str | None:
+def _conf(path: Path, read: Callable[[Path, limits.Limit], str | None] = files.read) -> str | None:
     """Return the text of a corosync.conf that somebody named, or None when there is none.
 
     Lines are quoted in errors and notes, which go to the master: not those of any other file.
     """
     try:
-        text = files.read(path)
+        text = read(path, limits.COROSYNC_CONF)
     except OSError as error:
         raise KvmhaError(
             f"{path} cannot be read: {error.strerror}", hint="specify a readable file"
         ) from None
+    corosync_conf.refuse_encoding(text or "", str(path))
     if text and path != CONF and not _SECTION.search(text):
         raise KvmhaError(
             f"{path} is not a corosync.conf: it has no totem section", hint="specify another file"

@@ -13,9 +13,10 @@ import string
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
-from xml.etree import ElementTree
 
+from kvmha.core.errors import KvmhaError
 from kvmha.schema.fields import fields_of
+from kvmha.schema.xml_codec import fragment
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import pool_volumes
 from kvmha.vms.domain.schema import Domain
@@ -185,12 +186,12 @@ def _raw(item: Any, place: str) -> Iterator[tuple[str, str, Any]]:
 def _of_xml(spec: ClusterSpec, vm: Vm, place: str, text: str, holder: Any) -> Iterator[Source]:
     """Yield the sources that raw XML names: that of a disk, or a whole one."""
     try:
-        root = ElementTree.fromstring(text)
-    except ElementTree.ParseError:  # another rule tells it
+        root = fragment(text)
+    except KvmhaError:  # another rule tells it
         return
     disks = [root] if root.tag == "disk" else list(root.iter("disk"))
     if root.tag == "source" and isinstance(holder, DomainDisk):
-        disks = [ElementTree.Element("disk")]
+        disks = [fragment("<disk/>")]
         disks[0].append(root)
     for disk in disks:
         removable = disk.get("device") in _MEDIA

@@ -8,7 +8,7 @@ import socket
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from kvmha.core import files, marked_block, secrets, values
+from kvmha.core import files, limits, marked_block, secrets, values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Change, Plan
@@ -67,7 +67,7 @@ def was_node() -> bool:
 
 def cib() -> str:
     """Return the configuration that Pacemaker starts with here, XML; empty where it never ran."""
-    return files.read(_CIB) or ""
+    return files.read(_CIB, limits.CIB) or ""
 
 
 def memory(kind: str = "MemTotal") -> int:

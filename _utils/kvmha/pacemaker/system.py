@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import secrets, xml_text
+from kvmha.core import files, limits, secrets, xml_text
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError
 from kvmha.core.memo import once
@@ -81,9 +81,9 @@ def query(runner: Runner, cib_file: str | None = None) -> str | None:
 
 def _read(path: Path) -> str:
     try:
-        data = path.read_bytes()
-        data = bz2.decompress(data) if path.suffix == ".bz2" else data
-    except (OSError, ValueError) as error:
+        with bz2.BZ2File(path) if path.suffix == ".bz2" else path.open("rb") as stream:
+            data = files.content(stream, path, limits.CIB)
+    except (OSError, EOFError, ValueError) as error:
         raise KvmhaError(f"{path} cannot be read: {error}", hint="specify a CIB file") from None
     return xml_text.text_of(cib.parse(data)) + "\n"
 

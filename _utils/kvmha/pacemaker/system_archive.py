@@ -18,8 +18,7 @@ from itertools import dropwhile, pairwise, takewhile
 from pathlib import Path
 from typing import Any
 
-from lxml import etree
-
+from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import timestamp, utc
 from kvmha.pacemaker.cib import document as cib
@@ -168,8 +167,8 @@ def _versions(folder: Path) -> Iterator[_Version]:
 def _attributes(tag: bytes) -> dict[str, str]:
     """Return the attributes of a start tag; none when it is no XML."""
     try:
-        element = etree.fromstring(tag.rstrip(b"/>") + b"/>")
-    except etree.XMLSyntaxError:
+        element = xml_text.parse(tag.rstrip(b"/>") + b"/>", "the CIB")
+    except KvmhaError:
         return {}
     return {str(name): str(value) for name, value in element.items()}
 

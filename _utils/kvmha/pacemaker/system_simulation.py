@@ -6,7 +6,7 @@ import tempfile
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from kvmha.core import files, xml_text
+from kvmha.core import files, limits, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Result, Runner
 from kvmha.pacemaker import consequences
@@ -69,7 +69,7 @@ def played(runner: Runner, text: str) -> str:
     with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
         options = [_CARRY_OUT, f"--save-output={folder}/cib.xml"]
         _run_simulation(runner, text, options, ok=(0, _LEFT_OVER))
-        return files.read(f"{folder}/cib.xml") or text
+        return files.read(f"{folder}/cib.xml", limits.CIB) or text
 
 
 def explained(runner: Runner, text: str) -> Any:

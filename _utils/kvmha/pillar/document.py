@@ -14,6 +14,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once_per_look
 from kvmha.core.secrets import REFERENCE, is_secret, without_secrets
+from kvmha.schema import extent
 from kvmha.schema.form_yaml import KEY, merge
 
 # Ends the message of PillarDiffers, which reaches the master as text.
@@ -66,6 +67,7 @@ def own_document(
     Salt could not read, is a KvmhaError in Salt's words; so is another document than ``PLANNED``.
     """
     if spec is not None and not isinstance(spec, str):
+        extent.check(spec)
         return spec
     if "kvmha" not in pillar and pillar.get("_errors"):  # where Salt keeps why it has no more
         # The master could read its own, so the error may be an old one.
@@ -84,6 +86,7 @@ def own_document(
 @once_per_look
 def _as_own(data: Any) -> Mapping[str, Any]:
     """Each of Salt's modules has its own ``__pillar__``, but the same ``data`` in it."""
+    extent.check(data)
     document: Mapping[str, Any] = _to_plain_data(data)
     return OwnDocument(merge(document)) if isinstance(document, dict) else document
 
@@ -118,15 +121,14 @@ def files_beside(spec: Mapping[str, Any], pillar: Mapping[str, Any]) -> Iterator
 
 def _texts(data: Any) -> Iterator[str]:
     """Yield all values of plain data that are text, however deep."""
-    waiting = [data]
+    waiting, seen = [data], set()
     while waiting:
         item = waiting.pop()
         if isinstance(item, str):
             yield item
-        elif isinstance(item, Mapping):
-            waiting += item.values()
-        elif isinstance(item, list | tuple):
-            waiting += item
+        elif isinstance(item, Mapping | list | tuple) and id(item) not in seen:
+            seen.add(id(item))  # aliases share their data
+            waiting += item.values() if isinstance(item, Mapping) else item
 
 
 @once_per_look

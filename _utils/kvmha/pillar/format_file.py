@@ -7,22 +7,21 @@ scalar), a ``value`` and a ``start_mark``. PyYAML itself is the caller's.
 from __future__ import annotations
 
 import re
+from collections import deque
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core import limits
 from kvmha.core.errors import Problem
+from kvmha.core.saved_text import NotText
+from kvmha.schema import extent
 
 KEY = "kvmha"
 _MERGE = "tag:yaml.org,2002:merge"
 _JINJA = re.compile(r"\{[{%#]")
 _SHEBANG = re.compile(r"\A#!\s*(\S+)")
 _INDEX = re.compile(r"\[(\d+)\]")
-# Whole numbers that YAML reads as others than they are written: how, and the way out.
-_REREAD = {
-    re.compile(r"[-+]?0[\d_]"): ("without its leading zero", "remove the zero, or use quotes"),
-    re.compile(r".*:"): ("as a base-60 number", "put it in quotes"),
-}
 _ENDLESS = re.compile(r"\d{4000}")  # Python reads no number that is much longer
 # What YAML takes for one of its own words may be a password that begins with *, & or !.
 _WORD = re.compile(r"\b(alias|anchor|tag|handle) '[^']*'")
@@ -59,19 +58,19 @@ def unrendered(text: str) -> Finding | None:
     return Finding(*where, Problem("file", message, hint, "JINJA"))
 
 
-def no_text(error: UnicodeDecodeError) -> Finding:
+def no_text(error: NotText) -> Finding:
     """Return the finding for a file that is no UTF-8, as older editors and Windows save it."""
-    before = error.object[: error.start]
-    problem = Problem("file", "is not valid UTF-8 at this position", "save it as UTF-8", "NOT_UTF8")
-    return Finding(before.count(b"\n") + 1, len(before) - before.rfind(b"\n"), problem)
+    return Finding(error.line, error.column, Problem("file", error.reason, error.hint, "NOT_UTF8"))
 
 
 def beyond_python(error: Exception, text: str) -> Finding:
-    """Return the finding for YAML that is right, and too much for Python: its depth, a number."""
+    """Return the finding for YAML that is well-formed, and of which Python makes no value."""
+    if isinstance(error, RecursionError):
+        return Finding(1, 1, extent.problem("file", limits.PILLAR_DEPTH))
     endless = _ENDLESS.search(text)
-    if isinstance(error, RecursionError) or endless is None:
-        problem = Problem("file", "is nested too deeply", "reduce the nesting", "TOO_DEEP")
-        return Finding(1, 1, problem)
+    if endless is None:
+        message = "is not valid YAML: a value is no valid number, date or boolean"
+        return Finding(1, 1, Problem("file", message, "put the value in quotes", "NOT_YAML"))
     problem = Problem(
         "file", "contains a number that is too long", "shorten the number", "TOO_LONG"
     )
@@ -84,10 +83,14 @@ def not_yaml(error: Any, text: str) -> Finding:
     parts = (getattr(error, "context", ""), getattr(error, "problem", ""))
     message = "; ".join(filter(None, parts)) or str(error).partition("\n")[0]
     message = _WORD.sub(r"\1", message)
-    problem = Problem("file", f"is not valid YAML: {message}", _advice(message), "NOT_YAML")
     if mark is None:  # an error of its reader: a character that YAML does not allow
-        return Finding(*_line_and_column(text, getattr(error, "position", 0)), problem)
-    return Finding(mark.line + 1, mark.column + 1, problem)
+        offset = max(text.find(chr(error.character)), 0)  # libyaml's position counts bytes
+        line, column = _line_and_column(text, offset)
+    else:
+        line, column = mark.line + 1, mark.column + 1
+    written = "".join(text.split("\n")[line - 1 : line])
+    hint = _advice(message, written[:column])
+    return Finding(line, column, Problem("file", f"is not valid YAML: {message}", hint, "NOT_YAML"))
 
 
 def without_key(root: Any) -> Finding | None:
@@ -96,7 +99,7 @@ def without_key(root: Any) -> Finding | None:
         return None
     hint = f"put the document below a line '{KEY}:'"
     problem = Problem("file", f"has no top-level key {KEY}", hint, "MISSING")
-    return Finding(*_position(root), problem) if root is not None else Finding(1, 1, problem)
+    return Finding(*position(root), problem) if root is not None else Finding(1, 1, problem)
 
 
 def misplaced(root: Any, names: Collection[str]) -> Iterator[Finding]:
@@ -106,7 +109,7 @@ def misplaced(root: Any, names: Collection[str]) -> Iterator[Finding]:
     """
     for key, _ in root.value:
         for problem in beside([key.value], names):
-            yield Finding(*_position(key), problem)
+            yield Finding(*position(key), problem)
 
 
 def beside(keys: Iterable[str], names: Collection[str]) -> Iterator[Problem]:
@@ -123,33 +126,21 @@ def located(root: Any, problems: Iterable[Problem]) -> list[Finding]:
     A place that is not in the file, such as that of a missing key, has the line of the
     nearest one above it.
     """
-    return [Finding(*_position(_deepest(root, problem.place)), problem) for problem in problems]
+    return [Finding(*position(_deepest(root, problem.place)), problem) for problem in problems]
 
 
 def repeated_keys(root: Any) -> Iterator[Finding]:
     """Yield keys that stand twice in one mapping: YAML keeps the last, Salt refuses the file."""
-    for node, place in _nodes(root):
+    for node, place in nodes(root):
         yield from _repeated(node, place)
 
 
-def reread_numbers(root: Any) -> Iterator[Finding]:
-    """Yield numbers of ours that are read as others than they are written: ``010``, ``1:30``.
-
-    Salt reads 010 as 10, other readers of YAML as 8, and a text loses its zero.
-    """
-    for node, place in _nodes(root):
-        for pattern, (how, hint) in _REREAD.items() if node.tag.endswith(":int") else ():
-            if place.startswith(KEY) and pattern.match(node.value):
-                problem = Problem(place.removeprefix(f"{KEY}."), f"is read {how}", hint, "REREAD")
-                yield Finding(*_position(node), problem)
-
-
-def _nodes(root: Any) -> Iterator[tuple[Any, str]]:
-    """Yield each node of the file once, with its place; an alias is its anchor once more."""
+def nodes(root: Any, top: str = "") -> Iterator[tuple[Any, str]]:
+    """Yield each node once, with its place below ``top``; an alias is its anchor once more."""
     visited: set[int] = set()
-    waiting = [(root, "")] if root is not None else []
+    waiting = deque([(root, top)] if root is not None else [])
     while waiting:
-        node, place = waiting.pop(0)
+        node, place = waiting.popleft()
         if id(node) not in visited:
             visited.add(id(node))
             yield node, place
@@ -163,8 +154,8 @@ def _repeated(node: Any, place: str) -> Iterator[Finding]:
             continue
         earlier = first.setdefault((key.tag, key.value), key)
         if earlier is not key:
-            line, column = _position(key)
-            message = f"is already defined on line {_position(earlier)[0]}"
+            line, column = position(key)
+            message = f"is already defined on line {position(earlier)[0]}"
             hint = "keep only one: Salt rejects duplicate keys, and other parsers use the last"
             where = _join(place, key.value).removeprefix(f"{KEY}.")
             yield Finding(line, column, Problem(where, message, hint, "KEY_REPEATED"))
@@ -199,28 +190,34 @@ def _step(node: Any, rest: str, marker: Any) -> tuple[Any, Any, str]:
 
 def _pairs(node: Any) -> list[tuple[Any, Any]]:
     """Return the keys of a mapping with their values, after those merged into it (``<<``)."""
-    own: list[tuple[Any, Any]] = []
-    bases: list[Any] = []
-    for key, value in node.value if node.id == "mapping" else ():
-        if key.tag == _MERGE:
-            bases += value.value if value.id == "sequence" else [value]
-        elif key.id == "scalar":
-            own.append((key, value))
-    return [pair for other in bases for pair in _pairs(other)] + own
+    pairs: list[tuple[Any, Any]] = []
+    waiting, visited = [node], set()
+    while waiting:
+        mapping = waiting.pop()
+        if mapping.id != "mapping" or id(mapping) in visited:
+            continue
+        visited.add(id(mapping))
+        for key, value in reversed(mapping.value):
+            if key.tag == _MERGE:  # of several mappings the first counts
+                waiting += reversed(value.value) if value.id == "sequence" else [value]
+            elif key.id == "scalar":
+                pairs.append((key, value))
+    return pairs[::-1]
 
 
 def _children(node: Any) -> Iterator[tuple[str, Any]]:
     if node.id == "sequence":
         yield from ((f"[{index}]", item) for index, item in enumerate(node.value))
     elif node.id == "mapping":
-        yield from ((str(key.value), value) for key, value in node.value)
+        yield from ((key.value if key.id == "scalar" else "?", value) for key, value in node.value)
 
 
 def _join(place: str, step: str) -> str:
     return f"{place}.{step}" if place and not step.startswith("[") else f"{place}{step}"
 
 
-def _position(node: Any) -> tuple[int, int]:
+def position(node: Any) -> tuple[int, int]:
+    """Return line and column of a node or an event of PyYAML."""
     return node.start_mark.line + 1, node.start_mark.column + 1
 
 
@@ -228,9 +225,12 @@ def _line_and_column(text: str, offset: int) -> tuple[int, int]:
     return text.count("\n", 0, offset) + 1, offset - text.rfind("\n", 0, offset)
 
 
-def _advice(message: str) -> str:
-    if "'\\t'" in message:
+def _advice(message: str, before: str) -> str:
+    """Return the next step; ``before`` is the line up to the mistake. libyaml names no character."""
+    if before.endswith("\t"):
         return "indent with spaces, not tabs"
+    if "\xa0" in before:
+        return "replace the no-break spaces (U+00A0) on this line with ordinary spaces"
     if re.search("alias|anchor|tag", message):
         return "put a value that begins with *, & or ! in quotes"
     if "character #x" in message:

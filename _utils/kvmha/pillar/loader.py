@@ -11,7 +11,7 @@ from kvmha.core.memo import once_per_look
 from kvmha.corosync.keys import unwritable
 from kvmha.pillar import validate
 from kvmha.pillar.document import LOCKING, own_document, with_locking
-from kvmha.schema import kinds
+from kvmha.schema import extent, kinds
 from kvmha.schema.form_yaml import merge
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import ClusterPart
@@ -43,7 +43,7 @@ def load(data: Mapping[str, Any]) -> ClusterSpec:
     data = merge(data)
     try:
         document = pickle.dumps(data)
-    except TypeError:  # no plain data, as Salt's is
+    except (TypeError, RecursionError):  # no plain data, as Salt's is; or too deep
         return _checked(data)
     spec = _latest.get(document)
     if spec is None:
@@ -69,6 +69,7 @@ def load_own(pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = N
 
 
 def _checked(data: Mapping[str, Any]) -> ClusterSpec:
+    extent.check(data)
     spec, reader = read_cluster(data)
     problems = [*reader.all_problems(), *validate.check(spec, unread=reader.unread)]
     if problems:
@@ -84,6 +85,7 @@ def load_part(data: Mapping[str, Any]) -> ClusterPart:
     """
     if isinstance(data, Mapping) and set(data) == {"kvmha"}:
         raise InvalidInput("pillar kvmha", [_wrapped()])
+    extent.check(data)
     reader = Reader(ClusterPart)
     part: ClusterPart = reader.object(ClusterPart, data, "")
     if problems := [*reader.all_problems(), *unwritable(part.corosync)]:
@@ -99,6 +101,7 @@ def load_storage(data: Mapping[str, Any]) -> HasStorage:
     """
     if not is_storage_part(data):
         return load(data)
+    extent.check(data)
     reader = Reader(StoragePart)
     part: StoragePart = reader.object(StoragePart, data, "")
     problems = [*reader.all_problems(), *check_storage(part, unread=reader.unread)]
@@ -113,6 +116,7 @@ def left_empty(data: Mapping[str, Any]) -> list[Problem]:
     It has its default, which may not be meant: of ``devices:`` with nothing below it, or with its
     items not indented, YAML makes null.
     """
+    extent.check(data)
     reader = Reader(ClusterSpec)
     reader.object(ClusterSpec, data, "")
     return reader.empty

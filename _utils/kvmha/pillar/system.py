@@ -10,18 +10,22 @@ from typing import Any
 
 import yaml
 
+from kvmha.core import files, limits, saved_text
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.health.pillar_warnings import warnings
 from kvmha.host import desired_packages, platforms
 from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar import inline_secrets, left_empty, load, load_part
 from kvmha.pillar.format_file import Finding
+from kvmha.pillar.numbers import reread
+from kvmha.schema import extent
 from kvmha.schema.fields import fields_of
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import ClusterPart, is_part
 
 # What Salt says of a file that it cannot read. The rest would quote it, or sends to the log.
 _UNREAD = re.compile(r"Rendering SLS '([^']+)' failed.*", re.DOTALL)
+_LENIENT = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 Grains = Callable[[Sequence[str]], Mapping[str, Mapping[str, Any]]]
 
 
@@ -66,8 +70,8 @@ def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
         return line
     relative = named[1].replace(".", "/")
     places = [Path(folder, relative) for folders in roots.values() for folder in folders]
-    files = [file for at in places for file in (at.with_name(f"{at.name}.sls"), at / "init.sls")]
-    path = next((str(file) for file in files if file.is_file()), "")
+    paths = [file for at in places for file in (at.with_name(f"{at.name}.sls"), at / "init.sls")]
+    path = next((str(file) for file in paths if file.is_file()), "")
     name = path or f"{named[1]} of the pillar"
     hint = f"salt-run kvmha.validate_pillar {path or 'FILE'}"
     return f"{line[: named.start()]}Salt cannot read {name} (hint: {hint})"
@@ -75,11 +79,15 @@ def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
 
 def _check_file(path: str, loader: type[yaml.SafeLoader], grains: Grains) -> _Checked:
     try:
-        text = Path(path).read_bytes().decode()
+        with Path(path).open("rb") as stream:
+            text = saved_text.utf8(files.content(stream, path, limits.PILLAR), path)
     except OSError as error:
         return _Checked(None, [f"{path}: {error.strerror}"])
-    except UnicodeDecodeError as error:
+    except saved_text.NotText as error:
         return _Checked(None, _lines(path, [pillar_file.no_text(error)]))
+    except KvmhaError as error:
+        problem = Problem("file", limits.PILLAR.excess, error.hint, "TOO_LARGE")
+        return _Checked(None, _lines(path, [Finding(1, 1, problem)]))
     spec, problems, remarks = _read_document(text, loader, grains)
     return _Checked(None if problems else spec, _lines(path, problems), _lines(path, remarks))
 
@@ -98,27 +106,30 @@ def _read_document(
     if stopper:
         return None, [stopper], []
     try:
-        root = yaml.compose(text, yaml.SafeLoader)
+        if excess := extent.first_excess(yaml.parse(text, loader)):
+            return None, [Finding(*pillar_file.position(excess[0]), excess[1])], []
+        root = yaml.compose(text, loader)
         repeated = list(pillar_file.repeated_keys(root))
         # Salt's own reader sees what Salt sees, but stops at a key that stands there twice.
-        document = yaml.load(text, yaml.SafeLoader if repeated else loader)
+        document = yaml.load(text, _LENIENT if repeated else loader)
     except yaml.YAMLError as error:
         return None, [pillar_file.not_yaml(error, text)], []
-    except (RecursionError, ValueError) as error:
+    except (RecursionError, AttributeError, KeyError, ValueError) as error:
         return None, [pillar_file.beyond_python(error, text)], []
     stopper = pillar_file.without_key(root)
     if stopper:
         return None, [stopper, *repeated], []
     data = document[pillar_file.KEY]
     misplaced = list(pillar_file.misplaced(root, dict(fields_of(ClusterSpec))))
-    misplaced += pillar_file.reread_numbers(root)
-    remarks = left_empty(data)
+    unquoted, doubtful = reread(root)
+    misplaced += doubtful
+    problems, remarks = [*repeated, *unquoted], []
     try:
+        remarks = left_empty(data)
         spec = load_part(data) if is_part(data) else load(data)
     except InvalidInput as error:
-        problems = [*repeated, *pillar_file.located(root, error.problems)]
+        problems += pillar_file.located(root, error.problems)
         return None, problems, [*misplaced, *pillar_file.located(root, remarks)]
-    problems = repeated
     if isinstance(spec, ClusterSpec):
         remarks += [*warnings(spec), *inline_secrets.warnings(spec)]
         problems += pillar_file.located(root, _unavailable(spec, grains))

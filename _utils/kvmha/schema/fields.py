@@ -33,7 +33,7 @@ class Meta:
     may have it; with ``blank`` an empty text is a value. ``key`` is where corosync.conf keeps it,
     if not under the field's own name (see ``kvmha.corosync.keys``); with ``reloadable`` a running
     corosync takes over a change of it. A value has one line, but where it goes into XML or with
-    ``lines``.
+    ``lines``. A size is rounded up to a multiple of ``step``.
     """
 
     kind: str
@@ -51,6 +51,7 @@ class Meta:
     key: str = ""
     lines: bool = False
     reloadable: bool = False
+    step: int = 1
 
     @property
     def is_quotable(self) -> bool:

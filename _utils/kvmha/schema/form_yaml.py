@@ -13,11 +13,12 @@ from typing import Any
 
 import yaml
 
+from kvmha.core import limits
 from kvmha.core.errors import InvalidInput, Problem
+from kvmha.schema import extent
 
 KEY = "yaml"
 _JINJA = re.compile(r"\{[{%#]")
-_DEPTH = 50  # no key of the pillar is half as deep
 
 
 class _Loader(yaml.SafeLoader):
@@ -36,9 +37,9 @@ class _Loader(yaml.SafeLoader):
             raise _invalid(
                 f"line {line}: aliases (*NAME) are not allowed in a form", "repeat the value"
             )
-        if self._depth == _DEPTH:
+        if self._depth == limits.PILLAR_DEPTH.most:
             hint = "close all brackets, and check the structure against the pillar reference"
-            raise _invalid(f"line {line}: more than {_DEPTH} levels deep", hint)
+            raise _invalid(f"line {line}: {limits.PILLAR_DEPTH.excess}", hint)
         self._depth += 1
         node = super().compose_node(parent, index)
         self._depth -= 1
@@ -84,6 +85,8 @@ def merge(document: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def _parse(text: str) -> Mapping[str, Any]:
+    if len(text) > limits.FORM.most:
+        raise InvalidInput("pillar kvmha", [extent.problem(KEY, limits.FORM)])
     try:
         data = yaml.load(text, _Loader)
     except yaml.YAMLError as error:

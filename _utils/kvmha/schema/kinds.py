@@ -15,6 +15,8 @@ from kvmha.schema.fields import Meta
 MASK = "**********"
 # The code of a value that YAML reads as something else than the text that it is.
 UNQUOTED = "UNQUOTED"
+# A number with a unit whose point may separate thousands: 8.192MiB.
+THOUSANDS = re.compile(r"\s*[1-9]\d{0,2}\.\d{3}\s*([A-Za-z])")
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 _ATTRIBUTE = re.compile(r"(\{[^{}\s]+\})?[A-Za-z_][\w.-]*\Z")
 _NOT_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -256,7 +258,11 @@ def _read_size(value: Any, meta: Meta) -> int:
         raise Unreadable(message, example(meta), "BAD_SIZE") from None
     if size <= 0:
         raise Unreadable(f"{value!r} is not a positive size", example(meta), "OUT_OF_RANGE")
-    return _within(size, meta)
+    # Nobody means thousandths of a MiB. Those of a GiB may be meant.
+    if (point := THOUSANDS.match(value)) and point[1] in "bBkKmM" and size % 1024:
+        hint = f"if the point separates thousands, write {value.replace('.', '')}"
+        raise Unreadable(f"{value!r} is not a whole number of KiB", hint, "BAD_SIZE")
+    return _within(values.rounded_up(size, meta.step), meta)
 
 
 def _read_address(value: Any, meta: Meta) -> str:

@@ -8,7 +8,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from kvmha.schema.fields import class_of, fields_of
+from kvmha.schema.fields import Meta, class_of, fields_of
 
 _BESIDE = "kvmha_"  # what stands beside the key kvmha is called so: kvmha_secrets
 _SLIP = 0.85  # likeness of words that differ by one letter: link and links, tokn and token
@@ -50,6 +50,16 @@ def places(root: type) -> Mapping[str, tuple[str, ...]]:
 
     walk(root, "", (root,))
     return {name: tuple(listed) for name, listed in by_name.items()}
+
+
+def field_at(place: str, root: type) -> Meta | None:
+    """Return the field at ``place``, such as ``vms[0].memory``; None where ``root`` has none."""
+    cls: type | None = root
+    meta = None
+    for step in place.split("."):
+        meta = dict(fields_of(cls)).get(step.partition("[")[0]) if cls else None
+        cls = class_of(meta) if meta else None
+    return meta
 
 
 def hint_for_items(value: Any, place: str, root: type) -> str:

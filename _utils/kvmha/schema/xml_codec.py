@@ -207,8 +207,8 @@ def elements(element: Any) -> list[Any]:
 
 
 def fragment(text: str) -> Any:
-    """Return the element that ``text`` is; raise lxml's XMLSyntaxError where it is none."""
-    return etree.fromstring(text, xml_text.parser(remove_blank_text=True))
+    """Return the element that ``text`` is; raise KvmhaError where it is none."""
+    return xml_text.parse(text, "raw XML", remove_blank_text=True)
 
 
 def as_text(element: Any) -> str:

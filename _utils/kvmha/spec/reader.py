@@ -16,7 +16,6 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm, VmDefaults
 
 _UNSET = ("", None)
-_DEEPEST = 60  # keys in each other
 
 
 def read_cluster(data: Mapping[str, Any]) -> tuple[ClusterSpec, Reader]:
@@ -85,9 +84,6 @@ class Reader:
             message = f"expected a mapping, found {kinds.described(data)}"
             keys = ", ".join(name for name, _ in fields_of(cls))
             self._fail(place, data, message, f"its keys are {keys}", "WRONG_KIND")
-            return self._blank(cls, place)
-        if place.count(".") > _DEEPEST:
-            self._fail(place, None, "is nested too deeply", "reduce the nesting", "TOO_DEEP")
             return self._blank(cls, place)
         values: dict[str, Any] = {}
         misspelt, optional = self._unknown_keys(cls, data, place), _optional(cls, data)

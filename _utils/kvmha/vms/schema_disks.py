@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvmha.core.values import SECTOR
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import field
 
@@ -35,7 +36,12 @@ class Disk:
         default="",
         example="/dev/disk/by-id/scsi-db1",
     )
-    size: int = field("size", "Size of the disk. It can grow, but not shrink.", example="20GiB")
+    size: int = field(
+        "size",
+        "Size of the disk, rounded up to 512 bytes. It can grow, but not shrink.",
+        example="20GiB",
+        step=SECTOR,
+    )
     format: str = field(
         "text",
         "Format of the file; volumes and devices are raw.",

@@ -55,7 +55,7 @@ def _plan(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
                 f"{vm.name} cannot migrate while {disk.file} is copied, and pauses briefly at the "
                 "end"
             )
-        if 0 < block.capacity < _size(spec, disk):
+        if 0 < values.rounded_up(block.capacity) < _size(spec, disk):
             old, new = map(values.size, (block.capacity, _size(spec, disk)))
             changes.append(Change(Action.UPDATE, f"{address}.size", old, new, _LIVE))
             if disk.bus in ("ide", "sata"):
@@ -86,7 +86,7 @@ def apply(
                     notes.append(f"{vm.name} was paused for {seconds:.1f} s to switch to {path}")
             # Sizes are read anew: a copy takes hours, and an old value could cut a disk short.
             for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
-                if 0 < block.capacity < _size(spec, disk):
+                if 0 < values.rounded_up(block.capacity) < _size(spec, disk):
                     blocks.resize(vm.name, block.target, _new_size(spec, disk, block))
     return notes
 

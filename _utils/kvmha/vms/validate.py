@@ -112,7 +112,11 @@ def macs_are_unicast(spec: ClusterSpec) -> Iterator[Problem]:
         if card.mac
     ]
     for place, _, mac in cards:
-        if not _MAC.match(mac) or int(mac[:2], 16) % 2:
+        digits = re.sub(r"[-. ]", "", mac.lower())
+        if _MAC.match(meant := ":".join(re.findall("..?", digits))):
+            message = "needs colons between its bytes, not dashes, points or spaces"
+            yield Problem(place, message, f"write '{meant}'", "BAD_MAC")
+        elif not _MAC.match(mac) or int(mac[:2], 16) % 2:
             message = "is not a unicast MAC address"
             yield Problem(place, message, "for example 52:54:00:12:34:56", "BAD_MAC")
     lowered = ((place, owner, mac.lower()) for place, owner, mac in cards)

@@ -124,7 +124,7 @@ def test_nesting_without_end_is_refused():
     assert "is nested too deeply" in refused({"resources": [resource]})[0]
     groups = "".join(f'<group id="g{number}">' for number in range(200)), "</group>" * 200
     text = cib.EMPTY.replace("<resources/>", "<resources>{}{}</resources>".format(*groups))
-    with pytest.raises(KvmhaError, match="nested more than 50 levels deep"):
+    with pytest.raises(KvmhaError, match="exceeds the limit of 50 levels of nesting"):
         cib.parse(text)
 
 

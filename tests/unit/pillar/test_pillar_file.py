@@ -7,6 +7,7 @@ import yaml
 
 from kvmha.core.errors import Problem
 from kvmha.pillar import format_file as pillar_file
+from kvmha.pillar.numbers import reread
 from tests.check_all import check_all
 
 TEXT = """\
@@ -166,7 +167,7 @@ def test_a_number_that_is_read_as_another_is_told():
     """Salt reads 010 as 10, other readers as 8, and a text loses its zero."""
     text = "{kvmha: {id: 010, mac: 52:54:00:12:34:56, port: 0x10, n: 0}, "
     text += "kvmha_secrets: {pin: 0711}, a: 01}"
-    located = pillar_file.reread_numbers(yaml.compose(text, yaml.SafeLoader))
+    _, located = reread(yaml.compose(text, yaml.SafeLoader))
     assert [(number.problem.place, number.problem.message) for number in located] == [
         ("id", "is read without its leading zero"),
         ("mac", "is read as a base-60 number"),

@@ -12,7 +12,7 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
-from kvmha.operations.vm_import.format_text import decode
+from kvmha.core.saved_text import decode
 from kvmha.operations.vm_import.machine import (
     BUSES,
     Card,
@@ -83,7 +83,8 @@ def parse(data: bytes, name: str) -> Machine:
 
 def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
     """Return each file in the manifest ``name`` with its checksum, such as ``sha256:9f86...``."""
-    lines = [line.strip() for line in decode(data).split("\n") if line.strip()]
+    text = decode(data, name, legacy=True)
+    lines = [line.strip() for line in text.split("\n") if line.strip()]
     matches = [match for match in map(_CHECKSUM.fullmatch, lines) if match]
     if len(matches) != len(lines):
         raise KvmhaError(f"{name} has lines that are no SHA checksums", hint=_EXPORT)
@@ -91,8 +92,7 @@ def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
 
 
 def _root(data: bytes, name: str) -> Any:
-    text = re.sub(r"\A\s*<\?xml[^>]*>", "", decode(data))  # its encoding no longer holds
-    root = xml_text.parse(text, name, hint=_EXPORT)
+    root = xml_text.parse(decode(data, name, legacy=True), name, hint=_EXPORT)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(f"{name} has a DOCTYPE, which can name files outside it", hint="remove it")
     return root

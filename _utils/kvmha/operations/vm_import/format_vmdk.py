@@ -10,10 +10,11 @@ import struct
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from kvmha.operations.vm_import.format_text import decode, settings
+from kvmha.core.saved_text import decode
+from kvmha.core.values import SECTOR
+from kvmha.operations.vm_import.format_text import settings
 from kvmha.operations.vm_import.machine import outside
 
-SECTOR = 512
 SPARSE, FLAT = "SPARSE", "FLAT"
 _HEADER = struct.Struct("<4s8xQ8xQQ")
 _ACCESS = re.compile(r"\s*(RW|RDONLY|NOACCESS)\s", re.IGNORECASE)
@@ -60,7 +61,7 @@ def header(head: bytes) -> Header | None:
 
 def descriptor(data: bytes, name: str) -> Descriptor:
     """Return the descriptor ``data`` of the disk ``name``; other data has no extents."""
-    text = decode(data).partition("\0")[0]
+    text = decode(data, name, legacy=True).partition("\0")[0]
     matches = [_EXTENT.fullmatch(line) for line in text.split("\n") if _ACCESS.match(line)]
     extents = tuple(
         Extent(

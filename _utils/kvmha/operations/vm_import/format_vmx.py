@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
+from kvmha.core.saved_text import decode
 from kvmha.core.values import MIB
-from kvmha.operations.vm_import.format_text import decode, settings
+from kvmha.operations.vm_import.format_text import settings
 from kvmha.operations.vm_import.machine import (
     BUSES,
     Card,
@@ -25,7 +26,7 @@ Settings = Mapping[str, str]
 
 def parse(data: bytes, name: str) -> Machine:
     """Return the VM in the VMX file ``name``."""
-    keys = settings(decode(data))
+    keys = settings(decode(data, name, legacy=True))
     devices = [
         key.removesuffix(".present") for key in keys if key.endswith(".present") and _on(keys, key)
     ]

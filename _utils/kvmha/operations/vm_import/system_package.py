@@ -12,13 +12,11 @@ from dataclasses import dataclass, field
 from itertools import islice
 from pathlib import Path, PurePosixPath
 
-from kvmha.core import files
+from kvmha.core import files, limits
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.values import MIB
 from kvmha.spec.cluster import ClusterSpec
 
-_MOST_MEMBERS = 1000
-_LONGEST_TEXT = 16 * MIB
 COPY_AGAIN = "copy or export the VM again"
 
 
@@ -43,8 +41,7 @@ class Member:
 
     def whole(self) -> bytes:
         """Return the content of a text file."""
-        if self.length > _LONGEST_TEXT:
-            raise KvmhaError(f"{self.name} is too large for a descriptor", hint=COPY_AGAIN)
+        limits.DESCRIPTOR.check(self.length, self.name)
         return self.read(0, self.length)
 
     def verify(self, checksum: str, on_progress: Callable[[int], None] = lambda _: None) -> None:
@@ -140,10 +137,11 @@ def _list_archive(package: Package) -> None:
             os.fdopen(descriptor, "rb", closefd=False) as stream,
             tarfile.TarFile(fileobj=stream) as archive,
         ):
-            entries = list(islice(archive, _MOST_MEMBERS))
+            entries = list(islice(archive, limits.OVA_FILES.most + 1))
     except (tarfile.TarError, ValueError) as error:
         hint = f"{COPY_AGAIN}; if it is compressed, unpack it and name its .ovf file"
         raise KvmhaError(f"{name} is not a whole tar archive: {error}", hint=hint) from None
+    limits.OVA_FILES.check(len(entries), name)
     plain: dict[PurePosixPath, tarfile.TarInfo] = {}
     for entry in entries:
         path = PurePosixPath(entry.name)

@@ -10,9 +10,9 @@ from pathlib import PurePath
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.core.values import MIB
+from kvmha.core.values import MIB, rounded_up
 from kvmha.operations.vm_import import format_ovf, format_vmdk, format_vmx
-from kvmha.operations.vm_import.format_vmdk import FLAT, SECTOR, Extent
+from kvmha.operations.vm_import.format_vmdk import FLAT, Extent
 from kvmha.operations.vm_import.machine import Machine, SourceDisk, outside
 from kvmha.operations.vm_import.system_package import COPY_AGAIN, Member, Package
 from kvmha.vms.format_image import HEADER, identify
@@ -95,7 +95,7 @@ def _image(package: Package, member: Member) -> tuple[int, Readable]:
     if image.format == "qcow2" or (
         image.format == "raw" and member.name.lower().endswith((".raw", ".img"))
     ):
-        return -(-image.size // SECTOR) * SECTOR, _readable(image.format, member)
+        return rounded_up(image.size), _readable(image.format, member)
     descriptor = format_vmdk.descriptor(member.read(0, MIB), member.name)
     _refuse(list(descriptor.obstacles))
     if member.length > MIB or not descriptor.extents:
@@ -142,7 +142,7 @@ def _joined(package: Package, disk: Member, extents: tuple[Extent, ...]) -> Read
 def _readable(driver: str, member: Member) -> Readable:
     file: dict[str, Any] = {"driver": "file", "filename": member.path}
     if member.offset:
-        size = -(-member.length // SECTOR) * SECTOR  # tar pads with zeros
+        size = rounded_up(member.length)  # tar pads with zeros
         file = {"driver": "raw", "offset": member.offset, "size": size, "file": file}
     options = {"driver": driver, "file": file, **({} if driver == "raw" else {"backing": None})}
     return Readable(options, (member.descriptor,), f"this is the disk {member.name}")

@@ -25,7 +25,6 @@ admin_epoch="0">
 """
 
 
-DEEPEST = 50  # elements in each other; a CIB that is used has a dozen
 # Mark a pair whose value only the cluster knows, and one whose value the pillar calls a secret,
 # whatever its name; they never leave this program.
 KEPT = "kvmha-kept"
@@ -84,12 +83,8 @@ def anything_started(text: str) -> bool:
 
 
 def parse(text: str | bytes) -> Any:
-    """Return the root element of the CIB in ``text``; raise KvmhaError when it is none.
-
-    Bytes are read in the encoding that they declare; of text, that declaration is void.
-    """
-    encoding = "utf-8" if isinstance(text, str) else None
-    root = xml_text.parse(text, "the CIB", encoding=encoding)
+    """Return the root element of the CIB in ``text``; raise KvmhaError when it is none."""
+    root = xml_text.parse(text, "the CIB")
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(
             "the CIB has a DOCTYPE", hint="remove the DOCTYPE: Pacemaker never writes one"
@@ -98,6 +93,4 @@ def parse(text: str | bytes) -> Any:
         raise KvmhaError(f"not a CIB: the root element is <{root.tag}>, expected <cib>")
     if len(root.findall("configuration")) != 1:
         raise KvmhaError("not a CIB: expected exactly one <configuration>")
-    if root.xpath("/*" * (DEEPEST + 1)):
-        raise KvmhaError(f"not a CIB: elements are nested more than {DEEPEST} levels deep")
     return root

@@ -112,7 +112,7 @@ def _modification(old: Any, new: Any) -> Any:
 def _creation(parent: Any, child: Any, position: int) -> Any:
     change = _change("create", parent, position=str(position))
     text = etree.tostring(child, with_tail=False)
-    change.append(etree.fromstring(text, etree.XMLParser(remove_blank_text=True)))
+    change.append(xml_text.parse(text, "the CIB", remove_blank_text=True))
     return change
 
 

@@ -159,7 +159,7 @@ def lvcreate(desired: LogicalVolume) -> list[str]:
     mode = "sy" if desired.shared else "ey"
     wiped = ["--wipesignatures", "y", "--zero", "y", "--yes"]
     named = ["--addtag", NEW, "--name", desired.volume.name, desired.group.name]
-    return ["lvcreate", "--activate", mode, "--size", f"{desired.volume.size}b", *wiped, *named]
+    return ["lvcreate", "--activate", mode, "--size", _size_option(desired), *wiped, *named]
 
 
 def emptied(desired: LogicalVolume) -> list[str]:
@@ -174,7 +174,7 @@ def lvextend(desired: LogicalVolume) -> list[str]:
     lock: ``shupdate`` does without. The others have to refresh it: see ``plan_held``.
     """
     together = ["--lockopt", "shupdate"] if desired.shared else []
-    return ["lvextend", *together, "--size", f"{desired.volume.size}b", desired.name]
+    return ["lvextend", *together, "--size", _size_option(desired), desired.name]
 
 
 def refresh(desired: LogicalVolume) -> list[str]:
@@ -305,3 +305,8 @@ def _rounded(desired: LogicalVolume, group: Group | None) -> int:
     """Return a volume's size in whole extents."""
     extent = group.extent if group else 1
     return -(-desired.volume.size // extent) * extent
+
+
+def _size_option(desired: LogicalVolume) -> str:
+    """LVM takes only whole sectors."""
+    return f"{values.rounded_up(desired.volume.size)}b"

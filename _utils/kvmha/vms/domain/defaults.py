@@ -19,11 +19,13 @@ from kvmha.core.secrets import sets_secret
 
 Element: TypeAlias = Any  # lxml brings no types
 
+# In lower case: virScaleInteger ignores case.
 UNITS = {
-    "b": 1, "bytes": 1, "KB": 1000, "k": 1024, "KiB": 1024, "MB": 1000**2, "M": 1024**2,
-    "MiB": 1024**2, "GB": 1000**3, "G": 1024**3, "GiB": 1024**3, "TB": 1000**4, "T": 1024**4,
-    "TiB": 1024**4,
+    "b": 1, "byte": 1, "bytes": 1, "kb": 1000, "k": 1024, "kib": 1024, "mb": 1000**2, "m": 1024**2,
+    "mib": 1024**2, "gb": 1000**3, "g": 1024**3, "gib": 1024**3, "tb": 1000**4, "t": 1024**4,
+    "tib": 1024**4,
 }  # fmt: skip
+_NUMBER = re.compile(r"\+?[0-9]{1,20}")
 
 # Elements that hold a size in KiB even where no unit is said.
 SIZES = ("memory", "currentMemory", "maxMemory", "hard_limit", "soft_limit", "swap_hard_limit")
@@ -92,8 +94,8 @@ _TEXTS = "os/cmdline | sysinfo/* | metadata/* | //cookies | *[namespace-uri()]"
 
 def size_of(element: Element) -> int | None:
     """Return the bytes that an element with a unit holds, up to whole KiB as libvirt; or None."""
-    text, unit = (element.text or "").strip(), element.get("unit", "KiB")
-    if not text.isdigit() or unit not in UNITS:
+    text, unit = (element.text or "").strip(), element.get("unit", "KiB").lower()
+    if not _NUMBER.fullmatch(text) or unit not in UNITS:
         return None
     return -(-int(text) * UNITS[unit] // 1024) * 1024
 
@@ -143,8 +145,8 @@ def sized(have: Element, want: Element) -> tuple[str, ...]:
 
 
 def _bytes(element: Element, name: str) -> int | None:
-    text, unit = element.get(name, ""), element.get("unit", "")
-    return int(text) * UNITS[unit] if text.isdigit() and unit in UNITS else None
+    text, unit = element.get(name, ""), element.get("unit", "").lower()
+    return int(text) * UNITS[unit] if _NUMBER.fullmatch(text) and unit in UNITS else None
 
 
 def canonical(element: Element) -> tuple[Any, ...]:

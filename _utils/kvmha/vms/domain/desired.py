@@ -257,7 +257,7 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
             continue
         if image.format != disk.format:
             notes.append(f"{path} is {image.format}, not {disk.format}: left unchanged")
-        if image.size != disk.size:
+        if values.rounded_up(image.size) != disk.size:  # a raw file may end within a sector
             have, want = values.size(image.size), values.size(disk.size)
             fate = (
                 "the node that runs the VM will grow it"

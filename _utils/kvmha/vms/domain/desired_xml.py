@@ -7,7 +7,7 @@ from typing import Any
 from kvmha.core import values
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.schema.xml_codec import Encoder, Reader, as_text, elements
-from kvmha.schema.xml_fields import Field, fields_of
+from kvmha.schema.xml_fields import Field, fields_of, scalar
 from kvmha.spec.reader import read_part
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import format as domain
@@ -35,7 +35,7 @@ def export(root: domain.Element) -> dict[str, Any]:
     if size is None:
         problems.append(Problem("memory", "is missing or not a valid size", "specify it in KiB"))
     item["memory"] = values.size(size or 1024)
-    item["vcpus"] = int(root.findtext("vcpu") or 1)
+    item["vcpus"] = scalar((root.findtext("vcpu") or "1").strip().lstrip("+0") or "0")
     kind = root.get("type", "kvm")
     if kind in kinds_of_vm():
         item["type"] = kind

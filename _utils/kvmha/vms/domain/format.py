@@ -15,7 +15,7 @@ from typing import Any, TypeAlias
 
 from lxml import etree
 
-from kvmha.core import secrets, xml_text
+from kvmha.core import limits, secrets, xml_text
 from kvmha.core import values as core_values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change
@@ -40,13 +40,15 @@ def parse(text: str, *, where: str = "domain XML") -> Element:
         command = xml_text.parse(text, where).get("command", "")
         raise KvmhaError(f"{where}: the restore of this VM has not finished", hint=command)
     hint = "repair the file, or move it away"
-    root = xml_text.parse(text, where, hint=hint, remove_blank_text=True)
+    root = xml_text.parse(text, where, hint=hint, limit=limits.DOMAIN, remove_blank_text=True)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(
             f"{where} has a DOCTYPE", hint="remove the DOCTYPE; libvirt never writes one"
         )
     if root.tag != "domain":
         raise KvmhaError(f"{where} describes a <{root.tag}>, not a <domain>")
+    for comment in root.xpath("*/descendant-or-self::*[not(*)]/comment()") if "<!--" in text else ():
+        comment.getparent().addprevious(comment)  # an element with only comments is empty
     return root
 
 

@@ -193,7 +193,7 @@ def _size(element: Any, attribute: str = "") -> int:
         return 0
     if not attribute:
         return size_of(element) or 0
-    return _number(element.get(attribute, "")) * UNITS.get(element.get("unit", "KiB"), 0)
+    return _number(element.get(attribute, "")) * UNITS.get(element.get("unit", "KiB").lower(), 0)
 
 
 def _number(text: str) -> int:

@@ -98,7 +98,7 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
         image = None if disk.is_block else _inspect(cluster, vm, disk)
         if image and image.size >= disk.size + MIB:
             lines.append(f"{path} stays at {values.rounded_size(image.size)}: disks cannot shrink")
-        if image and not runs and (disk != wanted or image.size < disk.size):
+        if image and not runs and (disk != wanted or values.rounded_up(image.size) < disk.size):
             lines.append(
                 f"{path} will move or grow in the next deployment that finds {vm.name} running"
             )

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from xml.etree import ElementTree
 
-from kvmha.core import values
-from kvmha.core.errors import Problem
+from kvmha.core import values, xml_text
+from kvmha.core.errors import KvmhaError, Problem
 from kvmha.schema.fields import values_in
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import repeated
@@ -91,9 +90,10 @@ def raw_words_are_xml(spec: ClusterSpec) -> Iterator[Problem]:
     for place, _, domain in _domains(spec):
         for where, text, _ in values_in(domain, place, lambda meta: meta.xml in _RAW):
             try:
-                ElementTree.fromstring(text)
-            except ElementTree.ParseError as error:
-                message = f"is not a well-formed XML element: {error.msg}"
+                xml_text.parse(text, "it")
+            except KvmhaError as error:
+                reason = error.reason if isinstance(error, xml_text.NotXml) else error.message
+                message = f"is not a well-formed XML element: {reason}"
                 yield Problem(where, message, "for example <x y='1'/>", "DOMAIN_RAW")
 
 

@@ -176,7 +176,8 @@ def plan_volume(pool: Pool, volume: PoolVolume, observed: Volume) -> Plan:
         return Plan((Change(Action.CREATE, address, None, description),), _base(observed), notes)
     existing, noted = format_objects.read(observed.xml), []
     size = int(existing["size"])
-    if size < volume.size or (pool.type == DIR and size != volume.size):  # LVM rounds up
+    most = values.rounded_up(volume.size, 1024)  # as libvirt does for qcow2; LVM rounds up further
+    if size < volume.size or (pool.type == DIR and size > most):
         have, want = values.size(size), values.size(volume.size)
         noted.append(f"{observed.path} has {have}, not {want}: existing volumes are not resized")
     if pool.type == DIR and existing["format"] != volume.format:
