@@ -840,7 +840,8 @@ kvmha:
             $type: text
             $default: ''
             $match: (\d+(\.\d+)? *[KMGTP](iB|B)?)?
-            $help: Size of the disk. It can grow, but not shrink. For example 20GiB.
+            $help: Size of the disk, rounded up to 512 bytes. It can grow, but not shrink. For example
+              20GiB.
           format:
             $name: Format
             $type: select

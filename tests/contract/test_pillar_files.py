@@ -21,7 +21,7 @@ GREETING = "kvmha:\n  cluster: {name: älpha}\n"
             GREETING.encode("utf-16"),
             "1:1: file: is encoded in UTF-16 (hint: save it",
         ),
-        (b"kvmha: " + b"[" * 1000 + b"]" * 1000, "1:135: file: is nested too deeply"),
+        (b"kvmha: " + b"[" * 200 + b"]" * 200, "1:135: file: is nested too deeply"),
         (b"kvmha:\n  vms: " + b"9" * 5000, "2:8: file: contains a number that is too long"),
     ],
     ids=["latin-1", "utf-16", "deep", "long"],

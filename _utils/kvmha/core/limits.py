@@ -37,7 +37,8 @@ NODES = Limit(384, "nodes", "split the cluster")
 VMS = Limit(5_000, "VMs", "split the cluster")
 
 PILLAR = Limit(16 * MIB, hint=_TEMPLATE)
-PILLAR_VALUES = Limit(500_000, "keys and values", _TEMPLATE)
+PILLAR_VALUES = Limit(2_000_000, "keys and values", _TEMPLATE)
+FILE_VALUES = Limit(500_000, "keys and values in a file", "write repeated parts once, with aliases")
 PILLAR_DEPTH = Limit(
     128, "levels of nesting", "close all brackets, and check for an alias that contains itself"
 )

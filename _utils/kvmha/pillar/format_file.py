@@ -88,6 +88,8 @@ def not_yaml(error: Any, text: str) -> Finding:
         line, column = _line_and_column(text, offset)
     else:
         line, column = mark.line + 1, mark.column + 1
+    if "nesting depth" in message:  # newer libyaml, which looks ahead, has a limit of its own
+        return Finding(line, column, extent.problem("file", limits.PILLAR_DEPTH))
     written = "".join(text.split("\n")[line - 1 : line])
     hint = _advice(message, written[:column])
     return Finding(line, column, Problem("file", f"is not valid YAML: {message}", hint, "NOT_YAML"))

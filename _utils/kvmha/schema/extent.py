@@ -14,6 +14,7 @@ from kvmha.core.limits import Limit
 _LISTS = {"nodes": limits.NODES, "vms": limits.VMS}
 _ITEM = 4  # the level of a VM in a file: document, kvmha, vms, item
 _MERGE = "<<"
+_COLLECTIONS = (dict, list, tuple)
 
 
 def problem(place: str, limit: Limit) -> Problem:
@@ -35,22 +36,23 @@ def check(document: Any) -> None:
 
 def _excesses(document: Any) -> Iterator[Limit]:
     """Walk the data level by level; the limits end the walk, however much of it is shared."""
-    level, count, characters = [document], 1, 0
+    level, left, characters = [document], limits.PILLAR_VALUES.most - 1, 0
     for _ in range(limits.PILLAR_DEPTH.most + 1):
         below: list[Any] = []
         for item in level:
             if isinstance(item, str):
                 characters += len(item)
-            elif isinstance(item, list | tuple | Mapping):
+            elif isinstance(item, _COLLECTIONS):
                 below += item
-                below += item.values() if isinstance(item, Mapping) else ()
-                if count + len(below) > limits.PILLAR_VALUES.most:
+                if isinstance(item, dict):
+                    below += item.values()
+                if len(below) > left:
                     yield limits.PILLAR_VALUES
         if characters > limits.PILLAR.most:
             yield limits.PILLAR
         if not below:
             return
-        level, count = below, count + len(below)
+        level, left = below, left - len(below)
     yield limits.PILLAR_DEPTH
 
 
@@ -63,16 +65,17 @@ def first_excess(events: Iterable[Any]) -> tuple[Any, Problem] | None:
     anchors: dict[str, int] = {}
     # Of each open collection: its anchor, the count before it, and the key that it is the value of.
     around: list[tuple[str, int, str]] = []
-    count, items, key = 0, 0, ""
+    written, aliased, items, key = 0, 0, 0, ""
+    most_written, most = limits.FILE_VALUES.most, limits.PILLAR_VALUES.most
     for event in events:
         if type(event) is ScalarEvent:
             key = event.value
-            count += key != _MERGE
-        elif type(event) is AliasEvent:  # a merge adds the content of a mapping, and nothing else
-            count += anchors.get(event.anchor, 1) - (key == _MERGE)
+            written += 1
+            aliased -= key == _MERGE  # a merge adds the content of mappings, and nothing else
         elif isinstance(event, CollectionStartEvent):
-            around.append((event.anchor, count, key))
-            count += key != _MERGE
+            around.append((event.anchor, written + aliased, key))
+            written += 1
+            aliased -= key == _MERGE
             if len(around) > limits.PILLAR_DEPTH.most:
                 return event, problem("file", limits.PILLAR_DEPTH)
             if len(around) <= _ITEM:
@@ -81,9 +84,14 @@ def first_excess(events: Iterable[Any]) -> tuple[Any, Problem] | None:
                     return event, found
         elif isinstance(event, CollectionEndEvent):
             anchor, before, _ = around.pop()
-            anchors[anchor], key = max(count - before, 1), ""
-        if count > limits.PILLAR_VALUES.most:
-            return event, problem("file", limits.PILLAR_VALUES)
+            anchors[anchor], key = max(written + aliased - before, 1), ""
+        elif type(event) is AliasEvent:
+            written += 1
+            aliased += anchors.get(event.anchor, 1) - 1 - (key == _MERGE)
+            if written + aliased > most:
+                return event, problem("file", limits.PILLAR_VALUES)
+        if written > most_written:
+            return event, problem("file", limits.FILE_VALUES)
     return None
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -56,6 +57,18 @@ def test_the_written_xml_leaves_nothing_to_change(case):
         monitor=guest_monitor.script(spec, vm) if vm.monitor else None,
     )
     assert build.plan(spec, vm, after).text() == ""
+
+
+@pytest.mark.parametrize(("kind", "size"), [("qcow2", 1_181_116_416), ("raw", 1_181_116_006)])
+def test_a_disk_is_rounded_up_to_a_sector_and_an_existing_one_is_left_alone(kind, size):
+    """qemu-img rounds 1.1GiB up; a raw file may have just these bytes."""
+    document = yaml.safe_load((CASES / "existing_disk_of_other_size/spec.yaml").read_text())
+    document["vms"][0]["disks"] = [{"file": "data", "format": kind, "size": "1.1GiB"}]
+    (vm,) = (spec := load(document)).vms
+    observed = build.Observed(mounted="ocfs2", folder=True, images={"data": Image(kind, size)})
+    observed = replace(observed, xml=build.desired_xml(spec, vm, observed))
+    assert vm.disks[0].size == 1_181_116_416
+    assert build.plan(spec, vm, observed).text() == ""
 
 
 @pytest.fixture(name="spec")

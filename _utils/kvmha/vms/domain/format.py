@@ -29,6 +29,7 @@ Value: TypeAlias = tuple[str, Element, str, str]
 NAMESPACE = "urn:kvmha:domain:1"
 OWNED = f"{{{NAMESPACE}}}owned"
 _UNFINISHED = "unfinished-restore"
+_ALONE = ".//*[not(*)]/comment() | .//*[not(*)]/processing-instruction()"
 _WRAPPERS = ("domain", "devices")
 # Each is told as a whole when it comes or goes.
 _KEYED = ("disk", "interface", "channel", "watchdog", "hostdev")
@@ -47,8 +48,8 @@ def parse(text: str, *, where: str = "domain XML") -> Element:
         )
     if root.tag != "domain":
         raise KvmhaError(f"{where} describes a <{root.tag}>, not a <domain>")
-    for comment in root.xpath("*/descendant-or-self::*[not(*)]/comment()") if "<!--" in text else ():
-        comment.getparent().addprevious(comment)  # an element with only comments is empty
+    for remark in root.xpath(_ALONE) if "<!--" in text or "<?" in text else ():
+        remark.getparent().addprevious(remark)  # an element with only comments is empty
     return root
 
 

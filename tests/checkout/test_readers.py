@@ -1,0 +1,59 @@
+"""Text and XML have one reader each, and the manual states the limits that the code has."""
+
+from __future__ import annotations
+
+import ast
+import re
+
+from kvmha.core import limits
+from tests.check_all import check_all
+from tests.checkout.test_layers import SALT_FOLDERS, python_files, short
+from tests.conftest import ROOT
+
+XML = re.compile(
+    r"^(from|import) (xml|lxml\.(objectify|html))\b|import .*\b(fromstring|XMLParser|objectify)\b"
+    r"|\betree\.(fromstring|XML\b|parse|iterparse|\w*Parser)",
+    re.MULTILINE,
+)
+TEXT = re.compile(r"(?i:'(utf-?(8-sig|16|32)|latin-?1|iso-8859|windows-125|cp125))|\bBOM_UTF")
+YAML = re.compile(r"\byaml\.(\w*load\w*|compose|parse)\(")
+
+
+def files_with(pattern):
+    paths = python_files("_utils", *SALT_FOLDERS)
+    candidates = (path for path in paths if pattern.search(path.read_text().replace('"', "'")))
+    code = ((path, ast.unparse(ast.parse(path.read_text()))) for path in candidates)
+    return {short(path).removeprefix("_utils/kvmha/") for path, text in code if pattern.search(text)}
+
+
+def test_xml_has_one_reader():
+    assert files_with(XML) == {"core/xml_text.py"}
+
+
+def test_encodings_are_known_to_one_reader():
+    assert files_with(TEXT) == {"core/saved_text.py"}
+
+
+def test_yaml_is_loaded_only_within_limits():
+    """The first pillar reads back what it has written."""
+    assert files_with(YAML) == {"pillar/system.py", "schema/form_yaml.py", "first_pillar/desired.py"}
+
+
+@check_all(
+    "line",
+    [
+        "from xml.etree import ElementTree",
+        "from lxml.etree import fromstring",
+        "etree.XML(text)",
+        "etree.parse(path)",
+        "data.decode('utf-8-sig')",
+    ],
+)
+def test_another_reader_is_seen(line):
+    assert XML.search(line) or TEXT.search(line)
+
+
+def test_the_page_has_each_limit_in_the_order_of_the_code():
+    section = (ROOT / "docs/reference/limits.md").read_text().split("\n## ")[1]
+    declared = [str(value) for value in vars(limits).values() if isinstance(value, limits.Limit)]
+    assert re.findall(r"\| (\d[^|]*) \|$", section, re.MULTILINE) == declared
