@@ -11,7 +11,7 @@ from tests.checkout.test_layers import SALT_FOLDERS, python_files, short
 from tests.conftest import ROOT
 
 XML = re.compile(
-    r"^(from|import) (xml|lxml\.(objectify|html))\b|import .*\b(fromstring|XMLParser|objectify)\b"
+    r"^(from|import) (xml(?!\.sax\.saxutils)|lxml\.(objectify|html))\b|import .*\b(fromstring|XMLParser|objectify)\b"
     r"|\betree\.(fromstring|XML\b|parse|iterparse|\w*Parser)",
     re.MULTILINE,
 )
@@ -23,7 +23,9 @@ def files_with(pattern):
     paths = python_files("_utils", *SALT_FOLDERS)
     candidates = (path for path in paths if pattern.search(path.read_text().replace('"', "'")))
     code = ((path, ast.unparse(ast.parse(path.read_text()))) for path in candidates)
-    return {short(path).removeprefix("_utils/kvmha/") for path, text in code if pattern.search(text)}
+    return {
+        short(path).removeprefix("_utils/kvmha/") for path, text in code if pattern.search(text)
+    }
 
 
 def test_xml_has_one_reader():
@@ -36,7 +38,11 @@ def test_encodings_are_known_to_one_reader():
 
 def test_yaml_is_loaded_only_within_limits():
     """The first pillar reads back what it has written."""
-    assert files_with(YAML) == {"pillar/system.py", "schema/form_yaml.py", "first_pillar/desired.py"}
+    assert files_with(YAML) == {
+        "pillar/system.py",
+        "schema/form_yaml.py",
+        "first_pillar/desired.py",
+    }
 
 
 @check_all(

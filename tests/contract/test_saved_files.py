@@ -67,7 +67,9 @@ READERS = {
 @pytest.fixture
 def saved(tmp_path):
     def save(content, name="saved"):
-        (path := tmp_path / name).write_bytes(content.encode() if isinstance(content, str) else content)
+        (path := tmp_path / name).write_bytes(
+            content.encode() if isinstance(content, str) else content
+        )
         return path
 
     return save
@@ -134,6 +136,12 @@ def test_a_file_in_use_that_its_program_cannot_read_is_refused(saved, parse, con
         parse(files.read(saved(content)))
 
 
+@pytest.mark.parametrize("key", ["firmware", "numvcpus", "scsi0:0.present"])
+def test_a_mistyped_value_in_a_vmx_does_not_count_as_its_default(key):
+    data = (CASES / "import/workstation.vmx").read_bytes() + f'{key} = "4."\n'.encode()
+    assert format_vmx.parse(data, "vm").obstacles[0].startswith(f"vm: {key} is '4.'")
+
+
 def test_an_empty_corosync_conf_is_not_exported(saved):
     with pytest.raises(KvmhaError, match="is empty"):
         export_conf(saved(""))
@@ -145,6 +153,8 @@ def test_an_empty_corosync_conf_is_not_exported(saved):
         ("vcpus: 4\t# four", "", ""),
         ("vcpus:\t4\t", "", ""),
         ("\tvcpus: 4", "indent with spaces", ""),
+        ("vcpus:\xa04\n      type: kvm", "no-break spaces", ""),
+        ("vcpus: 4\n```", "Markdown", ""),
         ("vcpus: !!bool maybe", "[NOT_YAML]", ""),
         ("domain: {description: 1.1}", "", ""),
         ("domain: {description: '1.10'}", "", ""),

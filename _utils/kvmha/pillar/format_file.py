@@ -90,8 +90,10 @@ def not_yaml(error: Any, text: str) -> Finding:
         line, column = mark.line + 1, mark.column + 1
     if "nesting depth" in message:  # newer libyaml, which looks ahead, has a limit of its own
         return Finding(line, column, extent.problem("file", limits.PILLAR_DEPTH))
-    written = "".join(text.split("\n")[line - 1 : line])
-    hint = _advice(message, written[:column])
+    lines = ["", *text.split("\n"), ""]
+    hint = _advice(
+        message, "".join(lines[line - 1 : line]), "".join(lines[line : line + 1])[:column]
+    )
     return Finding(line, column, Problem("file", f"is not valid YAML: {message}", hint, "NOT_YAML"))
 
 
@@ -227,12 +229,14 @@ def _line_and_column(text: str, offset: int) -> tuple[int, int]:
     return text.count("\n", 0, offset) + 1, offset - text.rfind("\n", 0, offset)
 
 
-def _advice(message: str, before: str) -> str:
-    """Return the next step; ``before`` is the line up to the mistake. libyaml names no character."""
-    if before.endswith("\t"):
+def _advice(message: str, above: str, start: str) -> str:
+    """Return the next step by the line ``above`` the mistake, and its own up to the mistake."""
+    if start.endswith("\t"):
         return "indent with spaces, not tabs"
-    if "\xa0" in before:
-        return "replace the no-break spaces (U+00A0) on this line with ordinary spaces"
+    if start == "`":
+        return "remove the lines with ```: they are Markdown"
+    if "\xa0" in above + start:
+        return "replace the no-break spaces (U+00A0) on this line and above with ordinary spaces"
     if re.search("alias|anchor|tag", message):
         return "put a value that begins with *, & or ! in quotes"
     if "character #x" in message:

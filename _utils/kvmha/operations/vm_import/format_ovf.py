@@ -64,12 +64,14 @@ def parse(data: bytes, name: str) -> Machine:
     secure = ("bootoptions.efisecurebootenabled", "uefi.secureboot.enabled")
     memory, cpu = (next(iter(_of_type(items, kind)), {}) for kind in (_MEMORY, _CPU))
     obstacles = list(_file_obstacles(root, name))
+    if (count := cpu.get("virtualquantity", "")) and not number(count):
+        obstacles.append(f"{name}: the number of CPUs is {count!r} (hint: write a whole number)")
     disks = tuple(_disks(root, items, obstacles))
     return Machine(
         name=next((_text(element) for element in _children(system, "name")), _get(system, "id")),
         guest=_guest(system),
         memory=_bytes(memory.get("virtualquantity", ""), memory.get("allocationunits") or "MB"),
-        vcpus=number(cpu.get("virtualquantity", "")) or 1,
+        vcpus=number(count) or 1,
         is_uefi=is_uefi,
         has_secure_boot=is_uefi and any(config.get(key) == "true" for key in secure),
         has_tpm=any(item.get("resourcesubtype") == "vmware.vtpm" for item in items)

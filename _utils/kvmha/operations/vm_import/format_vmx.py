@@ -21,6 +21,8 @@ from kvmha.operations.vm_import.machine import (
 _DRIVE = re.compile(rf"({'|'.join(BUSES)})([0-9]{{1,3}}):([0-9]{{1,3}})")
 _CARD = re.compile(r"ethernet([0-9]{1,3})")
 _LEFT_OUT = re.compile(r"(floppy|serial|parallel|pcipassthru|sharedfolder|nvdimm)[0-9:]+|sound|usb")
+_TRUE, _FALSE = ("true", "yes", "1"), ("false", "no", "0")
+_SWITCH = re.compile(r".*\.present|uefi\.secureboot\.enabled")
 Settings = Mapping[str, str]
 
 
@@ -33,7 +35,7 @@ def parse(data: bytes, name: str) -> Machine:
     drives = _drives(keys, devices)
     disks = [place for place in drives if _is_disk(keys, place)]
     cards = sorted((int(match[1]), match[0]) for match in map(_CARD.fullmatch, devices) if match)
-    is_uefi = keys.get("firmware", "").lower() == "efi"
+    is_uefi = keys.get("firmware", "").strip().lower() == "efi"
     return Machine(
         name=keys.get("displayname", ""),
         guest=keys.get("guestos", ""),
@@ -48,12 +50,12 @@ def parse(data: bytes, name: str) -> Machine:
             *(_other_drive(keys, place) for place in drives if place not in disks),
             *filter(_LEFT_OUT.fullmatch, devices),
         ),
-        obstacles=tuple(_obstacles(keys, name, disks)),
+        obstacles=(*_unreadable(keys, name), *_obstacles(keys, name, disks)),
     )
 
 
 def _on(keys: Settings, key: str, default: str = "false") -> bool:
-    return keys.get(key, default).strip().lower() in ("true", "yes", "1")
+    return keys.get(key, default).strip().lower() in _TRUE
 
 
 def _drives(keys: Settings, devices: list[str]) -> list[str]:
@@ -89,6 +91,18 @@ def _card(keys: Settings, card: str) -> Card:
     fixed, generated = keys.get(f"{card}.address", ""), keys.get(f"{card}.generatedaddress", "")
     is_fixed = keys.get(f"{card}.addresstype", "").lower() == "static"
     return Card(network, mac_address((fixed or generated) if is_fixed else (generated or fixed)))
+
+
+def _unreadable(keys: Settings, name: str) -> Iterator[str]:
+    """Yield an obstacle for each value that would otherwise count as its default."""
+    for key, value in keys.items():
+        word = value.strip().lower()
+        if _SWITCH.fullmatch(key) and word not in ("", *_TRUE, *_FALSE):
+            yield f'{name}: {key} is {value!r} (hint: write "TRUE" or "FALSE")'
+        elif key == "firmware" and word not in ("", "bios", "efi"):
+            yield f'{name}: {key} is {value!r} (hint: write "bios" or "efi")'
+        elif key == "numvcpus" and word and not number(word):
+            yield f"{name}: {key} is {value!r} (hint: write a whole number)"
 
 
 def _obstacles(keys: Settings, name: str, disks: list[str]) -> Iterator[str]:
