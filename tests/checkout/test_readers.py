@@ -11,7 +11,8 @@ from tests.checkout.test_layers import SALT_FOLDERS, python_files, short
 from tests.conftest import ROOT
 
 XML = re.compile(
-    r"^(from|import) (xml(?!\.sax\.saxutils)|lxml\.(objectify|html))\b|import .*\b(fromstring|XMLParser|objectify)\b"
+    r"^(from|import) (xml(?!\.sax\.saxutils)|lxml\.(objectify|html))\b"
+    r"|import .*\b(fromstring|XMLParser|objectify)\b"
     r"|\betree\.(fromstring|XML\b|parse|iterparse|\w*Parser)",
     re.MULTILINE,
 )

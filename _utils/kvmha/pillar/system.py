@@ -119,7 +119,13 @@ def _read_document(
     stopper = pillar_file.without_key(root)
     if stopper:
         return None, [stopper, *repeated], []
-    data = document[pillar_file.KEY]
+    return _check_document(root, document[pillar_file.KEY], repeated, grains)
+
+
+def _check_document(
+    root: Any, data: Any, repeated: list[Finding], grains: Grains
+) -> tuple[ClusterSpec | ClusterPart | None, list[Finding], list[Finding]]:
+    """Return the same for ``data``, which stands below ``kvmha`` in the tree ``root``."""
     misplaced = list(pillar_file.misplaced(root, dict(fields_of(ClusterSpec))))
     unquoted, doubtful = reread(root)
     misplaced += doubtful

@@ -62,9 +62,9 @@ def first_excess(events: Iterable[Any]) -> tuple[Any, Problem] | None:
     This comes before the file is loaded: libyaml recurses without a bound, and Salt copies the keys
     that ``<<`` merges.
     """
-    anchors: dict[str, int] = {}
+    anchors: dict[str | None, int] = {}
     # Of each open collection: its anchor, the count before it, and the key that it is the value of.
-    around: list[tuple[str, int, str]] = []
+    around: list[tuple[str | None, int, str]] = []
     written, aliased, items, key = 0, 0, 0, ""
     most_written, most = limits.FILE_VALUES.most, limits.PILLAR_VALUES.most
     for event in events:
