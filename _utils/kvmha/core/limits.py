@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.values import MIB, size
 
 _OTHER_FILE = "check that this is the right file"
@@ -51,3 +51,11 @@ DESCRIPTOR = Limit(16 * MIB)
 OVA_FILES = Limit(1_000, "files", "export one VM at a time")
 FILE = Limit(64 * MIB)
 DEPTH = Limit(50, "levels of nesting")
+
+
+def problem(place: str, limit: Limit) -> Problem:
+    """Return the problem of a pillar that is past ``limit`` at ``place``."""
+    if limit is PILLAR_DEPTH:
+        return Problem(place, f"is nested too deeply: it {limit.excess}", limit.hint, "TOO_DEEP")
+    expanded = ", with aliases expanded" if limit in (PILLAR, PILLAR_VALUES) else ""
+    return Problem(place, limit.excess + expanded, limit.hint, "TOO_LARGE")

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from kvmha.core import limits, saved_text
-from kvmha.core.errors import InvalidInput, KvmhaError, Problem
+from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.values import canonical
 
 FILE = "corosync.conf"
@@ -111,13 +111,14 @@ def parse(text: str) -> Section:
 
 
 def refuse_encoding(text: str, name: str) -> None:
-    """Raise KvmhaError for UTF-16 and for a byte order mark: corosync starts with neither."""
-    saved_text.refuse_wide(saved_text.as_saved(text[:4]), name)
+    """Raise InvalidInput for UTF-16 and for a byte order mark: corosync starts with neither."""
+    try:
+        saved_text.refuse_wide(saved_text.as_saved(text[:4]), name)
+    except saved_text.NotText as error:
+        raise InvalidInput(name, [Problem(f"{name}:1", error.reason, error.hint)]) from None
     if text.startswith(saved_text.BOM):
-        raise KvmhaError(
-            f"{name} begins with a byte order mark (BOM), which corosync cannot read",
-            hint="save it as UTF-8 without BOM",
-        )
+        message = "begins with a byte order mark (BOM), which corosync cannot read"
+        raise InvalidInput(name, [Problem(f"{name}:1", message, "save it as UTF-8 without BOM")])
 
 
 def _refused(line: str, depth: int) -> str:

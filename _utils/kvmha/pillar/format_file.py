@@ -15,7 +15,6 @@ from typing import Any
 from kvmha.core import limits
 from kvmha.core.errors import Problem
 from kvmha.core.saved_text import NotText
-from kvmha.schema import extent
 
 KEY = "kvmha"
 _MERGE = "tag:yaml.org,2002:merge"
@@ -66,7 +65,7 @@ def no_text(error: NotText) -> Finding:
 def beyond_python(error: Exception, text: str) -> Finding:
     """Return the finding for YAML that is well-formed, and of which Python makes no value."""
     if isinstance(error, RecursionError):
-        return Finding(1, 1, extent.problem("file", limits.PILLAR_DEPTH))
+        return Finding(1, 1, limits.problem("file", limits.PILLAR_DEPTH))
     endless = _ENDLESS.search(text)
     if endless is None:
         message = "is not valid YAML: a value is no valid number, date or boolean"
@@ -89,7 +88,7 @@ def not_yaml(error: Any, text: str) -> Finding:
     else:
         line, column = mark.line + 1, mark.column + 1
     if "nesting depth" in message:  # newer libyaml, which looks ahead, has a limit of its own
-        return Finding(line, column, extent.problem("file", limits.PILLAR_DEPTH))
+        return Finding(line, column, limits.problem("file", limits.PILLAR_DEPTH))
     lines = ["", *text.split("\n"), ""]
     hint = _advice(
         message, "".join(lines[line - 1 : line]), "".join(lines[line : line + 1])[:column]

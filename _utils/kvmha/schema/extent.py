@@ -9,20 +9,12 @@ from yaml import AliasEvent, CollectionEndEvent, CollectionStartEvent, ScalarEve
 
 from kvmha.core import limits
 from kvmha.core.errors import InvalidInput, Problem
-from kvmha.core.limits import Limit
+from kvmha.core.limits import Limit, problem
 
 _LISTS = {"nodes": limits.NODES, "vms": limits.VMS}
 _ITEM = 4  # the level of a VM in a file: document, kvmha, vms, item
 _MERGE = "<<"
 _COLLECTIONS = (dict, list, tuple)
-
-
-def problem(place: str, limit: Limit) -> Problem:
-    """Return the problem of a pillar that is past ``limit`` at ``place``."""
-    if limit is limits.PILLAR_DEPTH:
-        return Problem(place, f"is nested too deeply: it {limit.excess}", limit.hint, "TOO_DEEP")
-    expanded = ", with aliases expanded" if limit in (limits.PILLAR, limits.PILLAR_VALUES) else ""
-    return Problem(place, limit.excess + expanded, limit.hint, "TOO_LARGE")
 
 
 def check(document: Any) -> None:

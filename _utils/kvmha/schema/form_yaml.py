@@ -15,7 +15,6 @@ import yaml
 
 from kvmha.core import limits
 from kvmha.core.errors import InvalidInput, Problem
-from kvmha.schema import extent
 
 KEY = "yaml"
 _JINJA = re.compile(r"\{[{%#]")
@@ -86,7 +85,7 @@ def merge(document: Mapping[str, Any]) -> Mapping[str, Any]:
 
 def _parse(text: str) -> Mapping[str, Any]:
     if len(text) > limits.FORM.most:
-        raise InvalidInput("pillar kvmha", [extent.problem(KEY, limits.FORM)])
+        raise InvalidInput("pillar kvmha", [limits.problem(KEY, limits.FORM)])
     try:
         data = yaml.load(text, _Loader)
     except yaml.YAMLError as error:
