@@ -12,7 +12,7 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
-from kvmha.operations.vm_import.format_text import decode
+from kvmha.core.saved_text import decode
 from kvmha.operations.vm_import.machine import (
     BUSES,
     Card,
@@ -64,12 +64,14 @@ def parse(data: bytes, name: str) -> Machine:
     secure = ("bootoptions.efisecurebootenabled", "uefi.secureboot.enabled")
     memory, cpu = (next(iter(_of_type(items, kind)), {}) for kind in (_MEMORY, _CPU))
     obstacles = list(_file_obstacles(root, name))
+    if (count := cpu.get("virtualquantity", "")) and not number(count):
+        obstacles.append(f"{name}: the number of CPUs is {count!r} (hint: write a whole number)")
     disks = tuple(_disks(root, items, obstacles))
     return Machine(
         name=next((_text(element) for element in _children(system, "name")), _get(system, "id")),
         guest=_guest(system),
         memory=_bytes(memory.get("virtualquantity", ""), memory.get("allocationunits") or "MB"),
-        vcpus=number(cpu.get("virtualquantity", "")) or 1,
+        vcpus=number(count) or 1,
         is_uefi=is_uefi,
         has_secure_boot=is_uefi and any(config.get(key) == "true" for key in secure),
         has_tpm=any(item.get("resourcesubtype") == "vmware.vtpm" for item in items)
@@ -83,7 +85,8 @@ def parse(data: bytes, name: str) -> Machine:
 
 def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
     """Return each file in the manifest ``name`` with its checksum, such as ``sha256:9f86...``."""
-    lines = [line.strip() for line in decode(data).split("\n") if line.strip()]
+    text = decode(data, name, legacy=True)
+    lines = [line.strip() for line in text.split("\n") if line.strip()]
     matches = [match for match in map(_CHECKSUM.fullmatch, lines) if match]
     if len(matches) != len(lines):
         raise KvmhaError(f"{name} has lines that are no SHA checksums", hint=_EXPORT)
@@ -91,8 +94,7 @@ def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
 
 
 def _root(data: bytes, name: str) -> Any:
-    text = re.sub(r"\A\s*<\?xml[^>]*>", "", decode(data))  # its encoding no longer holds
-    root = xml_text.parse(text, name, hint=_EXPORT)
+    root = xml_text.parse(decode(data, name, legacy=True), name, hint=_EXPORT)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(f"{name} has a DOCTYPE, which can name files outside it", hint="remove it")
     return root
