@@ -30,7 +30,7 @@ class Edits:
         self.problems: list[Problem] = []
         self.notes: list[str] = []
         self.kept: list[str] = []
-        named = self.configuration.xpath(".//*[@id]")
+        named = self.configuration.iterfind(".//*[@id]")  # XPath sorts them, in quadratic time
         self.ids = {element.get("id"): element for element in named if has_id(element)}
 
     def delete(self, element: Any) -> None:
