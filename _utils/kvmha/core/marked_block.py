@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.core.settings_file import text_of
+from kvmha.core.settings_file import split_lines, text_of
 
 BEGIN = "# begin kvmha: this block is rewritten"
 END = "# end kvmha"
@@ -13,7 +13,7 @@ def lines_of(text: str) -> list[str] | None:
 
     A block whose end mark was lost reaches to its last line that is not blank.
     """
-    lines = text.splitlines()
+    lines = split_lines(text)
     if BEGIN not in lines:
         return None
     start = lines.index(BEGIN) + 1
@@ -25,7 +25,7 @@ def replace(text: str, block: list[str]) -> str:
 
     An empty ``block`` takes ours away. All else is kept as it stands.
     """
-    lines = text.splitlines()
+    lines = split_lines(text)
     before, after = lines, []
     if BEGIN in lines:
         start = lines.index(BEGIN)

@@ -56,10 +56,18 @@ def edit(
             for statement in reversed(statements):
                 del edited[statement.first : statement.last]
         elif not statements:
-            edited.insert(place(edited, key), write(key, value))
+            at = place(edited, key)  # which may be a comment within a list
+            at = next((other.last for other in read(edited) if other.first < at < other.last), at)
+            edited.insert(at, write(key, value))
         elif statements[-1].value != value:
             edited[statements[-1].first : statements[-1].last] = [write(key, value)]
     return edited
+
+
+def split_lines(text: str) -> list[str]:
+    """Return a file's lines. ``str.splitlines`` would also end a comment at a form feed."""
+    lines = re.split(r"\r\n?|\n", text)
+    return lines if lines[-1] else lines[:-1]
 
 
 def text_of(lines: Iterable[str]) -> str:

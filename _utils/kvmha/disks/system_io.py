@@ -55,6 +55,8 @@ def read(path: str, offset: int, length: int) -> bytes:
             opened(path, os.O_RDONLY | direct) as fd,
             mmap.mmap(-1, max(rounded, PAGE)) as buffer,
         ):
+            if offset >= os.lseek(fd, 0, os.SEEK_END):  # a damaged table may point anywhere
+                return b""
             count = os.preadv(fd, [buffer], offset)
             return buffer[: min(count, length)]
     except OSError as error:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from kvmha.core import files
+from kvmha.core.settings_file import split_lines
 from kvmha.disks import system_identity as identity
 from kvmha.host.format_fstab import unescape
 
@@ -81,7 +82,7 @@ def _uses() -> Iterator[tuple[str, str]]:
     """
     for line in (files.read("/proc/swaps") or "").splitlines()[1:]:
         yield identity.number(unescape(line.split()[0])), "used as swap"
-    for line in reversed((files.read("/proc/self/mountinfo") or "").splitlines()):
+    for line in reversed(split_lines(files.read("/proc/self/mountinfo") or "")):
         fields, _, filesystem = line.partition(" - ")
         _, _, number, _, point, *_ = fields.split()
         source = unescape(filesystem.split()[1])

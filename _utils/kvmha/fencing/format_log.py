@@ -17,7 +17,7 @@ _LINE = re.compile(
     r"Operation '(?P<action>off|reboot)' \[\d+\](?: \([^)]*\))? "
     r"(?:targeting (?P<target>\S+) using (?P<device>\S+) returned"
     r"|for host '(?P<old_target>[^']+)' with device '(?P<old_device>[^']+)' returned:)"
-    r" (?P<code>-?\d+)"
+    r" (?P<code>-?\d{1,10})"
 )
 
 

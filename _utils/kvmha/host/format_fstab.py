@@ -5,14 +5,16 @@ from __future__ import annotations
 import re
 
 from kvmha.core.plan import Change
-from kvmha.core.settings_file import text_of
+from kvmha.core.settings_file import split_lines, text_of
 
 _OCTAL = re.compile(r"\\([0-7]{3})")
+# The kernel escapes only space, tab, newline and backslash: a name may have any other blank.
+_MOUNTED = re.compile(r"^([^ \n]*) ([^ \n]+) ([^ \n]+) ([^ \n]+)", re.MULTILINE)
 
 
 def diff(text: str, mount: str, desired: str | None) -> tuple[Change, ...]:
     """Return what makes ``desired`` the line for ``mount``; None: no such line."""
-    old = next((line for line in text.splitlines() if _mount(line) == mount), None)
+    old = next((line for line in split_lines(text) if _mount(line) == mount), None)
     if (old.split() if old else None) == (desired.split() if desired else None):
         return ()
     return (Change.between(f"fstab:{mount}", old, desired),)
@@ -20,7 +22,7 @@ def diff(text: str, mount: str, desired: str | None) -> tuple[Change, ...]:
 
 def changed(text: str, mount: str, desired: str | None) -> str:
     """Return the text with ``desired`` as the line for ``mount``, in its place or at the end."""
-    lines = text.splitlines()
+    lines = split_lines(text)
     place = next((n for n, line in enumerate(lines) if _mount(line) == mount), len(lines))
     rest = (line for line in lines[place:] if _mount(line) != mount)
     return text_of([*lines[:place], *([] if desired is None else [desired]), *rest])
@@ -28,16 +30,15 @@ def changed(text: str, mount: str, desired: str | None) -> str:
 
 def mounts(text: str) -> dict[str, dict[str, str]]:
     """Return mount point -> ``device`` and ``type``, from /proc/self/mounts."""
-    table = {}
-    for line in text.splitlines():
-        source, point, kind, *_ = line.split()
-        table[unescape(point)] = {"device": unescape(source), "type": kind}
-    return table
+    return {
+        unescape(point): {"device": unescape(source), "type": kind}
+        for source, point, kind, _ in _MOUNTED.findall(text)
+    }
 
 
 def options(text: str, mount: str) -> list[str]:
     """Return the options of what is mounted at ``mount``, from /proc/self/mounts."""
-    table = {unescape(fields[1]): fields[3] for fields in map(str.split, text.splitlines())}
+    table = {unescape(point): listed for _, point, _, listed in _MOUNTED.findall(text)}
     return table.get(mount, "").split(",")
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.core import marked_block
+from kvmha.core.settings_file import split_lines
 
 
 def block(desired: Mapping[str, str]) -> list[str]:
@@ -19,7 +20,7 @@ def contradictions(text: str, desired: Mapping[str, str]) -> list[str]:
     node tell others its loopback address.
     """
     theirs = marked_block.replace(text, [])
-    return [line for line in theirs.splitlines() if _contradicts(line, desired)]
+    return [line for line in split_lines(theirs) if _contradicts(line, desired)]
 
 
 def _contradicts(line: str, desired: Mapping[str, str]) -> bool:

@@ -11,8 +11,9 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from kvmha.core import settings_file
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Disruption, differences
-from kvmha.core.settings_file import Statement
+from kvmha.core.settings_file import Statement, split_lines
 
 _ASSIGNMENT = re.compile(r"^\s*(?:export\s+)?([A-Za-z_]\w*)=(.*)$")
 _BARE = re.compile(r"^[\w./:,@%+=-]+$", re.ASCII)
@@ -20,7 +21,7 @@ _BARE = re.compile(r"^[\w./:,@%+=-]+$", re.ASCII)
 
 def parse(text: str) -> dict[str, str]:
     """Return the values in force, those of the last assignments, by their keys."""
-    return {statement.key: statement.value for statement in _statements(text.splitlines())}
+    return {statement.key: statement.value for statement in _statements(split_lines(text))}
 
 
 def diff(
@@ -47,8 +48,12 @@ def edit(text: str | None, path: str, changes: Sequence[Change]) -> str:
         for change in changes
         if change.address.startswith(ours)
     }
-    lines = (text or "").splitlines()
-    return settings_file.text_of(settings_file.edit(lines, desired, _statements, _assignment))
+    lines = split_lines(text or "")
+    edited = settings_file.text_of(settings_file.edit(lines, desired, _statements, _assignment))
+    if parse(edited) != parse(text or "") | desired:
+        message = f"{path} has a quote that is not closed, or ends with a backslash"
+        raise KvmhaError(message, hint=f"repair the file; see: sh -n {path}")
+    return edited
 
 
 def _assignment(key: str, value: str) -> str:

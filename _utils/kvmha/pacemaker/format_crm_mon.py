@@ -7,6 +7,7 @@ from typing import Any
 from xml.sax.saxutils import unescape
 
 from kvmha.core import xml_text
+from kvmha.core.program_output import output_of
 from kvmha.core.values import timestamp
 from kvmha.pacemaker.cib.read import number
 from kvmha.pacemaker.format_operation import resource_of
@@ -31,6 +32,7 @@ RUNS = ("Started", "Promoted", "Unpromoted", "Master", "Slave")
 _CHANGING = ("Starting", "Stopping", "Migrating")
 
 
+@output_of("crm_mon")
 def parse(xml: str) -> dict[str, Any]:
     """Return the state of the cluster that ``xml`` tells.
 

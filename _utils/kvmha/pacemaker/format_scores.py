@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.program_output import output_of
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker.cib.read import amount, number
 
@@ -29,6 +30,7 @@ class Scores:
     states: dict[str, dict[str, bool]]
 
 
+@output_of("crm_simulate")
 def parse(root: Any) -> Scores:
     """Return what a simulation says, from the root element of its XML."""
     scores: dict[str, dict[str, int]] = {}

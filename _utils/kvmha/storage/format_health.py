@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from kvmha.core.program_output import output_of
+
 _UNREACHABLE = re.compile(r"^(stalled|lost) (\S+) (\d+)$", re.MULTILINE)
 _MAP = re.compile(r"^(.+): \d+ \d+ multipath (.*)$", re.MULTILINE)
 # Device number, active or failed, count of failures: multipath_status in drivers/md/dm-mpath.c.
@@ -28,6 +30,7 @@ class Paths:
     failed: int
 
 
+@output_of("storage-watch")
 def unreachable(text: str) -> dict[str, Unreachable]:
     """Return the lines ``STATE NAME SECONDS`` by name."""
     return {name: Unreachable(state, int(age)) for state, name, age in _UNREACHABLE.findall(text)}

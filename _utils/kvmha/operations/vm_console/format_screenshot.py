@@ -7,10 +7,12 @@ import struct
 import zlib
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.program_output import output_of
 
 _PNG = b"\x89PNG\r\n\x1a\n"
 
 
+@output_of("virsh screenshot")
 def as_png(image: bytes) -> bytes:
     """Return ``image``, a PNG or a binary PPM, as a PNG."""
     if image.startswith(_PNG):

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from kvmha.core.settings_file import Statement, text_of
+from kvmha.core.settings_file import Statement, split_lines, text_of
 from kvmha.core.settings_file import edit as edit_lines
 
 NONE = "<empty>"  # how iscsiadm shows an unset value, and how a person may have written it
@@ -17,7 +17,7 @@ NONE = "<empty>"  # how iscsiadm shows an unset value, and how a person may have
 
 def parse(text: str) -> dict[str, str]:
     """Return the settings of a record; those that are unset are left out."""
-    return {item.key: item.value for item in _statements(text.splitlines()) if item.value != NONE}
+    return {item.key: item.value for item in _statements(split_lines(text)) if item.value != NONE}
 
 
 def edit(text: str, desired: Mapping[str, str | None]) -> str:
@@ -25,7 +25,7 @@ def edit(text: str, desired: Mapping[str, str | None]) -> str:
 
     A new setting comes before the record's end.
     """
-    lines = edit_lines(text.splitlines(), desired, _statements, "{} = {}".format, _end)
+    lines = edit_lines(split_lines(text), desired, _statements, "{} = {}".format, _end)
     return text_of(lines)
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.settings_file import split_lines
 
 _TOKEN = re.compile(
     r"""(?P<comment>\#[^\n]*)
@@ -20,6 +21,7 @@ _TOKEN = re.compile(
       | (?P<space>\s+)""",
     re.VERBOSE | re.DOTALL,
 )
+_MARKS = frozenset("{}=[]")
 _INDENT = " " * 4
 
 
@@ -77,11 +79,13 @@ def _settings(text: str) -> Iterator[Setting]:
         if token.text == "}" and inside:
             inside.pop()
             index += 1
+        elif token.text in _MARKS:
+            raise _unreadable(text, token.start)
         elif following == "{":
             inside.append(token.text)
             index += 2
         elif following == "=" and index + 2 < len(tokens):
-            last = _value_ends(tokens, index + 2)
+            last = _value_ends(text, tokens, index + 2)
             start, end = tokens[index + 2].start, tokens[last].end
             yield Setting("/".join([*inside, token.text]), text[start:end], token.start, start, end)
             index = last + 1
@@ -102,18 +106,20 @@ def _tokens(text: str) -> Iterator[_Token]:
         at = match.end()
 
 
-def _value_ends(tokens: list[_Token], index: int) -> int:
+def _value_ends(text: str, tokens: list[_Token], index: int) -> int:
     """Return the index of the last token of the value that begins at ``index``."""
-    if tokens[index].text != "[":
-        return index
-    while index < len(tokens) - 1 and tokens[index].text != "]":
-        index += 1
-    return index
+    last = index
+    if tokens[index].text == "[":
+        ends = (at for at in range(index + 1, len(tokens)) if tokens[at].text in _MARKS)
+        last = next(ends, index)
+    if tokens[last].text in _MARKS and (last == index or tokens[last].text != "]"):
+        raise _unreadable(text, tokens[index].start)
+    return last
 
 
 def _unreadable(text: str, at: int) -> KvmhaError:
     line = text.count("\n", 0, at)
-    return KvmhaError(f"lvm.conf cannot be parsed: line {line + 1}: {text.splitlines()[line]!r}")
+    return KvmhaError(f"lvm.conf cannot be parsed: line {line + 1}: {split_lines(text)[line]!r}")
 
 
 def _without(text: str, setting: Setting) -> str:

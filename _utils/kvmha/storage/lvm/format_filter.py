@@ -64,7 +64,7 @@ def regex(pattern: str) -> re.Pattern[str] | None:
     text = re.sub(r"\\(.)|([{}])", lambda match: re.escape(match[1] or match[2]), text)
     try:
         return re.compile(text)
-    except re.error:
+    except (re.error, RecursionError):
         return None
 
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.program_output import output_of
 
 NEW = "kvmha_new"  # the tag of a volume that still shows what its extents carried before
 # One query for all; without locks, so that it answers where the locking daemon does not run.
@@ -88,6 +89,7 @@ class Report:
         return group.volume(volume_name) if group else None
 
 
+@output_of("lvm fullreport")
 def parse(text: str) -> Report:
     """Return what the output of COMMAND tells; raise KvmhaError when it is none."""
     try:

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from kvmha.core.plan import Change, Disruption, differences
-from kvmha.core.settings_file import text_of
+from kvmha.core.settings_file import split_lines, text_of
 
 _TOKEN = re.compile(r'"(?P<quoted>(?:[^"]|"")*)"?|[#!].*|[{}]|[^\s"#!{}]+')
 # The sections that each section can have; "" is the file.
@@ -59,7 +59,7 @@ class Conf:
     """A parsed file. ``lines`` has the closing braces that are missing at its end."""
 
     def __init__(self, text: str) -> None:
-        self.lines = text.splitlines()
+        self.lines = split_lines(text)
         self.settings: list[Line] = []
         self.opened: dict[int, tuple[str, tuple[int, ...]]] = {}
         self.closed: dict[int, int] = {}

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from kvmha.core.program_output import output_of
+
 COMMANDS = "stats\nls /\nslotmap\n"
 _NO_STACK = "classic o2cb"
 
@@ -42,6 +44,7 @@ class Volume:
         return bool(self.entries or self.mounted)
 
 
+@output_of("debugfs.ocfs2")
 def parse(text: str) -> Volume | None:
     """Return the volume that debugfs.ocfs2 printed for COMMANDS; None when it opened none."""
     if not re.search(r"^\s*Max Node Slots: \d+", text, re.MULTILINE):

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 
 from kvmha.core import settings_file
 from kvmha.core.plan import Action, Change
-from kvmha.core.settings_file import Statement
+from kvmha.core.settings_file import Statement, split_lines
 
 _HEAD = re.compile(r"^(\w+):\s*$")
 _PARAMETER = re.compile(r"^\s+(\w+)\s*=\s*(.*?)\s*$")
@@ -49,7 +49,7 @@ class DesiredCluster:
 def parse(text: str) -> tuple[Stanza, ...]:
     """Return the stanzas of ``text``; together their lines are the text again."""
     stanzas: list[Stanza] = []
-    for line in text.splitlines():
+    for line in split_lines(text):
         head = _HEAD.match(line)
         inside = stanzas and stanzas[-1].kind and line.strip() and line[:1].isspace()
         if head:

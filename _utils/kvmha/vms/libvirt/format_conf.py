@@ -15,7 +15,7 @@ from kvmha.core import settings_file
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Disruption, differences
 from kvmha.core.secrets import HIDDEN, is_secret
-from kvmha.core.settings_file import Statement
+from kvmha.core.settings_file import Statement, split_lines
 
 Scalar = str | int
 Value = Scalar | tuple[str, ...]
@@ -31,14 +31,14 @@ def parse(text: str) -> dict[str, Value]:
 
     Raises KvmhaError with the line that cannot be read.
     """
-    return {item.key: item.value for item in _statements(text.splitlines())}
+    return {item.key: item.value for item in _statements(split_lines(text))}
 
 
 def edit(text: str, settings: Mapping[str, str | int | bool]) -> str:
     """Return ``text`` with ``settings``; everything else stays as it is."""
     desired = {key: scalar(value) for key, value in settings.items()}
     return settings_file.text_of(
-        settings_file.edit(text.splitlines(), desired, _statements, _setting)
+        settings_file.edit(split_lines(text), desired, _statements, _setting)
     )
 
 

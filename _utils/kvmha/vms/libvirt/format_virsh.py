@@ -9,6 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from kvmha.core import values
+from kvmha.core.program_output import output_of
 
 _VOLUME = re.compile(r"\s?(.+?)\s{2,}(/.*?)\s*\Z")
 
@@ -22,6 +23,7 @@ class Block:
     capacity: int
 
 
+@output_of("virsh domstats")
 def domstats(text: str) -> dict[str, dict[str, int]]:
     """Return the domains of ``virsh domstats --raw``, and their numbers."""
     return {
@@ -30,6 +32,7 @@ def domstats(text: str) -> dict[str, dict[str, int]]:
     }
 
 
+@output_of("virsh domstats")
 def blocks(text: str) -> dict[str, list[Block]]:
     """Return the disks of each domain in ``virsh domstats --block --raw``."""
     return {
