@@ -12,9 +12,14 @@ from typing import Any
 
 import pytest
 import yaml
+from hypothesis import settings
 from saltfactories.plugins.event_listener import EventListener
 
 ROOT = Path(__file__).parent.parent
+
+# The same examples in each run; ``--hypothesis-profile default`` draws new ones.
+settings.register_profile("seeded", derandomize=True, deadline=None)
+settings.load_profile("seeded")
 
 
 def pytest_configure() -> None:

@@ -6,9 +6,13 @@ import traceback
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from pathlib import Path
 from random import Random
 
 from kvmha.core.errors import InvalidInput, KvmhaError
+
+ROOT = Path(__file__).parents[2]
+_OURS = (str(ROOT / "_utils"), str(ROOT / "tests"))
 
 
 @dataclass
@@ -37,12 +41,20 @@ def run(attempt: Callable[[Random], str], seeds: Iterable[int]) -> Report:
             if bad := wrong_with(error):
                 report.bugs.setdefault(bad, []).append(seed)
         except Exception as error:
-            frame = traceback.extract_tb(error.__traceback__)[-1]
-            name = f"{type(error).__name__}: {str(error)[:90]!r} at {frame.filename}:{frame.lineno}"
             outcome = "crashed"
-            report.bugs.setdefault(name, []).append(seed)
+            report.bugs.setdefault(crash(error), []).append(seed)
         report.outcomes[outcome] += 1
     return report
+
+
+def crash(error: Exception) -> str:
+    """Return the name of a bug: the type of ``error``, and the last line of ours that led to it."""
+    if isinstance(error, RecursionError):  # its last line depends on the depth of the caller
+        return "RecursionError"
+    frames = traceback.extract_tb(error.__traceback__)
+    ours = [frame for frame in frames if frame.filename.startswith(_OURS)]
+    place = Path(ours[-1].filename).relative_to(ROOT)
+    return f"{type(error).__name__} at {place}:{ours[-1].lineno}"
 
 
 def wrong_with(error: KvmhaError) -> str:
