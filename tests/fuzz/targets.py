@@ -13,6 +13,7 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 
 from kvmha.core import marked_block, typed_values, values
 from kvmha.core.address import Address
+from kvmha.core.errors import KvmhaError
 from kvmha.corosync import format_cmap, format_tools
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync.system import export_conf
@@ -70,7 +71,11 @@ def comments(text: str) -> list[str]:
 def edit_holds(text, parse, edit, settings):
     """The settings are read back, all others stay, and a second edit changes nothing."""
     new = edit(text, settings)
-    assert parse(new) == {**parse(text), **settings}
+    expected = {**parse(text), **settings}
+    try:
+        assert parse(new) == expected
+    except KvmhaError as error:
+        raise AssertionError("the edit has damaged the file") from error
     assert edit(new, settings) == new
     return new
 

@@ -23,7 +23,7 @@ _LOGICAL = 60  # partitions in an extended one
 _SECTORS = (512, 4096)
 _EXTENDED = (0x05, 0x0F, 0x85)
 _LVM_TEXT = MIB  # bytes: more metadata than that is not read
-_SEGMENT = re.compile(r"extent_count = (\d+)[^{}]*?stripes = \[([^\]]*)\]")
+_SEGMENT = re.compile(r"extent_count = (\d{1,20})[^{}]*?stripes = \[([^\]]*)\]")
 _LUKS = b"LUKS\xba\xbe"
 
 # Bytes of the disk: offset and length, both multiples of 4096 -> data.
@@ -97,6 +97,8 @@ def _lvm(read: Reader, begin: int, head: bytes) -> Iterator[Part]:
     for label in range(0, 4 * 512, 512):
         if head[label:].startswith(b"LABELONE") and head[label + 24 :].startswith(b"LVM2 001"):
             (at,) = struct.unpack_from("<I", head, label + 20)
+            if at >= 512:  # the header is in the sector of its label
+                continue
             identity = head[label + at : label + at + 32].decode("ascii", "replace")
             areas = struct.unpack_from("<10Q", head, label + at + 40)
             # One area of data, an end mark, then the areas of metadata.
@@ -119,11 +121,11 @@ def _segments(text: str, identity: str, first: int) -> Iterator[Part]:
     names = {
         uuid.replace("-", ""): name for name, uuid in re.findall(r'(\w+) \{\s*id = "(.*?)"', text)
     }
-    extent = re.search(r"extent_size = (\d+)", text)
+    extent = re.search(r"extent_size = (\d{1,20})", text)
     if extent and identity in names:
         size = int(extent[1]) * 512
         for count, stripes in _SEGMENT.findall(text):
-            for name, at in re.findall(r'"(\w+)", (\d+)', stripes):
+            for name, at in re.findall(r'"(\w+)", (\d{1,20})', stripes):
                 if name == names[identity]:
                     yield first + int(at) * size, int(count) * size
 

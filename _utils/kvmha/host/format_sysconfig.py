@@ -8,7 +8,8 @@ What is not ours (comments, order, other keys, lines of shell) is kept byte for 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 
 from kvmha.core import settings_file
 from kvmha.core.errors import KvmhaError
@@ -70,33 +71,34 @@ def _statements(lines: Sequence[str]) -> Iterator[Statement]:
         at += 1
         if not match:
             continue
-        raw = match[2]
-        value = _read_word(raw)
-        while value is None and at < len(lines):
-            raw += f"\n{lines[at]}"
-            at += 1
-            value = _read_word(raw)
-        if value is None:
-            at, value = first + 1, match[2].strip()
+        following = (f"\n{lines[number]}" for number in range(at, len(lines)))
+        value, more = _read_word(chain([match[2]], following)) or (match[2].strip(), 0)
+        at += more
         yield Statement(match[1], value, first, at)
 
 
-def _read_word(text: str) -> str | None:
-    """Return the first word of ``text`` as a shell reads it; None when a quote stays open."""
+def _read_word(lines: Iterable[str]) -> tuple[str, int] | None:
+    """Return the first word as a shell reads it, and how many further lines it takes.
+
+    None when a quote stays open.
+    """
     value, quote, escaped = "", "", False
-    for char in text:
-        if escaped:
-            is_literal = quote == '"' and char not in '\\"$`\n'
-            value += f"\\{char}" if is_literal else "" if char == "\n" else char
-            escaped = False
-        elif char == "\\" and quote != "'":
-            escaped = True
-        elif quote:
-            value, quote = (value, "") if char == quote else (value + char, quote)
-        elif char in "\"'":
-            quote = char
-        elif char.isspace():
-            break
-        else:
-            value += char
-    return None if quote or escaped else value
+    for more, line in enumerate(lines):
+        for char in line:
+            if escaped:
+                is_literal = quote == '"' and char not in '\\"$`\n'
+                value += f"\\{char}" if is_literal else "" if char == "\n" else char
+                escaped = False
+            elif char == "\\" and quote != "'":
+                escaped = True
+            elif quote:
+                value, quote = (value, "") if char == quote else (value + char, quote)
+            elif char in "\"'":
+                quote = char
+            elif char.isspace():
+                break
+            else:
+                value += char
+        if not (quote or escaped):
+            return value, more
+    return None

@@ -63,7 +63,7 @@ def edit(text: str, desired: Mapping[str, str | None]) -> str:
             if value is None:
                 text = _without(text, setting)
             else:
-                text = text[: setting.value_start] + value + text[setting.end :]
+                text = text[: setting.value_start] + value + _apart(text[setting.end :])
         if value is not None and not settings:
             text = _with(text, path, value)
     return text
@@ -137,15 +137,25 @@ def _with(text: str, path: str, value: str) -> str:
     # The file as shipped explains every setting above a line such as "# use_lvmlockd = 0".
     default = re.search(rf"^([ \t]*)#[ \t]*{re.escape(key)}[ \t]*=[^\n]*\n", text, re.MULTILINE)
     braces = list(_braces(text))
-    if default:
+    if default and _is_between_statements(text, default.end()):
         entered = ["", *(inside for brace, inside in braces if brace.start < default.end())]
         if entered[-1] == section:
             return f"{text[: default.end()]}{default[1]}{key} = {value}\n{text[default.end() :]}"
     for brace, inside in braces:
         if brace.text == "{" and inside == section:
-            return f"{text[: brace.end]}\n{line.rstrip()}{text[brace.end :]}"
+            return f"{text[: brace.end]}\n{line.rstrip()}{_apart(text[brace.end :])}"
     gap = "\n" if text and not text.endswith("\n") else ""
     return f"{text}{gap}{section} {{\n{line}}}\n"
+
+
+def _apart(rest: str) -> str:
+    """Return what follows a value, so that it does not become a part of it."""
+    return f" {rest}" if rest[:1].strip() else rest
+
+
+def _is_between_statements(text: str, at: int) -> bool:
+    following = next((token.text for token in _tokens(text) if token.start >= at), "")
+    return following != "{" and not any(it.start < at < it.end for it in _settings(text))
 
 
 def _braces(text: str) -> Iterator[tuple[_Token, str]]:

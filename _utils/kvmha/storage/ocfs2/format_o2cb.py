@@ -30,7 +30,7 @@ class Stanza:
 
     def get(self, key: str) -> str | None:
         """Return the value of a parameter, None where it is not said."""
-        return next((item.value for item in _parameters(self.lines) if item.key == key), None)
+        return {item.key: item.value for item in _parameters(self.lines)}.get(key)
 
     def set(self, values: Parameters) -> Stanza:
         """Return the stanza with ``values``; other parameters and their order are kept."""

@@ -39,7 +39,7 @@ def export(root: domain.Element) -> dict[str, Any]:
     kind = root.get("type", "kvm")
     if kind in kinds_of_vm():
         item["type"] = kind
-        del root.attrib["type"]
+        root.attrib.pop("type", None)
     for tag in ("name", "memory", "vcpu"):
         for element in root.findall(tag):
             element.text = None

@@ -22,7 +22,7 @@ Value = Scalar | tuple[str, ...]
 
 _KEY = re.compile(r"\s*([A-Za-z_][A-Za-z0-9_.]*)\s*=\s*(.*)$", re.DOTALL)
 _STRING = re.compile(r"\"\"\"(.*?)\"\"\"|\"([^\"\n]*)\"|'([^'\n]*)'", re.DOTALL)
-_NUMBER = re.compile(r"[+-]?\d+")
+_NUMBER = re.compile(r"[+-]?\d{1,20}")
 _LONGEST_LIST = 1000  # lines
 
 
@@ -105,7 +105,7 @@ def _value(text: str) -> Value | None:
         return int(number.group(0))
     if not text.startswith("["):
         return None
-    body = re.sub(r"^\s*#.*$", "", text[1:], flags=re.MULTILINE)
+    body = re.sub(r"^[ \t]*#.*$", "", text[1:], flags=re.MULTILINE)
     items: list[str] = []
     at = 0
     while True:
