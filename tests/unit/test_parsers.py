@@ -17,7 +17,9 @@ COUNTS = {"pillar": 8}  # of damaged inputs, where 50 take too long
 
 
 @pytest.mark.parametrize("name", TARGETS)
-def test_no_input_shows_a_bug(name):
+@pytest.mark.filterwarnings("ignore:Possible:FutureWarning")  # of re, for a damaged filter of LVM
+def test_no_input_shows_a_bug(name, caplog):
+    caplog.set_level("ERROR", "kvmha")
     target = TARGETS[name]
     assert any(attempt(target, data) == ("accepted", "") for data in target.samples())
     kept = (path.read_bytes() for path in sorted(CASES.glob(f"parsers/{name}/*")))

@@ -38,8 +38,8 @@ def mounts(text: str) -> dict[str, dict[str, str]]:
 
 def options(text: str, mount: str) -> list[str]:
     """Return the options of what is mounted at ``mount``, from /proc/self/mounts."""
-    table = {unescape(point): listed for _, point, _, listed in _MOUNTED.findall(text)}
-    return table.get(mount, "").split(",")
+    table = {unescape(row[2]): row[4] for row in _MOUNTED.finditer(text)}
+    return str(table.get(mount, "")).split(",")
 
 
 def unescape(text: str) -> str:
