@@ -18,7 +18,7 @@ from tests.fuzz.report import crash, wrong_with
 from tests.fuzz.target import Target
 
 _HANG_SECONDS = 5.0  # of CPU time, so a busy machine makes no finding
-_SHRINK_SECONDS = 10.0
+_SHRINK_SECONDS = 5.0
 _TURN_SECONDS = 0.2
 
 
@@ -85,14 +85,14 @@ class Campaign:
         self.outcomes.setdefault(target.name, Counter())[outcome] += 1
         if not bug or (target.name, bug) in self.findings:
             return
-        end = time.process_time() + _SHRINK_SECONDS
-        small = shrink(
-            data, lambda less: time.process_time() < end and attempt(target, less)[1] == bug
-        )
-        path = self.folder / target.name / f"finding-{hashlib.sha256(small).hexdigest()[:8]}"
+        path = self.folder / target.name / f"finding-{hashlib.sha256(data).hexdigest()[:8]}"
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(small)
+        path.write_bytes(data)  # in case the run is interrupted
         self.findings[target.name, bug] = path
+        end = time.process_time() + _SHRINK_SECONDS
+        path.write_bytes(
+            shrink(data, lambda less: time.process_time() < end and attempt(target, less)[1] == bug)
+        )
 
     def text(self) -> str:
         """Return a line for each parser, and one for each finding."""
