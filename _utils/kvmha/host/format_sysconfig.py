@@ -8,11 +8,13 @@ What is not ours (comments, order, other keys, lines of shell) is kept byte for 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 
 from kvmha.core import settings_file
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Disruption, differences
-from kvmha.core.settings_file import Statement
+from kvmha.core.settings_file import Statement, split_lines
 
 _ASSIGNMENT = re.compile(r"^\s*(?:export\s+)?([A-Za-z_]\w*)=(.*)$")
 _BARE = re.compile(r"^[\w./:,@%+=-]+$", re.ASCII)
@@ -20,7 +22,7 @@ _BARE = re.compile(r"^[\w./:,@%+=-]+$", re.ASCII)
 
 def parse(text: str) -> dict[str, str]:
     """Return the values in force, those of the last assignments, by their keys."""
-    return {statement.key: statement.value for statement in _statements(text.splitlines())}
+    return {statement.key: statement.value for statement in _statements(split_lines(text))}
 
 
 def diff(
@@ -47,8 +49,12 @@ def edit(text: str | None, path: str, changes: Sequence[Change]) -> str:
         for change in changes
         if change.address.startswith(ours)
     }
-    lines = (text or "").splitlines()
-    return settings_file.text_of(settings_file.edit(lines, desired, _statements, _assignment))
+    lines = split_lines(text or "")
+    edited = settings_file.text_of(settings_file.edit(lines, desired, _statements, _assignment))
+    if parse(edited) != parse(text or "") | desired:
+        message = f"{path} has a quote that is not closed, or ends with a backslash"
+        raise KvmhaError(message, hint=f"repair the file; see: sh -n {path}")
+    return edited
 
 
 def _assignment(key: str, value: str) -> str:
@@ -65,33 +71,34 @@ def _statements(lines: Sequence[str]) -> Iterator[Statement]:
         at += 1
         if not match:
             continue
-        raw = match[2]
-        value = _read_word(raw)
-        while value is None and at < len(lines):
-            raw += f"\n{lines[at]}"
-            at += 1
-            value = _read_word(raw)
-        if value is None:
-            at, value = first + 1, match[2].strip()
+        following = (f"\n{lines[number]}" for number in range(at, len(lines)))
+        value, more = _read_word(chain([match[2]], following)) or (match[2].strip(), 0)
+        at += more
         yield Statement(match[1], value, first, at)
 
 
-def _read_word(text: str) -> str | None:
-    """Return the first word of ``text`` as a shell reads it; None when a quote stays open."""
+def _read_word(lines: Iterable[str]) -> tuple[str, int] | None:
+    """Return the first word as a shell reads it, and how many further lines it takes.
+
+    None when a quote stays open.
+    """
     value, quote, escaped = "", "", False
-    for char in text:
-        if escaped:
-            is_literal = quote == '"' and char not in '\\"$`\n'
-            value += f"\\{char}" if is_literal else "" if char == "\n" else char
-            escaped = False
-        elif char == "\\" and quote != "'":
-            escaped = True
-        elif quote:
-            value, quote = (value, "") if char == quote else (value + char, quote)
-        elif char in "\"'":
-            quote = char
-        elif char.isspace():
-            break
-        else:
-            value += char
-    return None if quote or escaped else value
+    for more, line in enumerate(lines):
+        for char in line:
+            if escaped:
+                is_literal = quote == '"' and char not in '\\"$`\n'
+                value += f"\\{char}" if is_literal else "" if char == "\n" else char
+                escaped = False
+            elif char == "\\" and quote != "'":
+                escaped = True
+            elif quote:
+                value, quote = (value, "") if char == quote else (value + char, quote)
+            elif char in "\"'":
+                quote = char
+            elif char.isspace():
+                break
+            else:
+                value += char
+        if not (quote or escaped):
+            return value, more
+    return None

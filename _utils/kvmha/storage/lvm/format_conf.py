@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.settings_file import split_lines
 
 _TOKEN = re.compile(
     r"""(?P<comment>\#[^\n]*)
@@ -20,6 +21,7 @@ _TOKEN = re.compile(
       | (?P<space>\s+)""",
     re.VERBOSE | re.DOTALL,
 )
+_MARKS = frozenset("{}=[]")
 _INDENT = " " * 4
 
 
@@ -61,7 +63,7 @@ def edit(text: str, desired: Mapping[str, str | None]) -> str:
             if value is None:
                 text = _without(text, setting)
             else:
-                text = text[: setting.value_start] + value + text[setting.end :]
+                text = text[: setting.value_start] + value + _apart(text[setting.end :])
         if value is not None and not settings:
             text = _with(text, path, value)
     return text
@@ -77,11 +79,13 @@ def _settings(text: str) -> Iterator[Setting]:
         if token.text == "}" and inside:
             inside.pop()
             index += 1
+        elif token.text in _MARKS:
+            raise _unreadable(text, token.start)
         elif following == "{":
             inside.append(token.text)
             index += 2
         elif following == "=" and index + 2 < len(tokens):
-            last = _value_ends(tokens, index + 2)
+            last = _value_ends(text, tokens, index + 2)
             start, end = tokens[index + 2].start, tokens[last].end
             yield Setting("/".join([*inside, token.text]), text[start:end], token.start, start, end)
             index = last + 1
@@ -102,18 +106,20 @@ def _tokens(text: str) -> Iterator[_Token]:
         at = match.end()
 
 
-def _value_ends(tokens: list[_Token], index: int) -> int:
+def _value_ends(text: str, tokens: list[_Token], index: int) -> int:
     """Return the index of the last token of the value that begins at ``index``."""
-    if tokens[index].text != "[":
-        return index
-    while index < len(tokens) - 1 and tokens[index].text != "]":
-        index += 1
-    return index
+    last = index
+    if tokens[index].text == "[":
+        ends = (at for at in range(index + 1, len(tokens)) if tokens[at].text in _MARKS)
+        last = next(ends, index)
+    if tokens[last].text in _MARKS and (last == index or tokens[last].text != "]"):
+        raise _unreadable(text, tokens[index].start)
+    return last
 
 
 def _unreadable(text: str, at: int) -> KvmhaError:
     line = text.count("\n", 0, at)
-    return KvmhaError(f"lvm.conf cannot be parsed: line {line + 1}: {text.splitlines()[line]!r}")
+    return KvmhaError(f"lvm.conf cannot be parsed: line {line + 1}: {split_lines(text)[line]!r}")
 
 
 def _without(text: str, setting: Setting) -> str:
@@ -131,15 +137,25 @@ def _with(text: str, path: str, value: str) -> str:
     # The file as shipped explains every setting above a line such as "# use_lvmlockd = 0".
     default = re.search(rf"^([ \t]*)#[ \t]*{re.escape(key)}[ \t]*=[^\n]*\n", text, re.MULTILINE)
     braces = list(_braces(text))
-    if default:
+    if default and _is_between_statements(text, default.end()):
         entered = ["", *(inside for brace, inside in braces if brace.start < default.end())]
         if entered[-1] == section:
             return f"{text[: default.end()]}{default[1]}{key} = {value}\n{text[default.end() :]}"
     for brace, inside in braces:
         if brace.text == "{" and inside == section:
-            return f"{text[: brace.end]}\n{line.rstrip()}{text[brace.end :]}"
+            return f"{text[: brace.end]}\n{line.rstrip()}{_apart(text[brace.end :])}"
     gap = "\n" if text and not text.endswith("\n") else ""
     return f"{text}{gap}{section} {{\n{line}}}\n"
+
+
+def _apart(rest: str) -> str:
+    """Return what follows a value, so that it does not become a part of it."""
+    return f" {rest}" if rest[:1].strip() else rest
+
+
+def _is_between_statements(text: str, at: int) -> bool:
+    following = next((token.text for token in _tokens(text) if token.start >= at), "")
+    return following != "{" and not any(it.start < at < it.end for it in _settings(text))
 
 
 def _braces(text: str) -> Iterator[tuple[_Token, str]]:

@@ -15,14 +15,14 @@ from kvmha.core import settings_file
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Disruption, differences
 from kvmha.core.secrets import HIDDEN, is_secret
-from kvmha.core.settings_file import Statement
+from kvmha.core.settings_file import Statement, split_lines
 
 Scalar = str | int
 Value = Scalar | tuple[str, ...]
 
 _KEY = re.compile(r"\s*([A-Za-z_][A-Za-z0-9_.]*)\s*=\s*(.*)$", re.DOTALL)
 _STRING = re.compile(r"\"\"\"(.*?)\"\"\"|\"([^\"\n]*)\"|'([^'\n]*)'", re.DOTALL)
-_NUMBER = re.compile(r"[+-]?\d+")
+_NUMBER = re.compile(r"[+-]?\d{1,20}")
 _LONGEST_LIST = 1000  # lines
 
 
@@ -31,14 +31,14 @@ def parse(text: str) -> dict[str, Value]:
 
     Raises KvmhaError with the line that cannot be read.
     """
-    return {item.key: item.value for item in _statements(text.splitlines())}
+    return {item.key: item.value for item in _statements(split_lines(text))}
 
 
 def edit(text: str, settings: Mapping[str, str | int | bool]) -> str:
     """Return ``text`` with ``settings``; everything else stays as it is."""
     desired = {key: scalar(value) for key, value in settings.items()}
     return settings_file.text_of(
-        settings_file.edit(text.splitlines(), desired, _statements, _setting)
+        settings_file.edit(split_lines(text), desired, _statements, _setting)
     )
 
 
@@ -105,7 +105,7 @@ def _value(text: str) -> Value | None:
         return int(number.group(0))
     if not text.startswith("["):
         return None
-    body = re.sub(r"^\s*#.*$", "", text[1:], flags=re.MULTILINE)
+    body = re.sub(r"^[ \t]*#.*$", "", text[1:], flags=re.MULTILINE)
     items: list[str] = []
     at = 0
     while True:
