@@ -6,6 +6,8 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from kvmha.core.program_output import output_of
+
 _LINK = re.compile(r"LINK ID (\d+)")
 # corosync 3.1 has `nodeid:  2:  connected`; 3.0 `nodeid  2:  link enabled:1  link connected:1`.
 _PEER = re.compile(r"\s*nodeid:?\s*(\d+):\s*(.+)")
@@ -51,6 +53,7 @@ def states(text: str) -> dict[str, dict[str, str]]:
     return link_states
 
 
+@output_of("corosync-cfgtool")
 def links(text: str, names: Mapping[str, str]) -> list[tuple[int, str, bool]]:
     """Return (link, peer, connected) of the same; ``names`` are the nodes' by their ids.
 
@@ -68,6 +71,7 @@ def _state(connected: bool) -> str:
     return "connected" if connected else "disconnected"
 
 
+@output_of("corosync-quorumtool")
 def quorum(text: str, names: Mapping[str, str]) -> Quorum | None:
     """Return what ``corosync-quorumtool -s`` prints; None where corosync does not run.
 

@@ -119,11 +119,12 @@ def pillar_value(option: Option, text: str) -> Any:
     spelling.
     """
     value: Any = text
-    if option.meta.kind == "duration" and text.isdecimal():
+    is_number = text.isdecimal() and len(text) <= 20  # corosync's have at most 64 bits
+    if option.meta.kind == "duration" and is_number:
         value = values.duration(int(text) * (1000 if option.path in _SECONDS else 1))
     elif option.meta.kind == "boolean":
         value = dict(zip(_styles(option.path), (True, False), strict=True)).get(text)
-    elif option.meta.kind == "integer" and text.isdecimal():
+    elif option.meta.kind == "integer" and is_number:
         value = int(text)
     try:
         return value if text and written(option, kinds.read(value, option.meta)) == text else None
