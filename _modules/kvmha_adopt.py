@@ -8,6 +8,7 @@ from typing import Any
 from salt.exceptions import CommandExecutionError
 
 from kvmha.adoption import system as adoption
+from kvmha.compat.system_functions import former_functions
 from kvmha.core import files, secrets
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
@@ -19,7 +20,6 @@ from kvmha.pacemaker.domains import PAGE
 from kvmha.pacemaker.system_domains import adopted
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import files_beside, own_document, with_passwords
-from kvmha.salt_adapter import former_names
 from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import system as adopt_system
@@ -295,7 +295,7 @@ def _with_item(document: Mapping[str, Any], item: dict[str, Any]) -> dict[str, A
     return adopt.with_vm(document, item)[0]
 
 
-globals().update(former_names.functions(__virtualname__, globals()))
+globals().update(former_functions(globals()))
 
 
 def _changes(document: Mapping[str, Any], part: str) -> list[str]:

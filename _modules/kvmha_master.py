@@ -6,6 +6,7 @@ These functions do not run on nodes. For interactive use, see the ``kvmha`` runn
 from typing import Any
 
 from kvmha.compat.layout import of_master
+from kvmha.compat.system_functions import former_functions
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import sls
 from kvmha.health import system_gather
@@ -69,3 +70,6 @@ def observe(
         salt-run salt.cmd kvmha_master.observe with_pillar=True light=True
     """
     return status.observe(Master(__opts__, __pillar__), spec, silent, light, drift)
+
+
+globals().update(former_functions(globals()))

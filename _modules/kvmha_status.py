@@ -1,8 +1,8 @@
-"""Former names of functions: see ``kvmha.salt_adapter.former_names``."""
+"""Functions of earlier releases: see ``kvmha.compat.system_functions``."""
 
 from typing import Any
 
-from kvmha.salt_adapter import former_names
+from kvmha.compat.system_functions import former_functions
 from kvmha.salt_adapter.modules import loadable
 
 __version__ = "0.1.0"
@@ -16,4 +16,4 @@ def __virtual__() -> str | tuple[bool, str]:
     return loadable(__virtualname__, __version__)
 
 
-globals().update(former_names.functions(__virtualname__, globals()))
+globals().update(former_functions(globals()))

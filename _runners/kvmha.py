@@ -16,6 +16,7 @@ from salt.version import __version__ as salt_version
 
 import kvmha
 from kvmha.adoption import system_master_cluster, system_salt_vm
+from kvmha.compat.system_master import as_report, plan_with_places
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import preview, system_plan
@@ -70,9 +71,13 @@ def deploy(
         salt-run kvmha.deploy test=True --out=json
         salt-run kvmha.deploy allow='{resource_restart: [db1]}'
     """
-    if test:
-        return _plan("deploy", pillar, minion, allow, details)
     began = time.monotonic()
+    if test and is_for_people(__opts__, "deploy"):
+        return _plan("deploy", pillar, minion, allow, details)
+    if test:
+        answer = answer_of(__opts__, plan_with_places, pillar, minion, allow=allow)
+        report = as_report(answer, time.monotonic() - began, salt_version)
+        return exit_status(__context__, report["result"]) | report
     results = _orchestrate("kvmha", (pillar or {}) | {"kvmha_allow": allow}, minion)
     report = deployment_report.of_run(results, seconds=time.monotonic() - began)
     report |= {"failures": [with_file(__opts__, line) for line in report["failures"]]}
@@ -81,7 +86,8 @@ def deploy(
     status = exit_status(__context__, report["result"])
     if _is_printed("deploy"):
         return status
-    return status | report | {"versions": {"salt": salt_version, "kvmha": kvmha.__version__}}
+    versions = {"salt": salt_version, "kvmha": kvmha.__version__}
+    return status | report | {"test": False, "versions": versions}
 
 
 @typed

@@ -7,6 +7,7 @@
 from collections.abc import Callable
 from typing import Any
 
+from kvmha.compat.system_master import former_states
 from kvmha.core.converge import checked
 from kvmha.deployment import system_completion as completion
 from kvmha.deployment import system_failover as failover
@@ -372,6 +373,9 @@ def failover_proven(
           kvmha.failover_proven: []
     """
     return _master().converged(name, failover.plan, failover.apply, spec=spec, allow=allow)
+
+
+globals().update(former_states(globals()))
 
 
 def _converged(name: str, noun: str, spec: dict[str, Any] | None, allow: str) -> dict[str, Any]:

@@ -41,7 +41,7 @@ def apply(
 
 
 def _work(job: Job, vm: str, node: str, *, live: bool) -> Work:
-    case = _case(job, vm, node, live=live)
+    case = case_of(job, vm, node, live=live)
     if not case.todo:
         return Work(notes=case.todo.notes)
     steps = []
@@ -60,7 +60,7 @@ def _work(job: Job, vm: str, node: str, *, live: bool) -> Work:
     )
 
 
-def _case(job: Job, name: str, node: str, *, live: bool) -> adopt.Case:
+def case_of(job: Job, name: str, node: str, *, live: bool) -> adopt.Case:
     """Look at all nodes; return the adoption, or raise Refused with all that is in the way."""
     document, cluster = job.master.document(None), job.cluster
     if not cluster.storage.filesystems:

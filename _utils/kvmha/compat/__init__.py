@@ -1,1 +1,1 @@
-"""What serves only programs written for earlier releases."""
+"""What serves only programs and files of earlier releases. It stays; tests/compat checks it."""

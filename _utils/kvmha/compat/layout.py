@@ -12,7 +12,7 @@ from kvmha.spec.cluster import ClusterSpec
 def of_node(spec: ClusterSpec | None) -> dict[str, Any]:
     """Return the names in ``spec``, in its order; all is empty for a pillar with mistakes."""
     named = list(volumes.volumes(spec)) if spec else []
-    return of_master(spec) | {
+    return _of_both(spec) | {
         "filesystems": [
             {"name": filesystem.name, "maker": filesystem.maker}
             for filesystem in (spec.storage.filesystems if spec else ())
@@ -33,7 +33,7 @@ def of_node(spec: ClusterSpec | None) -> dict[str, Any]:
     }
 
 
-def of_master(spec: ClusterSpec | None) -> dict[str, Any]:
+def _of_both(spec: ClusterSpec | None) -> dict[str, Any]:
     """Return the keys that both functions have; ``moves`` is the transport of live migration."""
     return {
         "valid": spec is not None,
@@ -41,3 +41,8 @@ def of_master(spec: ClusterSpec | None) -> dict[str, Any]:
         "san": spec.storage.has_san if spec else False,
         "volume_groups": [group.name for group in spec.storage.volume_groups] if spec else [],
     }
+
+
+def of_master(spec: ClusterSpec | None) -> dict[str, Any]:
+    """Return those of ``kvmha_master.layout``; ``first`` is the minion ID of the first node."""
+    return _of_both(spec) | {"first": spec.nodes[0].minion_id if spec else ""}

@@ -6,9 +6,10 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import MISSING, dataclass, field, fields, is_dataclass
+from dataclasses import MISSING, asdict, dataclass, field, fields, is_dataclass
 from typing import Any
 
+from kvmha.compat.schema_first_release import as_it_was_read
 from kvmha.core import serialize
 from kvmha.core.errors import Problem
 from kvmha.core.secrets import without_secrets
@@ -57,6 +58,13 @@ def fingerprint(spec: ClusterSpec) -> str:
     What runs on them is left out: an edit of a virtual machine makes no proof old.
     """
     return _name(parts(spec))
+
+
+def _first_fingerprint(spec: ClusterSpec) -> str:
+    """Return the name that release 6571236 gave the same; its proofs have no ``parts``."""
+    whole = asdict(spec)
+    said = {part: without_defaults(getattr(spec, part)) for part in _PARTS}
+    return _name(as_it_was_read({part: whole[part] for part in _PARTS}, said))
 
 
 def parts(spec: ClusterSpec) -> dict[str, str]:
@@ -115,6 +123,8 @@ def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[
     """
     results = readable(proofs).values()
     if any(proof.cluster == fingerprint(spec) for proof in results):
+        return ()
+    if any(not proof.parts and proof.cluster == _first_fingerprint(spec) for proof in results):
         return ()
     hint = f"{command(spec)}; add test=True to see which VMs it would interrupt"
     code = "FAILOVER_UNPROVEN"

@@ -1,0 +1,184 @@
+"""A master and three nodes of any release in one process, which reaches nothing outside itself.
+
+The release's own modules, states and runners run in Salt's loader. Salt's transport is replaced by
+calls between them, and each program by an output that was recorded from it.
+"""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import re
+import subprocess
+import sys
+from collections import ChainMap
+from contextlib import nullcontext
+from pathlib import Path
+from types import SimpleNamespace
+
+import salt.client
+import salt.config
+import salt.loader
+from salt.exceptions import SaltException
+
+CASES = Path(__file__).parents[1] / "cases"
+MASTER = "master"
+_GRAINS = {"os_family": "Debian", "os": "Debian", "osmajorrelease": 12, "osrelease": "12"}
+_OUTPUTS = {
+    r"cibadmin --query": "cib/same/observed.xml",
+    r"crm_mon ": "program_output/crm_mon/2.1.5_fencing_device/output.txt",
+    r"corosync-cfgtool ": "program_output/corosync-cfgtool/3.1.7_two_links/output.txt",
+    r"corosync-cmapctl": "program_output/corosync-cmapctl/3.1.7/output.txt",
+    r"corosync-quorumtool ": "program_output/corosync-quorumtool/3.1.7_without_quorum/output.txt",
+    r"stonith_admin --list-reg": "program_output/stonith_admin/2.1.5_registered/output.txt",
+    r"virsh .*domstats": "program_output/virsh/9.0.0_domstats/output.txt",
+}
+_CHANGES = {"os.remove", "os.rename", "os.mkdir", "os.rmdir", "os.link", "os.symlink", "os.chown"}
+_NEVER = {"subprocess.Popen", "os.exec", "os.kill", "os.killpg", "socket.connect", "socket.sendto"}
+_WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT
+
+
+class Program:
+    """In the place of ``subprocess.Popen``: prints what was recorded, or nothing, and succeeds."""
+
+    returncode = 0
+
+    def __init__(self, argv, **options):
+        self.args, line = argv, " ".join(map(str, argv))
+        paths = [CASES / path for start, path in _OUTPUTS.items() if re.match(start, line)]
+        text = paths[0].read_text() if paths else ""
+        self.output = text if options.get("text") else text.encode()
+        self.stdin, self.stdout, self.stderr = io.BytesIO(), io.BytesIO(), io.BytesIO()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        return None
+
+    def communicate(self, *_, **__):
+        return self.output, self.output[:0]
+
+    def poll(self, *_, **__):
+        return 0
+
+    wait = kill = poll
+
+
+def confine(folder: Path) -> None:
+    """From now on, start no program, contact nobody, and write only in ``folder``."""
+
+    def hear(event, args):
+        is_write = event in _CHANGES or (event == "open" and (args[2] or 0) & _WRITES)
+        if is_write and not isinstance(args[0], int):
+            # The event of ``open`` lacks dir_fd, which is the local ``folder`` of core.files.
+            below = sys._getframe(1).f_locals.get("folder") if event == "open" else args[-1]
+            is_below = isinstance(below, int) and below >= 0
+            path = Path(f"/proc/self/fd/{below}" if is_below else "", os.fsdecode(args[0]))
+            if not path.resolve().is_relative_to(folder):
+                raise PermissionError(13, "outside of the test", str(path))
+        if event in _NEVER:
+            raise PermissionError(13, f"no {event} in this test")
+
+    sys.dont_write_bytecode = True
+    sys.modules["libvirt"] = None  # the hook would not hear it connect; kvmha then uses virsh
+    subprocess.Popen = Program
+    sys.addaudithook(hear)
+
+
+class Site:
+    """The functions of ``tree``: ``modules`` by host, and the master's ``states`` and ``runners``."""
+
+    def __init__(self, tree: Path, folder: Path, document: dict):
+        self.tree, self.pillar = tree, {"kvmha": document}
+        self.opts = dict(salt.config.minion_config(None).items()) | {
+            "__cli": "salt-run",
+            "conf_file": str(folder / "master"),
+            **{key: str(folder) for key in ("root_dir", "cachedir", "pki_dir", "sock_dir")},
+            "extension_modules": str(folder / "modules"),
+            "file_client": "local",
+            "pillar": self.pillar,
+            "pillar_roots": {},
+            "quiet": True,
+            "test": False,
+            "user": "",
+        }
+        salt.client.get_local_client = lambda *_: nullcontext(self._client())
+        self.of_salt = {
+            "cache.grains": lambda *_, **__: {},
+            "pkg.list_pkgs": dict,
+            "pkg.version": lambda *_, **__: "",
+            "salt.cmd": self._salt_cmd,
+            "saltutil.cmd": lambda minions, name, kwarg, **_: self._replies(minions, name, kwarg),
+            "saltutil.is_running": lambda _: [],
+            "saltutil.refresh_pillar": lambda **_: True,
+            "state.orchestrate": self._orchestrate,
+        }
+        hosts = [MASTER, *(node["name"] for node in document["nodes"])]
+        self.modules = {}
+        for host in hosts:
+            self.modules[host] = self._load("modules", host)
+        self.states, self.runners = self._load("states", MASTER), self._load("runners", MASTER)
+        self._connect()
+
+    def _load(self, kind, host):
+        role = "master" if host == MASTER else "minion"
+        functions = ChainMap(self.of_salt)
+        loader = salt.loader.LazyLoader(
+            [str(self.tree / f"_{kind}")],
+            self.opts | {"id": host, "__role": role, "grains": _GRAINS | {"id": host}},
+            tag=kind,
+            loaded_base_name=f"salt.loaded.{host.replace('-', '_')}",
+            pack={"__salt__": functions, "__context__": {}, "__utils__": {}},
+        )
+        functions.maps.append(self.modules.get(host, loader))
+        list(loader)
+        return loader
+
+    def _connect(self):
+        """Replace the client and the pillar compiler of releases that have their own."""
+        opts = self.states.opts
+        for name, module in list(sys.modules.items()):
+            if re.fullmatch(r"kvmha\..*\.signed_client", name):
+                module.cmd = lambda _, *call, **__: self._replies(*call)
+                module.publish = lambda _, *call: iter([self._replies(*call)])
+                module.sync = lambda *_, **__: None
+            if name.startswith("kvmha.") and hasattr(module, "Master"):
+                module.Master.load = classmethod(lambda cls, *_, **__: cls(opts, self.pillar))
+
+    def _replies(self, minions, name, kwargs):
+        replies = {}
+        for minion in minions:
+            try:
+                answer = (self.of_salt.get(name) or self.modules[minion][name])(**kwargs)
+                replies[minion] = {"ret": json.loads(json.dumps(answer)), "retcode": 0}
+            except SaltException as error:
+                replies[minion] = {"ret": f"ERROR: {error}", "retcode": 1}
+        return replies
+
+    def _client(self):
+        events = []
+
+        def run_job(minions, name, kwarg, **_):
+            for minion, reply in self._replies(minions, name, kwarg).items():
+                events.append({"data": {"id": minion, "return": reply["ret"], **reply}})
+            return {"jid": "1", "minions": minions}
+
+        bus = SimpleNamespace(get_event=lambda **_: events.pop())
+        return SimpleNamespace(run_job=run_job, event=bus)
+
+    def _salt_cmd(self, name, /, *, with_pillar, **kwargs):
+        return self.modules[MASTER][name](**kwargs)
+
+    def _orchestrate(self, _sls, **_):
+        """Run the first stage of a deployment, which refuses these hosts."""
+        check = "planned" if "kvmha.planned" in self.states else "nodes_ready"
+        results = {}
+        for name, state, arguments in (
+            ("Stage: plan", "stage", {}),
+            ("Hosts", check, {"spec": self.pillar["kvmha"]}),
+        ):
+            result = self.states[f"kvmha.{state}"](name, **arguments) | {"__id__": name}
+            results[f"kvmha_|-{name}_|-{name}_|-{state}"] = result | {"__run_num__": len(results)}
+        return {"data": {MASTER: results}}
