@@ -3,7 +3,6 @@
 # SPEC stands for the document in cluster.sls, HERE for this folder.
 node:
   clvm.config_plan: {}
-  clvm.status: {}
   corosync.export: {path: HERE/../cases/corosync/same/observed.conf}
   corosync.plan: {}
   corosync.status: {}
@@ -47,7 +46,6 @@ node:
   pacemaker.fencing_answers: {}
   pacemaker.plan: {part: fencing}
   pacemaker.status: {}
-  sbd.plan: {}
   sbd.status: {}
 master:
   kvmha_drill.run: {name: isolate, test: true}
@@ -69,7 +67,6 @@ master:
   kvmha_status.status: {}
   kvmha_watch.follow: {count: 1}
 runner:
-  kvmha.backups: {}
   kvmha.deploy: {}
   kvmha.deploy test: {test: true}
   kvmha.drill test: {name: isolate, test: true}

@@ -6,6 +6,7 @@ calls between them, and each program by an output that was recorded from it.
 
 from __future__ import annotations
 
+import functools
 import io
 import json
 import os
@@ -40,14 +41,14 @@ _WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 
 
 class Program:
-    """In the place of ``subprocess.Popen``: prints what was recorded, or nothing, and succeeds."""
+    """In the place of ``subprocess.Popen``: prints a recorded output, or what virsh echoes."""
 
     returncode = 0
 
     def __init__(self, argv, **options):
         self.args, line = argv, " ".join(map(str, argv))
         paths = [CASES / path for start, path in _OUTPUTS.items() if re.match(start, line)]
-        text = paths[0].read_text() if paths else ""
+        text = paths[0].read_text() if paths else "\n".join(re.findall(r"; echo (\S+);", line))
         self.output = text if options.get("text") else text.encode()
         self.stdin, self.stdout, self.stderr = io.BytesIO(), io.BytesIO(), io.BytesIO()
 
@@ -76,12 +77,11 @@ def confine(folder: Path) -> None:
             below = sys._getframe(1).f_locals.get("folder") if event == "open" else args[-1]
             is_below = isinstance(below, int) and below >= 0
             path = Path(f"/proc/self/fd/{below}" if is_below else "", os.fsdecode(args[0]))
-            if not path.resolve().is_relative_to(folder):
+            if "__pycache__" not in path.parts and not path.resolve().is_relative_to(folder):
                 raise PermissionError(13, "outside of the test", str(path))
         if event in _NEVER:
             raise PermissionError(13, f"no {event} in this test")
 
-    sys.dont_write_bytecode = True
     sys.modules["libvirt"] = None  # the hook would not hear it connect; kvmha then uses virsh
     subprocess.Popen = Program
     sys.addaudithook(hear)
@@ -92,6 +92,7 @@ class Site:
 
     def __init__(self, tree: Path, folder: Path, document: dict):
         self.tree, self.pillar = tree, {"kvmha": document}
+        self._reply = functools.cache(self._answer)  # nothing changes here
         self.opts = dict(salt.config.minion_config(None).items()) | {
             "__cli": "salt-run",
             "conf_file": str(folder / "master"),
@@ -148,14 +149,16 @@ class Site:
                 module.Master.load = classmethod(lambda cls, *_, **__: cls(opts, self.pillar))
 
     def _replies(self, minions, name, kwargs):
-        replies = {}
-        for minion in minions:
-            try:
-                answer = (self.of_salt.get(name) or self.modules[minion][name])(**kwargs)
-                replies[minion] = {"ret": json.loads(json.dumps(answer)), "retcode": 0}
-            except SaltException as error:
-                replies[minion] = {"ret": f"ERROR: {error}", "retcode": 1}
-        return replies
+        return {
+            minion: json.loads(self._reply(minion, name, json.dumps(kwargs))) for minion in minions
+        }
+
+    def _answer(self, minion, name, kwargs):
+        function = self.of_salt.get(name) or self.modules[minion][name]
+        try:
+            return json.dumps({"ret": function(**json.loads(kwargs)), "retcode": 0})
+        except SaltException as error:
+            return json.dumps({"ret": f"ERROR: {error}", "retcode": 1})
 
     def _client(self):
         events = []

@@ -9,10 +9,12 @@ those of the calls in ``calls.yaml``; a call that fails is named on standard err
 from __future__ import annotations
 
 import inspect
+import io
 import re
 import sys
 import tempfile
 from collections.abc import Mapping
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import yaml
@@ -21,8 +23,11 @@ HERE = Path(__file__).resolve().parent
 # Mappings whose keys are names or findings, which differ from host to host.
 _DATA = {
     *("errors", "devices", "mounts", "files", "drift", "old", "new", "allow", "disks", "used"),
-    *("clusters", "states", "paths", "mislabelled", "properties", "$defs"),
+    *("clusters", "states", "paths", "mislabelled", "properties", "settings", "huge_pages"),
+    *("cmap", "params", "meta", "slots", "hidden", "linked", "maps", "regions"),
 }
+_TYPES = {Mapping: "mapping", list | tuple: "list", str: "text", bool: "boolean"}
+_TYPES |= {int | float: "number", type(None): "null"}
 
 
 def functions(site):
@@ -65,17 +70,14 @@ def answers(site, calls):
 
 
 def _keys(value, path):
-    yield path
-    if isinstance(value, Mapping):
-        yield f"{path} mapping"
-        for key in value if path.rpartition(".")[2] not in _DATA else ():
+    """Yield each path in ``value`` with its type; ``[]`` stands for the mappings in a list."""
+    yield f"{path} {next(name for kind, name in _TYPES.items() if isinstance(value, kind))}"
+    if isinstance(value, Mapping) and path.rpartition(".")[2] not in _DATA:
+        for key in value.keys() - {"error"}:
             yield from _keys(value[key], f"{path.rstrip('.')}.{key}")
     elif isinstance(value, list | tuple):
-        yield f"{path} list"
-        for item in (item for item in value if isinstance(item, Mapping)):
-            yield from (line for line in _keys(item, f"{path}[]") if "[]." in line[len(path) :])
-    elif value is not None:
-        yield f"{path} {({str: 'text', bool: 'boolean'}).get(type(value), 'number')}"
+        for item in value:
+            yield from _keys(item, f"{path}[]") if isinstance(item, Mapping) else ()
 
 
 def codes(tree):
@@ -122,7 +124,7 @@ def main():
     text = (HERE / "calls.yaml").read_text().replace("HERE/", f"{HERE}/")
     document = yaml.safe_load((HERE / "cluster.sls").read_text())["kvmha"]
     calls = yaml.safe_load(text.replace("SPEC", repr(document)))
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as folder, redirect_stdout(io.StringIO()):
         offline.confine(Path(folder).resolve())
         site = offline.Site(tree, Path(folder), document)
         assert Path(sys.modules["kvmha"].__file__).is_relative_to(tree), "another kvmha is loaded"

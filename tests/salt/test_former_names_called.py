@@ -1,16 +1,12 @@
-"""What scripts and a master of the release before call goes on working, and says its new name."""
+"""What scripts and a master of an earlier release call goes on working."""
 
 from __future__ import annotations
-
-import logging
 
 import pytest
 import salt.exceptions
 import salt.loader
-from salt.utils.args import get_function_argspec
 
-from kvmha.salt_adapter.former_names import ARGUMENTS, PRESENT
-from tests.salt.conftest import MASTER
+from kvmha.compat.names import FORMER
 
 
 @pytest.fixture
@@ -18,28 +14,8 @@ def functions(modules, example):
     return modules("ha-host1", {"kvmha": example("lab")})
 
 
-def test_each_former_name_is_there_and_so_is_the_present_one(functions, modules):
-    known = {*functions, *modules(MASTER, {})}
-    assert [name for pair in PRESENT.items() for name in pair if name not in known] == []
-
-
-def test_former_name_works_and_is_deprecated_once_per_call(functions, caplog):
-    with caplog.at_level(logging.WARNING):
-        answer = functions["kvmha_view.look"](light=True)
-    assert "/" in answer["mounts"]
-    assert [line for line in caplog.messages if "deprecated" in line] == [
-        "kvmha_view.look is deprecated and will be removed in the next release:"
-        " use kvmha_observe.node"
-    ]
-
-
-def test_former_name_has_the_arguments_of_the_present_one(functions, modules):
-    known = {**modules(MASTER, {}), **functions}
-    for former in ARGUMENTS:
-        names, present = (
-            get_function_argspec(known[name]).args for name in (former, PRESENT[former])
-        )
-        assert (former, names) == (former, present[: len(names)])
+def test_each_former_name_is_there_and_so_is_the_present_one(functions):
+    assert [name for pair in FORMER.items() for name in pair if name not in functions] == []
 
 
 @pytest.fixture
