@@ -88,7 +88,7 @@ def confine(folder: Path) -> None:
 
 
 class Site:
-    """The functions of ``tree``: ``modules`` by host, and the master's ``states`` and ``runners``."""
+    """The ``modules`` of ``tree`` by host, and the master's ``states`` and ``runners``."""
 
     def __init__(self, tree: Path, folder: Path, document: dict):
         self.tree, self.pillar = tree, {"kvmha": document}
@@ -171,7 +171,8 @@ class Site:
         bus = SimpleNamespace(get_event=lambda **_: events.pop())
         return SimpleNamespace(run_job=run_job, event=bus)
 
-    def _salt_cmd(self, name, /, *, with_pillar, **kwargs):
+    def _salt_cmd(self, name, /, **kwargs):
+        del kwargs["with_pillar"]
         return self.modules[MASTER][name](**kwargs)
 
     def _orchestrate(self, _sls, **_):

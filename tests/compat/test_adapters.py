@@ -121,8 +121,8 @@ def test_explain_asks_the_nodes(master, monkeypatch):
 
 def test_progress_is_printed(master, capsys):
     master.opts["quiet"] = False
-    assert master.type("kvmha_master.progress begun") is None
-    assert capsys.readouterr().err.endswith("begun\n")
+    assert master["kvmha_master.progress"]("-- begun") is None
+    assert capsys.readouterr().err.endswith("-- begun\n")
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -131,6 +132,8 @@ def _function(
     run.__name__ = name.partition(".")[2]
     run.__doc__ = "Kept for programs that were written for an earlier release."
     run.__module__ = salt["__name__"]  # Salt leaves out what a module has imported
+    if adapter is master.progress:  # the guard would refuse a text that begins with a hyphen
+        return functools.wraps(run)(lambda text, jid="": run(text=text, jid=jid))
     return guard(run, salt, changes=name.endswith("apply"))
 
 
