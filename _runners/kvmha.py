@@ -16,7 +16,7 @@ from salt.version import __version__ as salt_version
 
 import kvmha
 from kvmha.adoption import system_master_cluster, system_salt_vm
-from kvmha.compat.system_master import as_report, plan_with_places
+from kvmha.compat.system_salt_master import as_report, plan_with_places
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import preview, system_plan

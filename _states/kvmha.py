@@ -7,7 +7,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.compat.system_master import former_states
+from kvmha.compat.system_salt_master import former_states
 from kvmha.core.converge import checked
 from kvmha.deployment import system_completion as completion
 from kvmha.deployment import system_failover as failover

@@ -6,7 +6,7 @@ import pytest
 import salt.exceptions
 import salt.loader
 
-from kvmha.compat.names import FORMER
+from kvmha.salt_adapter.former_names import FORMER
 
 
 @pytest.fixture

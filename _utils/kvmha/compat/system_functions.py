@@ -7,7 +7,7 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from kvmha.compat import system_master as master
+from kvmha.compat import system_salt_master as master
 from kvmha.compat import system_node as node
 from kvmha.core.errors import KvmhaError
 from kvmha.drills import system_master as drills

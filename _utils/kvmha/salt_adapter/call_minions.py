@@ -6,13 +6,13 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
 from typing import Any
 
-from kvmha.compat.names import FORMER
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.health import answers
 from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar import left_empty, load
 from kvmha.pillar.document import DIFFERS, digest, own_document
+from kvmha.salt_adapter import former_names
 from kvmha.schema.fields import fields_of
 from kvmha.spec.cluster import ClusterSpec
 
@@ -198,7 +198,7 @@ def _with_former_names(call: _Call) -> _Call:
 
     def call_both(minions: list[str], function: str, kwargs: dict[str, Any]) -> Mapping[str, Any]:
         returned = call(minions, function, kwargs)
-        former = FORMER.get(function)
+        former = former_names.FORMER.get(function)
         older = lacking(returned, function) if former else set()
         if not former or not older:
             return returned
