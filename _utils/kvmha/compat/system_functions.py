@@ -7,8 +7,8 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from kvmha.compat import system_salt_master as master
 from kvmha.compat import system_node as node
+from kvmha.compat import system_salt_master as master
 from kvmha.core.errors import KvmhaError
 from kvmha.drills import system_master as drills
 from kvmha.jobs import system_health as health
