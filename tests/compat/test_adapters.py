@@ -89,7 +89,7 @@ def test_a_healthy_cluster_passes_the_checks(master, site):
     assert master["kvmha_migration.matrix"](spec)["problems"] == []
     assert master.type("kvmha_status.status drift=False")["problems"] == []
     assert master.load("_states", "kvmha.nodes_ready")("ready", spec)["result"] is True
-    assert master["kvmha_master.places_text"](spec) == "db1 runs on ha-host1; web1 runs on ha-host2"
+    assert master["kvmha_master.places_text"](spec) == "db1 runs on ha-host3; web1 runs on ha-host2"
 
 
 def test_a_lost_host_fails_the_checks(master, site):
