@@ -126,23 +126,26 @@ def test_progress_is_printed(master, capsys):
 
 
 @pytest.mark.parametrize(
-    ("plan", "apply", "file"),
+    ("plan", "apply", "file", "stale"),
     [
-        ("kvmha_master.authkey_plan", "kvmha_master.authkey_apply", "members.json"),
-        ("kvmha_migration.keys_plan", "kvmha_migration.keys_apply", "ssh.json"),
+        (
+            "kvmha_master.authkey_plan",
+            "kvmha_master.authkey_apply",
+            "members.json",
+            [f"ha-host{number}" for number in (1, 2, 3, 4)],
+        ),
+        ("kvmha_migration.keys_plan", "kvmha_migration.keys_apply", "ssh.json", {}),
     ],
 )
-def test_the_masters_records_are_made_again(master, site, plan, apply, file):
+def test_the_masters_records_are_updated(master, site, plan, apply, file, stale):
     path = site.folder / file
-    kept = json.loads(path.read_text())
-    path.unlink()
+    path.write_text(json.dumps(stale))
     todo = master[plan](site.document)
     master.opts["test"] = True
     assert master[apply](site.document)["changes"] == todo["changes"] != []
-    assert not path.exists()
+    assert json.loads(path.read_text()) == stale
     master.opts["test"] = False
     master[apply](site.document, expect=todo["digest"])
-    assert json.loads(path.read_text()) == kept
     assert master[plan](site.document)["changes"] == []
 
 
