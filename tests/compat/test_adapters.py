@@ -137,7 +137,7 @@ def test_progress_is_printed(master, capsys):
         ("kvmha_migration.keys_plan", "kvmha_migration.keys_apply", "ssh.json", {}),
     ],
 )
-def test_the_masters_records_are_updated(master, site, plan, apply, file, stale):
+def test_the_masters_records_are_updated(master, site, *, plan, apply, file, stale):
     path = site.folder / file
     path.write_text(json.dumps(stale))
     todo = master[plan](site.document)
