@@ -83,7 +83,7 @@ def is_signed(opts, minion, signature, *content):
         if not valid_id(opts, minion):  # it names a file, and may have come with an event
             return False
         algorithm, _, text = signature.partition(":")
-        path = "{}/minions/{}".format(opts["pki_dir"], minion)
+        path = "{}/minions/{}".format(opts.get("cluster_pki_dir") or opts["pki_dir"], minion)
         raw = base64.b64decode(text)
         return crypt.verify_signature(path, _message(minion, content), raw, **_options(algorithm))
     except Exception as error:

@@ -8,6 +8,7 @@ from kvmha.operations.key_rotation import system_master as system_rotation
 from kvmha.operations.maintenance import system_master as system_maintenance
 from kvmha.operations.patch import system_master as system_patch
 from kvmha.operations.shutdown import system_master as system_shutdown
+from kvmha.operations.takeover import system_master as takeover
 from kvmha.operations.vm_deletion import system_master as vm_deletion
 from kvmha.salt_adapter.modules import loadable, typed
 
@@ -139,6 +140,26 @@ def rotate_key(
         salt-run kvmha.rotate_key test=True
     """
     return _job("rotate_key", system_rotation.apply, minion, live=live, test=test, confirm=confirm)
+
+
+@typed
+def take_over(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Make this master the master of a cluster that another one has deployed.
+
+    Fetches the corosync key and the public migration keys from the nodes, and records the node
+    list and whether the cluster has disk leases. The nodes are not modified.
+
+    :param str confirm: The cluster's name. Required to make changes.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed if the master's own has no ``kvmha``.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.take_over test=True
+    """
+    return _job("take_over", takeover.apply, minion, test=test, confirm=confirm)
 
 
 @typed

@@ -86,7 +86,8 @@ class Node:
     @functools.cached_property
     def wanted(self) -> Settings:
         """The settings in its pillar."""
-        return Settings(conf_of(self.spec), base64.b64decode(self.pillar["kvmha_authkey"]))
+        key = base64.b64decode(self.pillar.get("kvmha_authkey", "")) or self._written.key
+        return Settings(conf_of(self.spec), key)
 
     def run(
         self, argv: Sequence[str], ok: Sequence[int] | None = (0,), stdin: str = "", **_: Any
@@ -153,6 +154,7 @@ class Node:
             "code": fingerprint.fingerprint(),
             "hostname": name,
             "ssh": ssh_identity(name),
+            "key": system_node_key.fingerprint(self.host.written.key) if self.host.written else "",
             "addresses": [a for node in self.spec.nodes if node.name == name for a in node.links],
             "sbd_runs": bool(self.host.running),
             "errors": {},

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.adoption import desired as adoption
-from kvmha.backup.system_seal import Keys
+from kvmha.backup.system_master import key_in
 from kvmha.core import files, printable
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey
@@ -16,6 +16,7 @@ from kvmha.health.pillar_warnings import warnings
 from kvmha.jobs.system_job import refuse
 from kvmha.pillar import load
 from kvmha.salt_adapter import system_members as members
+from kvmha.salt_adapter import system_pki as pki
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.modules import own_path, refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
@@ -31,6 +32,7 @@ def apply(
         raise KvmhaError(
             "no minions specified", hint="salt-run kvmha.adopt ha-host1,ha-host2 test=True"
         )
+    pki.refuse_unverifiable(master.opts, minions)
     master.sync_minions(list(minions))
     pillar, failed = _document(_ask(master, minions, "kvmha_adopt.cluster"))
     for resource in failed:
@@ -112,10 +114,8 @@ def _advice(changes: dict[str, Any]) -> Iterator[str]:
 def _register(master: Master, cluster: ClusterSpec, collected: dict[str, Any]) -> None:
     """Keep the nodes' own key, so that the first deployment hands out no other."""
     ((minion, answer),) = collected.items()
-    objects = Keys.of_master(master.opts).with_minion(master.opts, minion).unseal(answer["sealed"])
-    text = objects["objects"].get(f"authkey/{cluster.name_of_minion(minion)}", "")
-    key, owner = text.encode(errors="surrogateescape"), master.opts.get("user", "")
-    path = master.folder_of(cluster) / "authkey"
+    key = key_in(master, cluster, cluster.name_of_minion(minion), answer)
+    path, owner = master.folder_of(cluster) / "authkey", master.opts.get("user", "")
     known = members.read(master.config_folder).get(cluster.cluster.name)
     is_other = known not in (None, {node.minion_id for node in cluster.nodes})
     if is_other or (key and path.exists() and path.read_bytes() != key):

@@ -15,7 +15,7 @@ from kvmha.core.plan import Plan
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.modules import own_path
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import Node
+from kvmha.spec.cluster import ClusterSpec, Node
 
 
 def store_of(master: Master) -> Store:
@@ -64,6 +64,13 @@ def _part(
         if backup.may_come_from(node.name, name)
     }
     return bool(content["live"]), objects, list(content["errors"].items())
+
+
+def key_in(master: Master, cluster: ClusterSpec, node: str, answer: dict[str, Any]) -> bytes:
+    """Return corosync's key in the answer of ``node`` to ``kvmha_backup.collect``, if any."""
+    (source,) = (other for other in cluster.nodes if other.name == node)
+    _, objects, _ = _part(master, Keys.of_master(master.opts), source, answer)
+    return objects.get(f"authkey/{node}", "").encode(errors="surrogateescape")
 
 
 def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:

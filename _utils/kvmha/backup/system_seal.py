@@ -18,16 +18,21 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
+from kvmha.salt_adapter import system_pki as pki
 
 _LARGEST = 256 * MIB  # unpacked
 
 
 @dataclass(frozen=True)
 class Keys:
-    """Our own private key, and the public key of the other side."""
+    """Our own private key, and the public key of the other side.
+
+    ``former`` are files with private keys whose own data can still be opened.
+    """
 
     own: Any
     peer: Any
+    former: tuple[Path, ...] = ()
 
     @classmethod
     def with_master(cls, opts: Mapping[str, Any]) -> Keys:
@@ -38,12 +43,12 @@ class Keys:
     @classmethod
     def of_master(cls, opts: Mapping[str, Any]) -> Keys:
         """Return the keys for what the master with the options ``opts`` keeps for itself."""
-        own = _key(Path(opts["pki_dir"], "master.pem"))
-        return cls(own, own.public_key())
+        own = _key(pki.private_key(opts))
+        return cls(own, own.public_key(), pki.former_keys(opts))
 
     def with_minion(self, opts: Mapping[str, Any], minion: str) -> Keys:
         """Return the keys between this master and ``minion``."""
-        return Keys(self.own, _key(Path(opts["pki_dir"], "minions", minion)))
+        return Keys(self.own, _key(pki.accepted(opts, minion)))
 
     def seal(self, data: Any) -> str:
         """Return ``data``, which JSON can hold, as a text that only the other side can open."""
@@ -66,6 +71,9 @@ class Keys:
             packed = Fernet(self.own.decrypt(base64.b64decode(wrapped), oaep)).decrypt(token)
             return json.loads(zlib.decompressobj().decompress(packed, _LARGEST))
         except (InvalidSignature, InvalidToken, ValueError, zlib.error):
+            if self.former:
+                own = _key(self.former[0])
+                return Keys(own, own.public_key(), self.former[1:]).unseal(text)
             raise KvmhaError("the data is damaged, or was sealed with another Salt key") from None
 
     def seal_order(self, data: Any, seconds: float = 900) -> str:

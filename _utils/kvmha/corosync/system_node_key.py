@@ -12,6 +12,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.corosync import format_conf as corosync_conf
+from kvmha.corosync.desired import implied
 from kvmha.corosync.system import AUTHKEY, is_running, sha256
 from kvmha.spec.cluster import ClusterSpec
 
@@ -64,6 +65,23 @@ def apply_authkey(
         )
     files.write(path, decoded(encoded), mode=0o400)
     return plan
+
+
+def key_in_use(spec: ClusterSpec, path: Path = AUTHKEY) -> str:
+    """Return the fingerprint of the key that this host uses as a node of ``spec``, if any.
+
+    The key of a package's example, of another cluster or of unencrypted links does not count.
+    """
+    try:
+        document = corosync_conf.parse(files.read(path.with_name("corosync.conf")) or "")
+        key = path.read_bytes()
+    except (KvmhaError, OSError):  # the plans of both files report why
+        return ""
+    totem, defaults = document.section("totem"), implied(document, is_old=not spec.corosync.knet)
+    crypto = {totem.get(name) or defaults[name] for name in ("crypto_cipher", "crypto_hash")}
+    is_ours = totem.get("cluster_name") in (spec.cluster.name, *spec.cluster.former_names)
+    is_used = is_ours and crypto != {"none"} and not corosync_conf.is_placeholder(document)
+    return fingerprint(key) if key and is_used else ""
 
 
 def needs_key(spec: ClusterSpec) -> bool:

@@ -63,6 +63,7 @@ def plan(
     for key in (OUT, DUE, IDLE, UNREPORTED, EXPECTED):
         master.context.pop(key, None)
     listed, seen = steps(cluster), preflight.observe(master, cluster, pillar)
+    cluster_key.refuse_other_key(master, cluster, seen.answers)
     snapshot = seen.snapshot
     remember(master, snapshot)
     out = master.context[OUT] = snapshot.out_of_service

@@ -17,6 +17,7 @@ from kvmha.first_pillar.dialogue import Dialogue, Question
 from kvmha.health import answers
 from kvmha.jobs.system_job import refuse
 from kvmha.salt_adapter import system_members as members
+from kvmha.salt_adapter import system_pki as pki
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.modules import own_path
 from kvmha.salt_adapter.system_salt_master import Master
@@ -28,7 +29,7 @@ def create(master: Master, arguments: Mapping[str, str], *, test: bool = False) 
     default = own_path(master.opts, str(roots[0] / "kvmha.sls"))
     dialogue = Dialogue(arguments, show, _prompt if sys.stdin and sys.stdin.isatty() else None)
     clusters = members.read(master.config_folder)
-    keys = Path(master.opts["pki_dir"], "minions").glob("[!.]*")
+    keys = (pki.folder(master.opts) / "minions").glob("[!.]*")
     minions = questions.ask_minions(dialogue, [printable.line(key.name) for key in keys], clusters)
     name = questions.ask_name(dialogue, clusters)
     question = Question("path", "Which file is the pillar written to?", default)

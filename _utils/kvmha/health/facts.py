@@ -30,6 +30,8 @@ class HostFacts(HostDisks):
     addresses: tuple[str, ...]
     in_use: tuple[str, ...]  # sentences
     was_node: bool
+    key: str = ""  # the fingerprint of the corosync key that it uses in this cluster
+    leases: bool = False
     memory: int = 0
     linked: Mapping[str, str] = field(default_factory=dict)  # mount point -> its real path
     hidden: Mapping[str, str] = field(default_factory=dict)  # mount point -> a local file in it

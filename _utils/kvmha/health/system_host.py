@@ -7,6 +7,9 @@ import time
 from pathlib import Path
 from typing import Any
 
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.corosync.system_node_key import key_in_use
 from kvmha.disks import system_identity as identity
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.host import system as host
@@ -17,6 +20,7 @@ from kvmha.storage.iscsi import system as iscsi
 from kvmha.storage.multipath.system_paths import single_paths
 from kvmha.storage.system_lockspaces import locks_over
 from kvmha.vms import system_processes as vm_processes
+from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
 
 _DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain while it runs
 
@@ -33,12 +37,21 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "memory": host.memory(),
         "in_use": in_use(),
         "was_node": host.was_node(),
+        "key": key_in_use(spec),
+        "leases": _has_leases(),
         **_mount_points(spec),
         **disks(spec),
         "addresses": [address for address in links if host.has_address(address)],
         **(watchdog.facts(sbd) if sbd else {}),
         **({"sctp": kernel.speaks_sctp(), "locks_over": locks_over()} if over_links else {}),
     }
+
+
+def _has_leases() -> bool:
+    try:
+        return uses_virtlockd(files.read(QEMU_CONF) or "")
+    except (KvmhaError, OSError):  # libvirt's own plan reports why
+        return False
 
 
 def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:

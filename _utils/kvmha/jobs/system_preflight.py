@@ -20,6 +20,7 @@ from kvmha.pillar import load_own
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import Answers, call_minions
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.system_salt_pillar import refuse_outdated
 from kvmha.salt_adapter.system_salt_world import Replies
 from kvmha.spec.cluster import ClusterSpec
 
@@ -30,6 +31,7 @@ IS_NEW = "kvmha_new"  # in the context: Pacemaker has never run on any of the ho
 def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
     """Return the mistakes of ``spec``, each with its place and a hint; none when it is valid."""
     try:
+        refuse_outdated(master.opts)
         load_own(master.pillar, spec)
     except KvmhaError as error:
         return str(error).splitlines()

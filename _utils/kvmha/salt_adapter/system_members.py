@@ -58,6 +58,16 @@ def plan(
     return Plan(tuple(changes))
 
 
+def plan_leases(config_dir: Path, spec: ClusterSpec, *, has_leases: bool) -> Plan:
+    """Return what makes the record of disk leases agree with a cluster that exists."""
+    folder = folder_of(config_dir, spec)
+    old = "virtlockd" if (folder / _LOCKING).exists() else None
+    new = "virtlockd" if has_leases else None
+    if old == new or spec.default_locking != "virtlockd":
+        return Plan()
+    return Plan((Change.between(f"master:{_LOCKING}[{folder.name}]", old, new),))
+
+
 def starts_with_leases(config_dir: Path, spec: ClusterSpec) -> bool:
     """Return True if this master does not know the cluster yet, and it is to have disk leases."""
     folder = folder_of(config_dir, spec)
@@ -91,8 +101,11 @@ def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -
                 files.rename(path.parent, former / f"early-{secrets.token_hex(4)}")
             files.rename(former, path.parent)
         # Before the members: from then on, the cluster counts as an existing one.
-        if any(change.address.startswith(f"master:{_LOCKING}[") for change in todo.changes):
+        leases = [item for item in todo.changes if item.address.startswith(f"master:{_LOCKING}[")]
+        if leases and leases[0].new:
             authkey.keep(path.with_name(_LOCKING), b"virtlockd\n", mode=0o600, owner=owner)
+        elif leases:
+            files.remove(path.with_name(_LOCKING))
         # Before the key: a run that ends between the two must not take the nodes for strangers.
         text = json.dumps(sorted(_minions(spec))) + "\n"
         authkey.keep(path.with_name(_FILE), text.encode(), mode=0o600, owner=owner)

@@ -20,6 +20,7 @@ from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import progress
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter import system_members as members
+from kvmha.salt_adapter import system_pki as pki
 from kvmha.salt_adapter.call_minions import own_pillar
 from kvmha.salt_adapter.modules import guard
 from kvmha.salt_adapter.progress_events import heard
@@ -109,7 +110,9 @@ class Master:
 
     def cluster(self, spec: Mapping[str, Any] | str | None) -> tuple[str, ClusterSpec]:
         """Return the digest of the document, by which nodes know it, and the cluster."""
-        return own_pillar(self.opts["id"], self.pillar, spec)
+        digest, cluster = own_pillar(self.opts["id"], self.pillar, spec)
+        pki.refuse_unverifiable(self.opts, [node.minion_id for node in cluster.nodes])
+        return digest, cluster
 
     def in_service(self, cluster: ClusterSpec) -> list[str]:
         """Return the names of the nodes that take part in this run."""

@@ -19,15 +19,39 @@ DOCUMENT = "kvmha_document"
 _Compile = Callable[[str], Mapping[str, Any]]
 
 
-def compiled(opts: Mapping[str, Any], minion: str) -> dict[str, Any]:
-    """Return the pillar that the master has for ``minion``, which may be the master itself."""
+def compiled(opts: Mapping[str, Any], minion: str, *, is_fresh: bool = True) -> dict[str, Any]:
+    """Return the pillar that the master has for ``minion``, which may be the master itself.
+
+    With ``pillar_cache``, a fresh one replaces the cached one, which orchestrations read.
+    """
     import salt.pillar  # noqa: PLC0415 - the library loads without Salt
     from salt.utils.minions import get_minion_data  # noqa: PLC0415
 
     grains = opts["grains"] if minion == opts["id"] else get_minion_data(minion, opts)[1] or {}
     environment = {"saltenv": opts["saltenv"], "pillarenv": opts.get("pillarenv")}
-    pillar = salt.pillar.get_pillar(opts, grains, minion, **environment).compile_pillar()
-    return dict(pillar)
+    is_cleaned = is_fresh and bool(opts.get("pillar_cache"))
+    compiler = salt.pillar.get_pillar(opts, grains, minion, clean_cache=is_cleaned, **environment)
+    return dict(compiler.compile_pillar())
+
+
+def forget(opts: Mapping[str, Any], minions: Collection[str]) -> None:
+    """Drop ``minions`` from ``pillar_cache``, so that their next request compiles the pillar."""
+    import salt.pillar  # noqa: PLC0415
+
+    for minion in minions if opts.get("pillar_cache") else ():
+        salt.pillar.PillarCache(opts, {}, minion, opts["saltenv"]).clear_pillar()
+
+
+def refuse_outdated(opts: Mapping[str, Any]) -> None:
+    """Raise KvmhaError if Salt gave an orchestration an old pillar from ``pillar_cache``."""
+    if not opts.get("pillar_cache"):
+        return
+    cached, fresh = (compiled(opts, opts["id"], is_fresh=is_fresh) for is_fresh in (False, True))
+    if any(cached.get(key) != fresh.get(key) for key in {*cached, *fresh} if "kvmha" in str(key)):
+        raise KvmhaError(
+            "Salt started this run with an outdated pillar from pillar_cache, which is now renewed",
+            hint="repeat the command; salt-run kvmha.deploy always reads the current pillar",
+        )
 
 
 def document_of_node(

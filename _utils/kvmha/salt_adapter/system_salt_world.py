@@ -9,8 +9,11 @@ from typing import Any, Protocol
 
 from kvmha.core.wait import pause
 from kvmha.salt_adapter import signed_client
+from kvmha.salt_adapter.system_salt_pillar import forget
 
 Replies = dict[str, dict[str, Any]]  # minion -> its answer under "ret", and "retcode"
+# These ask the master for the pillar, which may have a new document or new keys.
+_READ_PILLAR = ("kvmha_observe.plan", "state.sls")
 
 
 class World(Protocol):
@@ -52,6 +55,8 @@ class SaltWorld:
         self, minions: list[str], function: str, kwargs: dict[str, Any], **options: Any
     ) -> Replies:
         """Return the signed replies."""
+        if function in _READ_PILLAR:
+            forget(self.opts, minions)
         return signed_client.cmd(self.opts["conf_file"], minions, function, kwargs, **options)
 
     def publish(

@@ -2,16 +2,24 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
+from kvmha.core import files
+from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
+from kvmha.corosync import system_authkey as authkey
 from kvmha.corosync import system_node_key as node_key
+from kvmha.deployment.cluster_plan import KEY
+from kvmha.deployment.survey import Answers
 from kvmha.health import answers
 from kvmha.jobs.system_preflight import IN_USE
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
+
+_REPLACED = "authkey.replaced"  # the fingerprint of the key before the last rotation
 
 
 def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, Any]:
@@ -45,18 +53,54 @@ def current(master: Master, cluster: ClusterSpec) -> bytes | None:
     return path.read_bytes() if path.exists() else None
 
 
-def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
-    minions = {node.name: node.minion_id for node in cluster.nodes}
+def fingerprint(master: Master, cluster: ClusterSpec) -> str | None:
+    """Return the fingerprint of that key."""
+    key = current(master, cluster)
+    return node_key.fingerprint(key) if key else None
 
-    def proofs(challenge: str) -> dict[str, str]:
-        kwargs = {"challenge": challenge, "spec": pillar}
-        seconds = cluster.deadlines.answer / 1000
-        replies = call_minions(
-            master.cmd, cluster, "corosync.authkey_proof", kwargs, timeout=seconds
-        )
-        return {minions[node]: proof for node, proof in answers.values(replies, "proof")}
 
-    unused = master.context.get(IN_USE) == []
-    return members.plan(
-        master.config_folder, cluster, master.pillar, proofs, are_hosts_unused=unused
+def renew(master: Master, cluster: ClusterSpec) -> None:
+    """Replace the master's key by a random one, and record that the nodes are meant to get it."""
+    folder, owner = master.folder_of(cluster), master.opts.get("user", "")
+    replaced = f"{fingerprint(master, cluster)}\n".encode()
+    authkey.keep(folder / _REPLACED, replaced, mode=0o600, owner=owner)
+    authkey.renew(folder / "authkey", owner=owner)
+
+
+def refuse_other_key(master: Master, cluster: ClusterSpec, planned: Answers) -> None:
+    """Raise Refused if the nodes use a key that this master would replace without being asked.
+
+    That is a master without the key, or with another one, such as from an old copy of its files.
+    """
+    held = {answer.key for answer in planned.values()} - {""}
+    if not held or "kvmha_authkey" in master.pillar:
+        return
+    own = fingerprint(master, cluster)
+    steps = (step.plan for answer in planned.values() for step in answer.plans.values())
+    offered = {change.new for step in steps for change in step.changes if change.address == KEY}
+    replaced = files.read(master.folder_of(cluster) / _REPLACED) or ""
+    is_known = own in held or replaced.strip() in held
+    # If its key is not offered, the nodes' pillar has one of its own.
+    if own and (is_known or own not in offered):
+        return
+    name = cluster.cluster.name
+    has = f"has another one ({own})" if own else "does not have it"
+    which = f" minion={cluster.nodes[0].minion_id}" if master.document_of_run() else ""
+    raise Refused(
+        f"the nodes of {name} use the corosync key {', '.join(sorted(held))}, and this master "
+        f"{has}; nothing was changed",
+        hint=f"to fetch it from the nodes: salt-run kvmha.take_over confirm={name}{which}",
     )
+
+
+def proofs(master: Master, pillar: str, cluster: ClusterSpec, challenge: str) -> dict[str, str]:
+    """Return minion -> its proof of its key, as ``members.plan`` needs them."""
+    minions = {node.name: node.minion_id for node in cluster.nodes}
+    kwargs, seconds = {"challenge": challenge, "spec": pillar}, cluster.deadlines.answer / 1000
+    replies = call_minions(master.cmd, cluster, "corosync.authkey_proof", kwargs, timeout=seconds)
+    return {minions[node]: proof for node, proof in answers.values(replies, "proof")}
+
+
+def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
+    ask, unused = partial(proofs, master, pillar, cluster), master.context.get(IN_USE) == []
+    return members.plan(master.config_folder, cluster, master.pillar, ask, are_hosts_unused=unused)

@@ -9,10 +9,10 @@ from typing import Any
 from kvmha.backup import system_master as backups
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.corosync import system_authkey as authkey
 from kvmha.corosync import system_node_key as node_key
 from kvmha.deployment import restarts
 from kvmha.deployment.cluster_wide import SWITCH
+from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_job import Job, plan_of, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.cluster_key import system_master as master_key
@@ -37,6 +37,9 @@ def apply(
 
 def _work(job: Job, *, live: bool) -> Work:
     begun = _outstanding(job)
+    if begun or not master_key.current(job.master, job.cluster):
+        seen = preflight.observe(job.master, job.cluster, job.pillar)
+        master_key.refuse_other_key(job.master, job.cluster, seen.answers)
     refuse(list(_objections(job, begun, live=live)))
 
     def rotate() -> Plan:
@@ -63,8 +66,7 @@ def _work(job: Job, *, live: bool) -> Work:
 
 
 def _renew(job: Job) -> None:
-    path = job.master.folder_of(job.cluster) / "authkey"
-    authkey.renew(path, owner=job.master.opts.get("user", ""))
+    master_key.renew(job.master, job.cluster)
     if not _outstanding(job):
         raise Refused("the nodes' pillar sets its own kvmha_authkey", hint="change the key there")
 

@@ -1,0 +1,1 @@
+"""Taking over a running cluster on a new Salt master."""

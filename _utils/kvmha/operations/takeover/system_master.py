@@ -1,0 +1,95 @@
+"""A master learns from the nodes what the former master kept. No node is changed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+from typing import Any
+
+from kvmha.backup import system_master as backups
+from kvmha.core.errors import KvmhaError, Refused, texts
+from kvmha.core.plan import Change, Plan
+from kvmha.corosync import system_authkey as authkey
+from kvmha.corosync import system_node_key as node_key
+from kvmha.corosync.system import AUTHKEY
+from kvmha.deployment.stages import rows
+from kvmha.deployment.steps import MasterStep
+from kvmha.deployment.survey import Answers
+from kvmha.jobs import system_preflight as preflight
+from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.migration import system_master as migration
+from kvmha.operations.cluster_key import system_master as cluster_key
+from kvmha.salt_adapter import system_members as members
+from kvmha.salt_adapter.system_salt_master import Master
+
+
+def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
+    """Store the cluster's records on this master; see ``salt-run kvmha.take_over``."""
+    return run(master, "its takeover", _work, confirm=confirm, test=test)
+
+
+def _work(job: Job) -> Work:
+    name, seen = job.cluster.cluster.name, preflight.observe(job.master, job.cluster, job.pillar)
+    nodes = {node: host for node, host in seen.answers.items() if host.was_node or host.key}
+    if not nodes:
+        refuse(texts(seen.failures))
+        raise Refused("these hosts are not a cluster yet", hint="salt-run kvmha.deploy")
+    job.leave_out([node.name for node in job.cluster.nodes if node.name not in seen.answers])
+    steps = [_members(job, nodes), *_key(job, nodes), *_migration_keys(job, seen.answers)]
+    return Work(
+        [step for step in steps if step.plan],
+        confirm=name,
+        effect=f"stores the key and the node list of {name} on this master",
+        notes=texts(seen.failures),
+        closing=lambda: [*texts(seen.failures), "next: salt-run kvmha.plan"],
+    )
+
+
+def _members(job: Job, nodes: Answers) -> Step:
+    master, cluster = job.master, job.cluster
+    # A key that corosync needs is never made here. An unused one is, as in a deployment.
+    keyed = {"kvmha_authkey"} if node_key.needs_key(cluster) else master.pillar
+    proofs = partial(cluster_key.proofs, master, job.pillar, cluster)
+    has_leases = any(host.leases for host in nodes.values())
+    todo = Plan.joined(
+        [
+            members.plan(master.config_folder, cluster, keyed, proofs),
+            members.plan_leases(master.config_folder, cluster, has_leases=has_leases),
+        ]
+    )
+    owner = master.opts.get("user", "")
+    return Step(todo, lambda: members.apply(master.config_folder, cluster, todo, owner=owner))
+
+
+def _key(job: Job, nodes: Answers) -> Iterator[Step]:
+    """The quorate nodes decide; in a stopped cluster, all do."""
+    master, cluster = job.master, job.cluster
+    held = {node: host.key for node, host in nodes.items() if host.key}
+    held = {node: key for node, key in held.items() if nodes[node].is_quorate} or held
+    if not held or "kvmha_authkey" in master.pillar:
+        return
+    if len(set(held.values())) > 1:
+        listed = ", ".join(f"{node} has {key}" for node, key in held.items())
+        hint = f"copy {AUTHKEY} from a node with the right key to the others"
+        raise Refused(f"the nodes have different corosync keys: {listed}", hint=hint)
+    (source, wanted), *_ = held.items()
+
+    def fetch() -> None:
+        answer = job.call([source], "kvmha_backup.collect")[source]
+        key = backups.key_in(master, cluster, source, answer)
+        if node_key.fingerprint(key) != wanted:
+            raise KvmhaError(f"{source}: {AUTHKEY} has changed or cannot be read")
+        path = master.folder_of(cluster) / "authkey"
+        authkey.keep(path, key, mode=0o600, owner=master.opts.get("user", ""))
+
+    own = cluster_key.fingerprint(master, cluster)
+    if own != wanted:
+        yield Step(Plan((Change.between("master:authkey", own, wanted),)), fetch)
+
+
+def _migration_keys(job: Job, answers: Answers) -> Iterator[Step]:
+    states = {row.state for row in rows(job.cluster) if isinstance(row, MasterStep)}
+    if "kvmha.migration_keys_known" in states:
+        todo = migration.of_answers(job.master, job.cluster, answers)
+        yield Step(todo, lambda: Plan.from_dict(migration.apply(job.master)))
