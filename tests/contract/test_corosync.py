@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 import stat
 import sys
 from pathlib import Path
@@ -221,6 +222,21 @@ def test_another_key_under_a_running_corosync_needs_a_stop(lab, tmp_path):
     assert node_key.plan_authkey(AsNode(), lab, ENCODED, path).disruption is Disruption.NONE
     running = node_key.plan_authkey(Running(), lab, ENCODED, path)
     assert running.disruption is Disruption.CLUSTER_STOP
+
+
+def test_only_the_key_of_this_clusters_encrypted_links_is_in_use(lab, tmp_path):
+    def in_use(text):
+        (tmp_path / "corosync.conf").write_text(text)
+        return node_key.key_in_use(lab, tmp_path / "authkey")
+
+    ours = corosync_conf.render(build.build(lab))
+    assert not in_use(ours)
+    (tmp_path / "authkey").write_bytes(KEY)
+    assert in_use(ours) == node_key.fingerprint(KEY)
+    assert not in_use(ours.replace("alpha", "beta"))
+    assert not in_use(ours.replace("192.168.56.", "127.0.0."))
+    assert not in_use(re.sub(r"(crypto_\w+): .*", r"\1: none", ours))
+    assert not in_use("totem {")
 
 
 def test_without_a_key_in_pillar_the_plan_says_where_it_comes_from(lab, tmp_path):

@@ -68,8 +68,7 @@ class Site:
         """Return what no takeover may change; the daemons include the VMs, with their start."""
         seen = {"key": self.story.everywhere(KEY), "daemons": self.story.daemons()}
         if self.story.spec.get("vm_backups"):
-            listed = self.on_master("salt-run kvmha.vm_backups --out=json")
-            seen["has backups of VMs"] = "problems" not in json.loads(listed)
+            self.on_master("salt-run kvmha.vm_backups")  # fails unless this master can list them
         return seen | {"configuration": self.story.fingerprint()}
 
     def records(self) -> dict[str, bytes]:

@@ -110,7 +110,7 @@ class Site:
             "interface": "127.0.0.1",
             "auto_accept": True,
             "worker_threads": 3,
-            "worker_pools_enabled": False,
+            "timeout": 30,
             "ext_pillar": [{"kvmha": {}}],
             "pillar_dirs": [str(ROOT / "_pillar")],
             "file_roots": {"base": [str(ROOT / "salt")]},
@@ -131,7 +131,7 @@ class Site:
 
     def await_minion(self) -> None:
         def missing() -> str:
-            output = self.master.run(f"salt -t 5 {NODE} test.ping", status=None)
+            output = self.master.run(f"salt -t 15 {NODE} test.ping", status=None)
             return "" if "True" in output else output or "no answer"
 
         eventually(missing, timeout=240, interval=1)

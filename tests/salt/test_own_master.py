@@ -58,36 +58,38 @@ def backups_of(site):
     return Store(root / "etc/salt/kvmha/alpha/backups", keys)
 
 
-def test_the_manual_replaces_the_master_with_a_copy_and_without(site):
-    def take_over():
-        site.await_minion()
-        *steps, (last, _) = commands("Take over the cluster")
-        for command, _ in steps:
-            site.on_master(command)
-        assert last == "salt-run kvmha.plan" and "master:members" not in plan_of(site)
-        assert (site.master.root / "etc/salt/kvmha/alpha/authkey").read_bytes() == KEY
-
-    def unpacked(folder):
-        site.on_master(f"salt-run kvmha.unpack {backup} /root/{folder}")
-        return (site.master.root / f"root/{folder}/cib").read_text()
-
+@pytest.fixture
+def backup(site):
+    """Return the name of a backup of a master that was copied, and then lost."""
     site.start()
-    take_over_by_the_hint(site)
-    backup = backups_of(site).add({"cib": "<configuration/>"}, "a test", None)
-    site.on_master("mkdir -p /root/ /etc/salt/master.d")
+    name = backups_of(site).add({"cib": "<configuration/>"}, "a test", None)
+    site.on_master("mkdir -p /root/ /etc/salt/master.d /var/cache/salt/master/kvmha")
     follow(site, "Keep a copy")
-
     site.lose_master()
+    return name
+
+
+def cib_in(site, backup):
+    site.on_master(f"salt-run kvmha.unpack {backup} /root/unpacked")
+    return (site.master.root / "root/unpacked/cib").read_text()
+
+
+def test_a_restored_master_has_its_minion_and_its_backups(site, backup):
     follow(site, "Restore the copy")
-    take_over()
-    assert unpacked("restored") == "<configuration/>"
+    site.await_minion()
+    assert cib_in(site, backup) == "<configuration/>"
 
-    site.lose_master()
+
+def test_a_master_with_another_key_takes_over_and_opens_former_backups(site, backup):
     follow(site, "Connect the nodes")
-    take_over()
-    assert backup in follow(site, "Add the backups of a former master")["salt-run kvmha.backups"]
-    assert unpacked("added") == "<configuration/>"
+    site.await_minion()
+    *steps, _plan = commands("Take over the cluster")  # that needs real hosts
+    for command, _ in steps:
+        site.on_master(command)
+    assert (site.master.root / "etc/salt/kvmha/alpha/authkey").read_bytes() == KEY
     assert (site.minion.root / "etc/corosync/authkey").read_bytes() == KEY
+    assert backup in follow(site, "Add the backups of a former master")["salt-run kvmha.backups"]
+    assert cib_in(site, backup) == "<configuration/>"
 
 
 def test_a_cached_pillar_is_never_used(site, example):

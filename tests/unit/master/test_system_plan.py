@@ -226,6 +226,22 @@ def test_the_key_of_a_silent_minion_is_looked_at(make_master, spec, tmp_path, fo
     assert problem.place == "ha-host3" and cause in problem.message
 
 
+def test_a_node_behind_a_syndic_is_named_among_others(make_master, spec, tmp_path):
+    master = make_master(None, {})
+    master.opts.update(cluster_pki_dir=tmp_path, order_masters=True)
+    for name in ("ha-host1", "ha-host2"):
+        files.write(tmp_path / "minions" / name, "")
+    (problem,) = system_silence.causes(master, spec, Snapshot(0, ()))
+    assert problem.place == "ha-host3" and "syndic" in problem.message
+
+
+def test_another_store_of_salt_keys_is_refused_by_name(make_master, example):
+    master = make_master(None, {"kvmha": example("lab")})
+    master.opts["keys.cache_driver"] = "mmap_key"
+    with pytest.raises(Refused, match=r"keys\.cache_driver: mmap_key"):
+        system_plan.plan(master)
+
+
 def test_a_new_host_that_cannot_be_checked_against_the_vms_is_refused(plan, nodes):
     old = ("ha-host1", "ha-host2")
     for name in old:
