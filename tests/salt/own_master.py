@@ -23,6 +23,7 @@ from tests.salt.live import BIN, ROOT
 
 NODE = "ha-host1"
 _PLACES = re.compile(r"(?<= )(?=/etc/salt|/srv/pillar|/var/cache/salt|/root/)")
+_ENDS_WITH_US = ("setpriv", "--pdeathsig=TERM")
 _MINION = 'mount --bind "$0/etc/corosync" /etc/corosync && exec salt-minion'
 
 
@@ -58,7 +59,7 @@ class Host:
         argv = ["unshare", "--mount", "sh", "-c", _MINION, str(self.root)]
         with (self.root / "daemon.log").open("a") as log:
             self._daemon = subprocess.Popen(
-                argv if self.role == "minion" else ["salt-master"],
+                [*_ENDS_WITH_US, *(argv if self.role == "minion" else ["salt-master"])],
                 env=self._environment,
                 stdout=log,
                 stderr=log,
