@@ -144,8 +144,12 @@ class Site:
             shutil.rmtree(self.master.root / name)
         self.master.settings |= {"id": f"new_{self.master.settings['id']}", "auto_accept": False}
         self.master.restart()
-        key = self.master.root / "etc/salt/pki/master/master.pem"
-        eventually(lambda: "" if key.exists() else "the master has no key", timeout=120)
+        eventually(self._master_missing, timeout=180)
+
+    def _master_missing(self) -> str:
+        with socket.socket() as probe:
+            is_closed = probe.connect_ex(("127.0.0.1", self._ports["ret_port"]))
+        return "the master does not listen" if is_closed else ""
 
     def on_master(self, command: str) -> str:
         return self.master.run(command)
