@@ -13,11 +13,10 @@ from lxml import etree
 from kvmha.backup import objects as backup
 from kvmha.backup import system_lvm as lvm
 from kvmha.backup.system import Here, read
-from kvmha.core import files, xml_text
+from kvmha.core import files, records, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.core.serialize import from_json
 from kvmha.core.typed_values import duration_of
 from kvmha.core.wait import eventually
 from kvmha.corosync import desired as corosync_desired
@@ -39,7 +38,7 @@ from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired_disks import FILLED, STARTED
+from kvmha.vms.domain.desired_disks import FILLED, STARTED, Written
 from kvmha.vms.snapshots import system_layers as layers
 
 _OF_ALL = re.compile(
@@ -90,6 +89,16 @@ def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -
         pacemaker.settle(runner, seconds)
 
 
+def _is_intact(text: str | None, path: object) -> bool:
+    """Return False for a record of disks that is lost or damaged; raise for a newer one."""
+    try:
+        return records.parse(Written, text, path) is not None
+    except records.NewerFormat:
+        raise
+    except KvmhaError:
+        return False
+
+
 def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
     kind, path = backup.kind_of(name), here.paths.get(name)
     if path is None:
@@ -99,7 +108,7 @@ def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
     changes = tuple(backup.of_object(name, current, text))
     if not changes:
         return Plan()
-    if kind == "disks.json" and (from_json(current) or _UNFINISHED.search(text)):
+    if kind == "disks.json" and (_is_intact(current, path) or _UNFINISHED.search(text)):
         why = "with an older record, a deployment could fill or install a disk again"
         return Plan(notes=(f"{name} differs, and is not restored: {why}",))
     if kind == "corosync.conf":

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import calendar
-import json
 import re
 import time
-from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
@@ -14,9 +12,8 @@ from pathlib import Path
 
 from kvmha.backup.objects import Objects
 from kvmha.backup.system_seal import Keys
-from kvmha.core import files, printable
+from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError
-from kvmha.core.serialize import from_json
 from kvmha.core.values import utc
 from kvmha.corosync import system_authkey as authkey
 
@@ -24,6 +21,15 @@ _DATE = re.compile(r"\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?")
 _NAME = "%Y-%m-%dT%H:%M:%SZ"
 _SKEW = 3600  # seconds
 _LIST = "salt-run kvmha.backups lists them"
+_OTHER = f"use an earlier backup: {_LIST}"
+
+
+@dataclass(frozen=True)
+class _Backup:
+    """The file of a backup: why it was taken, and its objects; see ``Keys.seal``."""
+
+    reason: str
+    sealed: str
 
 
 @dataclass(frozen=True)
@@ -39,8 +45,11 @@ class Store:
         return sorted(filter(_time_of, (path.stem for path in self.folder.glob("*Z.json"))))
 
     def reason(self, name: str) -> str:
-        """Return why the backup ``name`` was taken."""
-        return printable.line(str(self._read(name).get("reason", "damaged")))
+        """Return why the backup ``name`` was taken, or why it cannot be read."""
+        try:
+            return printable.line(self._read(name).reason)
+        except KvmhaError as error:
+            return printable.line(error.message)
 
     def find(self, date: str) -> str:
         """Return the last backup up to ``date``: a day, a minute or a second."""
@@ -57,10 +66,11 @@ class Store:
 
     def load(self, name: str) -> dict[str, str]:
         """Return the objects of the backup ``name``."""
+        sealed = self._read(name).sealed
         try:
-            return dict(self.keys.unseal(self._read(name).get("sealed", "")))
+            return dict(self.keys.unseal(sealed))
         except KvmhaError as error:
-            raise KvmhaError(f"{self._path(name)}: {error}", hint="use an earlier backup") from None
+            raise KvmhaError(f"{self._path(name)}: {error}", hint=_OTHER) from None
 
     def add(self, objects: Objects, reason: str, keep: int | None) -> str:
         """Keep ``objects`` unless the last backup has the same; return the name under which.
@@ -76,7 +86,7 @@ class Store:
             # Names keep their order, though the clock may be set back.
             last = _time_of(names[-1]) if names else 0
             name = utc(max(time.time(), last + 1), _NAME)
-            text = json.dumps({"reason": reason, "sealed": self.keys.seal(objects)}) + "\n"
+            text = records.text_of(_Backup(reason, self.keys.seal(objects)))
             authkey.keep(self._path(name), text.encode(), mode=0o600, owner=self.owner)
             for old in [*names, name][:-keep] if keep else ():
                 files.remove(self._path(old))
@@ -85,8 +95,11 @@ class Store:
     def _path(self, name: str) -> Path:
         return self.folder / f"{name}.json"
 
-    def _read(self, name: str) -> Mapping[str, str]:
-        return from_json(files.read(self._path(name)))
+    def _read(self, name: str) -> _Backup:
+        path = self._path(name)
+        if backup := records.parse(_Backup, files.read(path), path, hint=_OTHER):
+            return backup
+        raise KvmhaError(f"{path} does not exist", hint=_LIST)
 
 
 def _time_of(name: str) -> int:

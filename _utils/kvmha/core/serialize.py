@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-import json
 import types
 import typing
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, TypeVar
 
 T = TypeVar("T")
@@ -32,18 +31,6 @@ def to_dict(value: Any) -> Any:
     return value
 
 
-def from_json(text: str | None) -> dict[str, Any]:
-    """Return the mapping in a file that the next run writes anew; an empty one for anything else.
-
-    So a damaged file of that kind keeps no run from mending it.
-    """
-    try:
-        data = json.loads(text or "{}")
-    except ValueError:
-        return {}
-    return data if isinstance(data, dict) else {}
-
-
 def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
     """Return ``data``, from ``to_dict``, as a ``cls``; keys it does not know are left out.
 
@@ -52,8 +39,18 @@ def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
     """
     hints = _hints(typing.cast(Any, cls))
     known = hints.keys() - parsed.keys()
-    return cls(
-        **{key: load(hints[key], item) for key, item in data.items() if key in known}, **parsed
+    values = {key: load(hints[key], item) for key, item in data.items() if key in known} | parsed
+    if missing := _required(typing.cast(Any, cls)) - values.keys():
+        raise TypeError(f"missing keys: {', '.join(sorted(missing))}")
+    return cls(**values)
+
+
+@functools.cache
+def _required(cls: Any) -> frozenset[str]:
+    return frozenset(
+        field.name
+        for field in dataclasses.fields(cls)
+        if field.init and field.default is field.default_factory is dataclasses.MISSING
     )
 
 
@@ -68,10 +65,10 @@ def load(hint: Any, value: Any) -> Any:
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if origin in (typing.Union, types.UnionType):
         return None if value is None else load(args[0], value)
-    if origin is tuple and isinstance(value, (str, Mapping)):
+    if origin in (tuple, Sequence) and isinstance(value, (str, Mapping)):
         raise TypeError(f"{value!r} is not a list")
-    if origin is tuple and args[-1] is Ellipsis:
-        return tuple(load(args[0], item) for item in value)
+    if origin is Sequence or (origin is tuple and args[-1] is Ellipsis):
+        return (tuple if origin is tuple else list)(load(args[0], item) for item in value)
     if origin is tuple:
         return tuple(load(item_hint, item) for item_hint, item in zip(args, value, strict=True))
     if origin is Mapping or origin is dict or hint is Mapping:

@@ -11,6 +11,7 @@ import hashlib
 import json
 import os
 import re
+import shlex
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
@@ -19,6 +20,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from kvmha.core import records
 from kvmha.core.consent import NO_NOTE, UNKNOWN, Note, Signature, described
 from kvmha.core.errors import KvmhaError, StalePlan, TimedOut
 from kvmha.core.runner import Runner
@@ -50,6 +52,15 @@ class Held:
 
     path: str
     stamp: str
+
+
+@dataclass(frozen=True)
+class _StoredNote:
+    """A ``Note``, with the ``identity`` of the disk that it was written to."""
+
+    text: str
+    gave_up: str
+    identity: str
 
 
 def probe(runner: Runner, path: str) -> tuple[Signature, ...]:
@@ -237,16 +248,20 @@ def write_last(path: str, data: bytes) -> None:
 def read_note(path: str) -> Note:
     """Return the note that ``wipe`` wrote to this very disk, an empty one when there is none.
 
-    That on a copy of the disk, a snapshot or a clone, says nothing of the copy.
+    That on a copy of the disk, a snapshot or a clone, says nothing of the copy. Raises KvmhaError
+    for a note that is newer or damaged.
     """
-    data = disk_io.read(path, note_offset(path), PAGE)
-    try:
-        content = json.loads(data.removeprefix(NOTE_PREFIX).partition(b"\n")[0])
-        if data.startswith(NOTE_PREFIX) and content["identity"] == identity.identity(path):
-            return Note(content["text"], content["gave_up"])
-    except (ValueError, KeyError, TypeError):
-        pass
-    return NO_NOTE
+    offset = note_offset(path)
+    data = disk_io.read(path, offset, PAGE)
+    if not data.startswith(NOTE_PREFIX):
+        return NO_NOTE
+    text = data.removeprefix(NOTE_PREFIX).partition(b"\n")[0].decode(errors="replace")
+    hint = (
+        f"erase the note: dd if=/dev/zero of={shlex.quote(path)} bs={PAGE} seek={offset // PAGE} "
+        "count=1 conv=notrunc,fsync"
+    )
+    note = records.parse(_StoredNote, text, f"kvmha's note on {path}", hint=hint)
+    return Note(note.text, note.gave_up) if note.identity == identity.identity(path) else NO_NOTE
 
 
 def leave_note(path: str, note: Note = NO_NOTE) -> None:
@@ -289,8 +304,8 @@ def _is_noted(path: str) -> bool:
 
 
 def _page(path: str, note: Note) -> bytes:
-    text = json.dumps(vars(note) | {"identity": identity.identity(path)})
-    return (NOTE_PREFIX + f"{text}\n".encode()).ljust(PAGE, b"\0")
+    stored = _StoredNote(note.text, note.gave_up, identity.identity(path))
+    return (NOTE_PREFIX + records.text_of(stored, indent=None).encode()).ljust(PAGE, b"\0")
 
 
 def _samples(path: str, *more: tuple[int, bytes]) -> Iterator[tuple[int, bytes]]:

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
-from kvmha.core import files
-from kvmha.core.errors import KvmhaError
-from kvmha.core.serialize import to_dict
+from kvmha.core import files, records
+from kvmha.core.errors import KvmhaError, of_system
 from kvmha.drills.record import Record
 
 
@@ -19,7 +17,7 @@ def folder_of(cachedir: str) -> Path:
 def write(folder: Path, record: Record) -> None:
     """Write ``record`` durably, for root alone, in place of what was known before."""
     path = folder / f"{record.id}.json"
-    files.write(path, json.dumps(to_dict(record), indent=1) + "\n", mode=0o600)
+    files.write(path, records.text_of(record), mode=0o600)
 
 
 def known(folder: Path) -> list[str]:
@@ -28,10 +26,10 @@ def known(folder: Path) -> list[str]:
     return [stem for _, stem in sorted(files)]
 
 
-def read(folder: Path, drill: str = "") -> str:
-    """Return the text of the record of ``drill``, of the newest when none is named.
+def read(folder: Path, drill: str = "") -> Record:
+    """Return the record of ``drill``, of the newest when none is named.
 
-    Raises KvmhaError when there is no such record.
+    Raises KvmhaError when there is no such record, or it cannot be read.
     """
     ids = known(folder)
     if not ids:
@@ -43,7 +41,6 @@ def read(folder: Path, drill: str = "") -> str:
         )
     path = folder / f"{drill or ids[-1]}.json"
     try:
-        return path.read_text(encoding="utf-8")
-    except (OSError, UnicodeDecodeError) as error:
-        why = getattr(error, "strerror", None) or error
-        raise KvmhaError(f"{path}: {why}") from error
+        return records.parse(Record, path.read_text("utf-8", errors="replace"), path)
+    except OSError as error:
+        raise of_system(error) from None

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from pathlib import Path
 
-from kvmha.core import files, serialize
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.health.fencing_history import NodeFencing
 
@@ -20,16 +19,15 @@ def read(path: Path) -> dict[str, NodeFencing]:
     """Return node -> proof; nothing where there is no file. Raises KvmhaError for a broken one."""
     try:
         text = files.read(path)
-        data = json.loads(text) if text else {}
-        return {node: serialize.from_dict(NodeFencing, proof) for node, proof in data.items()}
-    except (OSError, ValueError, TypeError, AttributeError) as error:
-        hint = "fix the file, or delete it and lose the recorded history"
-        raise KvmhaError(f"cannot read the fencing history {path}: {error}", hint=hint) from None
+    except OSError as error:
+        raise KvmhaError(f"cannot read the fencing history: {error}") from None
+    hint = f"to start the history anew: {records.removal(path)}"
+    return records.parse(dict[str, NodeFencing], text, path, hint=hint) or {}
 
 
 def write(path: Path, proofs: Mapping[str, NodeFencing]) -> None:
     """Write the ledger, whole or not at all; not where nothing has changed."""
-    text = json.dumps(serialize.to_dict(proofs), indent=1, sort_keys=True) + "\n"
+    text = records.text_of(proofs, sort_keys=True)
     try:
         if files.read(path) != text:
             files.write(path, text)

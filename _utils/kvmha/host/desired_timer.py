@@ -2,16 +2,24 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core import records
 from kvmha.core.plan import Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import duration
 
 _OURS = "# Managed by kvmha.\n"
+
+
+@dataclass(frozen=True)
+class Settings:
+    """What every timer reads: the name of this ``node``, and the pillar's document ``spec``."""
+
+    node: str
+    spec: Mapping[str, Any]
 
 
 @dataclass(frozen=True)
@@ -43,9 +51,9 @@ class Timer:
         """All of its files."""
         return self.config, self.service_path, self.timer_path
 
-    def settings(self, settings: Mapping[str, Any]) -> dict[str, str]:
-        """Return path -> text of ``config``; ``spec`` in ``settings`` is the pillar."""
-        return {self.config: json.dumps(settings, indent=1, sort_keys=True) + "\n"}
+    def settings(self, settings: Settings) -> dict[str, str]:
+        """Return path -> text of ``config``."""
+        return {self.config: records.text_of(settings, sort_keys=True)}
 
     def units(self, python: str, library: str, interval: int, more: str = "") -> dict[str, str]:
         """Return path -> text of the units; ``more`` are lines for the service."""

@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
-import json
 import sys
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import TypeVar
 
 import kvmha
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system_services as services
-from kvmha.host.desired_timer import Timer
+from kvmha.host.desired_timer import Settings, Timer
 from kvmha.schema.form_yaml import merge
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.reader import read_cluster, without_former
 
+S = TypeVar("S", bound=Settings)
 # Those that run now.
 PYTHON, LIBRARY = sys.executable, str(Path(kvmha.__file__).parent.parent)
 
@@ -49,11 +49,11 @@ def apply(
     services.apply(runner, todo)
 
 
-def saved(config: Path, state: str) -> tuple[ClusterSpec, dict[str, Any]]:
-    """Return the cluster and all settings in ``config``; raise KvmhaError without that file."""
-    text = files.read(config)
-    if text is None:
+def saved(kind: type[S], config: Path, state: str) -> tuple[ClusterSpec, S]:
+    """Return the cluster and all settings in ``config``; raise KvmhaError if it cannot be read."""
+    hint = "on the master: salt-run kvmha.deploy"
+    settings = records.parse(kind, files.read(config), config, hint=hint)
+    if settings is None:
         raise KvmhaError(f"{config} does not exist", hint=f"apply the state {state}")
-    settings = json.loads(text)
     # It was valid when it was saved.
-    return without_former(read_cluster(merge(settings["spec"]))[0]), settings
+    return without_former(read_cluster(merge(settings.spec))[0]), settings

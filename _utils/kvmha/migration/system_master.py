@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import functools
-import json
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.core.plan import Change, Plan
-from kvmha.core.serialize import from_dict, from_json, to_dict
+from kvmha.core.serialize import from_dict, to_dict
 from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import survey
 from kvmha.health import answers, migration
@@ -46,7 +45,7 @@ def apply(
     todo, identities = _plan(master, spec)
     todo.refuse_stale(expect)
     if todo:
-        text = json.dumps(identities, indent=1, sort_keys=True) + "\n"
+        text = records.text_of(identities, sort_keys=True)
         path, owner = _path(master, master.cluster(spec)[1]), master.opts.get("user", "")
         authkey.keep(path, text.encode(), mode=0o644, owner=owner)
     return todo.to_dict()
@@ -184,8 +183,9 @@ def _compare(
         raise KvmhaError("\n".join(texts(problems)))
     identities = {node: answer for node, answer in observed.items() if answer}
     desired_migration.identities(identities)
-    text = files.read(_path(master, cluster))
-    known = from_json(text)
+    path = _path(master, cluster)
+    text = files.read(path)
+    known = records.parse_cache(dict[str, dict[str, Any]], text, path) or {}
     identities |= {node: known[node] for node in master.context.get(OUT, ()) if node in known}
     changes = []
     for node in dict.fromkeys([*known, *identities]):

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core import records
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.core.serialize import from_json
 from kvmha.core.values import duration
-from kvmha.host.desired_timer import Timer
+from kvmha.host.desired_timer import Settings, Timer
 from kvmha.host.platforms import Platform
 from kvmha.spec.cluster import ClusterSpec
 
@@ -18,6 +18,16 @@ METRICS = Timer(
     "kvmha-metrics", "Figures of the cluster for Prometheus", "kvmha.monitoring.system", CONFIG
 )
 SERVICE, TIMER, UNIT = METRICS.service_path, METRICS.timer_path, METRICS.unit
+
+
+@dataclass(frozen=True)
+class MetricsSettings(Settings):
+    """``monitoring.json``: the metrics go to ``path``; ``exporter`` is a service that we start."""
+
+    path: str
+    exporter: str
+    fencing_agent: str
+    sbd_config: str
 
 
 @dataclass(frozen=True)
@@ -52,14 +62,14 @@ def files(here: Here) -> dict[str, str]:
     """Return the files that the node is to have: path -> text; none where nothing is said."""
     if not (here.textfile or here.exporter):
         return {}
-    settings = {
-        "exporter": here.exporter,
-        "fencing_agent": here.platform.fencing_agent,
-        "node": here.node,
-        "path": here.textfile,
-        "sbd_config": here.platform.sbd_config,
-        "spec": here.document,
-    }
+    settings = MetricsSettings(
+        node=here.node,
+        spec=here.document,
+        path=here.textfile,
+        exporter=here.exporter,
+        fencing_agent=here.platform.fencing_agent,
+        sbd_config=here.platform.sbd_config,
+    )
     if not here.textfile:
         return METRICS.settings(settings)
     interval = here.spec.monitoring.interval
@@ -86,5 +96,5 @@ def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:
 
 def previous_settings(config: str | None) -> dict[str, str]:
     """Return ``path`` and ``exporter`` as they were said last; empty where nothing was."""
-    settings = from_json(config)
-    return {"path": settings.get("path", ""), "exporter": settings.get("exporter", "")}
+    old = records.parse_cache(MetricsSettings, config, CONFIG)
+    return {"path": old.path if old else "", "exporter": old.exporter if old else ""}

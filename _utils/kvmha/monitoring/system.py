@@ -84,10 +84,10 @@ def write(runner: Runner, config: Path) -> str:
 
     Raises KvmhaError when there is no configuration.
     """
-    spec, settings = timer.saved(config, "kvmha_metrics.managed")
+    spec, settings = timer.saved(desired.MetricsSettings, config, "kvmha_metrics.managed")
     figures = render(spec, observe(runner, spec, settings))
-    files.write(settings["path"], figures, mode=0o644)
-    return str(settings["path"])
+    files.write(settings.path, figures, mode=0o644)
+    return settings.path
 
 
 def render(spec: ClusterSpec, observed: metrics.Observed) -> str:
@@ -95,7 +95,9 @@ def render(spec: ClusterSpec, observed: metrics.Observed) -> str:
     return format_prometheus.render(metrics.metrics(spec, observed), {"cluster": spec.cluster.name})
 
 
-def observe(runner: Runner, spec: ClusterSpec, settings: dict[str, Any]) -> metrics.Observed:
+def observe(
+    runner: Runner, spec: ClusterSpec, settings: desired.MetricsSettings
+) -> metrics.Observed:
     """Return what this node sees; ``settings`` is what its configuration file holds."""
     began, errors = time.monotonic(), []
 
@@ -112,7 +114,7 @@ def observe(runner: Runner, spec: ClusterSpec, settings: dict[str, Any]) -> metr
         part: attempt(f"drift-{part}", count, None)
         for part, count in {
             "corosync": lambda: _conf_drift(runner, spec),
-            "cib": lambda: _cib_drift(runner, spec, settings["fencing_agent"]),
+            "cib": lambda: _cib_drift(runner, spec, settings.fencing_agent),
         }.items()
     }
     # A mount whose lock manager waits would keep us waiting too: then filesystems are left out.
@@ -122,7 +124,7 @@ def observe(runner: Runner, spec: ClusterSpec, settings: dict[str, Any]) -> metr
     filesystems = spec.storage.filesystems if calm else ()
     # These may hang with the storage, which is when the metrics matter most.
     readers: dict[str, Callable[[], Any]] = {
-        "drift-sbd": lambda: len(sbd.plan_node(runner, spec, settings["sbd_config"]).changes),
+        "drift-sbd": lambda: len(sbd.plan_node(runner, spec, settings.sbd_config).changes),
         "drift-running": lambda: _running_drift(runner, spec),
         "multipath": lambda: storage.paths(runner, DISK_SECONDS),
         "proofs": lambda: marks.read_proofs(spec) if calm else {},
@@ -135,7 +137,7 @@ def observe(runner: Runner, spec: ClusterSpec, settings: dict[str, Any]) -> metr
     drift |= {part: read.get(f"drift-{part}") for part in ("sbd", "running")}
     used = {item.mount: read.get(item.mount) for item in filesystems}
     return metrics.Observed(
-        node=settings["node"],
+        node=settings.node,
         corosync=membership,
         pacemaker=state,
         disks={

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
 import kvmha
-from kvmha.core import serialize
+from kvmha.core import records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
 from kvmha.notifications.schema import Notifications
@@ -58,8 +57,7 @@ def files(settings: Settings, python: str, library: str) -> dict[str, str]:
         f"Restart=always\nRestartSec=5s\nRuntimeDirectory={NAME}\nRuntimeDirectoryPreserve=restart\n"
         "[Install]\nWantedBy=multi-user.target\n"
     )
-    document = json.dumps(serialize.to_dict(settings), indent=1, sort_keys=True)
-    return {SETTINGS: f"{document}\n", SERVICE: service}
+    return {SETTINGS: records.text_of(settings, sort_keys=True), SERVICE: service}
 
 
 def plan(

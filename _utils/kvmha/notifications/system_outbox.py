@@ -10,7 +10,6 @@ from pathlib import Path
 
 from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError, shown_urls
-from kvmha.core.records import Record
 from kvmha.notifications.desired import SETTINGS, Settings
 from kvmha.notifications.format_message import Message
 
@@ -66,16 +65,17 @@ def messages(root: Path, folder: str = OUTBOX) -> Iterator[Message]:
     """Yield the messages in ``folder``, oldest first. A damaged one is logged and set aside."""
     for path in _paths(root, folder):
         try:
-            if message := _read(Message, path):
+            if message := records.parse(Message, files.read(path), path, is_secret=True):
                 yield message
         except KvmhaError as error:
-            log.error("%s", error)
+            log.error("%s", error.message)
             files.rename(path, path.with_suffix(".unreadable"))
 
 
 def read_settings(root: Path) -> Settings | None:
     """Return the deployed settings, or None; raise KvmhaError if they are damaged."""
-    return _read(Settings, files.below(root, SETTINGS))
+    path, hint = files.below(root, SETTINGS), "on the master: salt-run kvmha.deploy"
+    return records.parse(Settings, files.read(path), path, hint=hint, is_secret=True)
 
 
 def _path(message: Message, root: Path, folder: str) -> Path:
@@ -84,8 +84,3 @@ def _path(message: Message, root: Path, folder: str) -> Path:
 
 def _paths(root: Path, folder: str) -> list[Path]:
     return sorted(files.below(root, folder).glob("*.json"))
-
-
-def _read(kind: type[Record], path: Path) -> Record | None:
-    text = files.read(path)
-    return None if text is None else records.parse(kind, text, path, is_secret=True)

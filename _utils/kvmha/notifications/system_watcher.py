@@ -5,17 +5,15 @@ It needs neither Salt nor shared storage: ``python -m kvmha.notifications.system
 
 from __future__ import annotations
 
-import json
 import logging
 import sys
 import threading
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from pathlib import Path
 from typing import NoReturn
 
-from kvmha.core import files, serialize
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
@@ -39,12 +37,12 @@ def watch(runner: Runner, root: Path) -> None:
         return
     path, began = files.below(root, MEMORY), time.time()
     look = observe(runner)
-    memory = (look and _recalled(path)) or Memory(since=began)
+    memory = (look and records.parse_cache(Memory, files.read(path), path)) or Memory(since=began)
     if look:
         for event in memory.see(look):
             if (event.sender or look.dc) == settings.node:
                 outbox.announce(settings, event.kind, event.sentence, root)
-    files.write(path, json.dumps(serialize.to_dict(memory)))
+    files.write(path, records.text_of(memory))
 
 
 def observe(runner: Runner) -> Look | None:
@@ -55,12 +53,6 @@ def observe(runner: Runner) -> Look | None:
     query = ["attrd_updater", "--name", REPORT, "--query", "--all"]
     reports = runner.run(query, ok=None, timeout=_TIMEOUT).stdout  # it fails if there is none
     return Look.of(time.time(), status, reports)
-
-
-def _recalled(path: Path) -> Memory | None:
-    with suppress(AttributeError, TypeError, ValueError):  # another version's: begin again
-        return serialize.from_dict(Memory, json.loads(files.read(path) or ""))
-    return None
 
 
 def _delivery(root: Path) -> Callable[[], None]:

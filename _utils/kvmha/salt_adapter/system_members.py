@@ -6,14 +6,13 @@ says of itself, its pillar included, decides nothing.
 
 from __future__ import annotations
 
-import json
 import secrets
 from collections.abc import Callable, Collection, Container, Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core import files, records
+from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.corosync import system_authkey as authkey
 from kvmha.spec.cluster import ClusterSpec
@@ -94,7 +93,7 @@ def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -
         if any(change.address.startswith(f"master:{_LOCKING}[") for change in todo.changes):
             authkey.keep(path.with_name(_LOCKING), b"virtlockd\n", mode=0o600, owner=owner)
         # Before the key: a run that ends between the two must not take the nodes for strangers.
-        text = json.dumps(sorted(_minions(spec))) + "\n"
+        text = records.text_of(sorted(_minions(spec)), indent=None)
         authkey.keep(path.with_name(_FILE), text.encode(), mode=0o600, owner=owner)
         if any(change.address == f"master:{path}" for change in todo.changes):
             authkey.make(path, owner=owner)
@@ -107,14 +106,9 @@ def read(config_dir: Path) -> dict[str, frozenset[str]]:
     """
     members = {}
     for path in sorted(Path(config_dir, "kvmha").glob(f"*/{_FILE}")):
-        try:
-            ids = json.loads(files.read(path) or "[]")
-            members[path.parent.name] = frozenset(map(str, ids))
-        except (TypeError, ValueError) as error:
-            hint = f"rm {path}; the next salt-run kvmha.deploy recreates it"
-            raise KvmhaError(
-                f"{path} does not contain a list of minions: {error}", hint=hint
-            ) from None
+        hint = f"{records.removal(path)}; the next salt-run kvmha.deploy recreates it"
+        ids = records.parse(tuple[str, ...], files.read(path), path, hint=hint)
+        members[path.parent.name] = frozenset(ids or ())
     return members
 
 

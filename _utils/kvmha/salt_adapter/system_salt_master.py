@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import json
 import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
 from contextlib import AbstractContextManager, nullcontext
@@ -11,10 +10,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
 
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.converge import converge
 from kvmha.core.errors import KvmhaError
-from kvmha.core.serialize import from_json
 from kvmha.core.wait import eventually
 from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import progress
@@ -132,14 +130,20 @@ class Master:
         """Return the folder with the key, the backups and the records of ``cluster``."""
         return members.folder_of(self.config_folder, cluster)
 
-    def keep(self, cluster: ClusterSpec, name: str, record: Mapping[str, Any]) -> None:
+    def keep(self, cluster: ClusterSpec, name: str, record: object) -> None:
         """Write ``record`` as the file ``name`` into that folder."""
-        data, owner = f"{json.dumps(record, sort_keys=True)}\n".encode(), self.opts.get("user", "")
+        data, owner = records.text_of(record, sort_keys=True).encode(), self.opts.get("user", "")
         authkey.keep(self.folder_of(cluster) / name, data, mode=0o600, owner=owner)
 
-    def record(self, cluster: ClusterSpec, name: str) -> dict[str, Any]:
-        """Return what ``keep`` has written; nothing where the file is missing or damaged."""
-        return from_json(files.read(self.folder_of(cluster) / name))
+    def record(self, cluster: ClusterSpec, name: str, kind: type[R], hint: str = "") -> R | None:
+        """Return what ``keep`` has written, if anything; see ``records.parse``."""
+        path = self.folder_of(cluster) / name
+        return records.parse(kind, files.read(path), path, hint=hint)
+
+    def cached(self, cluster: ClusterSpec, name: str, kind: type[R]) -> R | None:
+        """Do the same for a record that is made anew if it cannot be read."""
+        path = self.folder_of(cluster) / name
+        return records.parse_cache(kind, files.read(path), path)
 
     def cmd(self, minions: list[str], function: str, **options: Any) -> dict[str, dict[str, Any]]:
         """Call a function on minions like ``saltutil.cmd``, but accept only signed answers.

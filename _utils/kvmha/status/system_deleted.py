@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import json
 from contextlib import suppress
 
 from kvmha.backup.system_master import store_of
 from kvmha.core.errors import KvmhaError
-from kvmha.core.serialize import from_json
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -26,7 +26,7 @@ def deleted_vms(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> dic
         store = store_of(master)
         for backup in reversed(store.names()):
             objects = store.load(backup)
-            entries = from_json(objects.get("pillar")).get("vms") or ()
+            entries = json.loads(objects.get("pillar", "{}")).get("vms") or ()
             missing &= {vm.get("name") for vm in entries if vm.get("state") != "absent"}
             found = {vm for vm in missing if f' id="vm-{vm}"' in objects.get("cib", "")}
             deleted |= dict.fromkeys(found, backup)

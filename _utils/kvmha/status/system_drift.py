@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import printable
@@ -17,10 +18,18 @@ _DEPLOYED, _SEEN = "deployed.json", "drift.json"
 _ISO = "%Y-%m-%dT%H:%M:%SZ"
 
 
+@dataclass(frozen=True)
+class _Deployed:
+    """The digest of the ``pillar`` of the last deployment, and its ``time``."""
+
+    pillar: str
+    time: str
+
+
 def note_deployment(master: Master) -> None:
     """Record that the cluster is as the pillar says now."""
     pillar, cluster = master.cluster(None)
-    master.keep(cluster, _DEPLOYED, {"pillar": pillar, "time": utc(master.world.now(), _ISO)})
+    master.keep(cluster, _DEPLOYED, _Deployed(pillar, utc(master.world.now(), _ISO)))
 
 
 def check(master: Master) -> dict[str, Any]:
@@ -35,15 +44,16 @@ def check(master: Master) -> dict[str, Any]:
             f"cluster {name} is busy with {job}", hint="try again when that has finished"
         )
     plan, now = system_plan.plan(master), utc(master.world.now(), _ISO)
-    before, deployed = master.record(cluster, _SEEN), master.record(cluster, _DEPLOYED)
-    is_edited = deployed.get("pillar", pillar) != pillar
+    before = master.cached(cluster, _SEEN, dict[str, str]) or {}
+    deployed = master.cached(cluster, _DEPLOYED, _Deployed) or _Deployed(pillar, "")
+    is_edited = deployed.pillar != pillar
     items = []
     for text, since, author in _differences(master, plan):
-        if since > str(deployed.get("time", "")):
+        if since > deployed.time:
             items.append({"text": text, "since": since, "by": author})
         else:
             by = "probably an edit of the pillar" if is_edited else "unknown"
-            items.append({"text": text, "since": str(before.get(text, now)), "by": by})
+            items.append({"text": text, "since": before.get(text, now), "by": by})
     result = {"cluster": name, "drift": items, "problems": plan["problems"]}
     seen = {item["text"]: item["since"] for item in items} | dict.fromkeys(plan["problems"], "")
     if seen.keys() != before.keys():

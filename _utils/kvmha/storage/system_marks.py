@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import hashlib
-import json
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files
+from kvmha.core import files, records, serialize
 from kvmha.core.errors import KvmhaError
-from kvmha.core.serialize import from_json
+from kvmha.health.failover_result import FailoverResult
 from kvmha.host import system as host
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
@@ -49,17 +48,20 @@ def write_proof(spec: ClusterSpec, vm: str, proof: dict[str, Any]) -> None:
     path = _proof(spec, vm)
     if path is None:
         raise KvmhaError(f"the filesystem of {vm} is not mounted here")
-    files.write(path, json.dumps(proof, indent=1, sort_keys=True) + "\n")
+    files.write(path, records.text_of(serialize.from_dict(FailoverResult, proof)))
 
 
 def read_proofs(spec: ClusterSpec) -> dict[str, dict[str, Any]]:
-    """Return vm -> what was proven about it; VMs without a proof are left out."""
+    """Return vm -> what was proven about it; VMs without a proof are left out.
+
+    Raises KvmhaError for a proof that is newer or damaged.
+    """
     proofs = {}
     for vm in spec.vms:
         path = _proof(spec, vm.name)
         text = files.read(path) if path else None
-        if proof := from_json(text):
-            proofs[vm.name] = proof
+        if proof := records.parse(FailoverResult, text, path):
+            proofs[vm.name] = serialize.to_dict(proof)
     return proofs
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.host.desired_timer import Timer
+from kvmha.host.desired_timer import Settings, Timer
 
 TIMER = Timer(
     "kvmha-backups",
@@ -18,5 +18,5 @@ _INTERVAL = 300_000
 
 def files(document: Mapping[str, Any], node: str, python: str, library: str) -> dict[str, str]:
     """Return path -> text of the timer's files; ``document`` is the pillar's."""
-    settings = TIMER.settings({"node": node, "spec": document})
+    settings = TIMER.settings(Settings(node, document))
     return settings | TIMER.units(python, library, _INTERVAL)

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
-from kvmha.core.records import Record
 from kvmha.notifications import system_outbox as outbox
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History, Manifest
@@ -35,9 +34,10 @@ def names(folder: Path) -> list[str]:
 
 def manifest(folder: Path, name: str) -> Manifest:
     """Return the manifest of a backup; raise KvmhaError if it is missing or damaged."""
-    record = _read(Manifest, folder / name / MANIFEST) if _NAME.fullmatch(name) else None
+    path, hint = folder / name / MANIFEST, f"salt-run kvmha.vm_backups {folder.name}"
+    text = files.read(path) if _NAME.fullmatch(name) else None
+    record = records.parse(Manifest, text, path, hint=f"choose another backup: {hint}")
     if record is None:
-        hint = f"salt-run kvmha.vm_backups {folder.name}"
         raise KvmhaError(f"{folder / name} is not a backup", hint=hint)
     return record
 
@@ -54,7 +54,8 @@ def chain(folder: Path, name: str) -> list[Manifest]:
 
 def history(cluster: ClusterSpec, vm: Vm) -> History:
     """Return the history of ``vm``; raise KvmhaError if it is damaged."""
-    return _read(History, _history_path(cluster, vm)) or History()
+    path = _history_path(cluster, vm)
+    return records.parse(History, files.read(path), path) or History()
 
 
 def write_history(cluster: ClusterSpec, vm: Vm, record: History) -> None:
@@ -81,8 +82,3 @@ def write(path: Path, record: Manifest | History) -> None:
 
 def _history_path(cluster: ClusterSpec, vm: Vm) -> Path:
     return Path(cluster.folder_of(vm), HISTORY)
-
-
-def _read(kind: type[Record], path: Path) -> Record | None:
-    text = files.read(path)
-    return None if text is None else records.parse(kind, text, path)

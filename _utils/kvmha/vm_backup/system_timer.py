@@ -19,6 +19,7 @@ from kvmha.health.leader import leader
 from kvmha.health.system import of_crm_mon
 from kvmha.host import system_services as services
 from kvmha.host import system_timer as timer
+from kvmha.host.desired_timer import Settings
 from kvmha.host.system_services import Unit
 from kvmha.jobs.system_node_calls import Here
 from kvmha.pacemaker import system as pacemaker
@@ -114,8 +115,8 @@ def main(argv: list[str]) -> int:
 
     try:
         config = Path(argv[0] if argv else TIMER.config)
-        cluster, settings = timer.saved(config, "kvmha_vm_backups.scheduled")
-        run(Here(Runner(), cluster, settings["node"], log))
+        cluster, settings = timer.saved(Settings, config, "kvmha_vm_backups.scheduled")
+        run(Here(Runner(), cluster, settings.node, log))
     except KvmhaError as error:
         log(str(error))
         return 1

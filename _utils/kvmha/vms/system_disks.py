@@ -8,17 +8,17 @@ end: while the disk begins with zeros, nobody else has used it.
 
 from __future__ import annotations
 
-import json
 import os
 import tempfile
 import uuid
 from collections.abc import Mapping
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import consent, files
+from kvmha.core import consent, files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
@@ -31,6 +31,7 @@ from kvmha.disks.samples import PAGE
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import desired_disks as domain_disks
+from kvmha.vms.domain.desired_disks import Written
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 from kvmha.vms.system_lock import vm_lock
@@ -56,7 +57,7 @@ def observe(
         blocks=blocks,
         seed=written_seed(spec, vm),
         wanted_seed=domain_disks.digest(texts),
-        install=record.get("install", ""),
+        install=record.install,
     )
 
 
@@ -127,7 +128,7 @@ def _fill(
 def written_seed(spec: ClusterSpec, vm: Vm) -> str:
     """Return the digest of the seed that kvmha has written for ``vm``; empty without one."""
     is_there = Path(domain_disks.seed_path(spec, vm)).exists()
-    return str(_read_record(spec, vm).get("seed", "")) if is_there else ""
+    return _read_record(spec, vm).seed if is_there else ""
 
 
 def write_seed(runner: Runner, spec: ClusterSpec, vm: Vm, texts: Mapping[str, str]) -> None:
@@ -137,7 +138,7 @@ def write_seed(runner: Runner, spec: ClusterSpec, vm: Vm, texts: Mapping[str, st
         write_medium(runner, path, "cidata", texts)
     else:
         files.remove(path)
-    _write_record(spec, vm, _read_record(spec, vm) | {"seed": domain_disks.digest(texts)})
+    _write_record(spec, vm, replace(_read_record(spec, vm), seed=domain_disks.digest(texts)))
 
 
 def write_medium(runner: Runner, path: Path, label: str, texts: Mapping[str, str]) -> None:
@@ -159,7 +160,7 @@ def write_medium(runner: Runner, path: Path, label: str, texts: Mapping[str, str
 
 def note_install(spec: ClusterSpec, vm: Vm, state: str) -> None:
     """Record that the installer of ``vm`` was started, or has finished."""
-    _write_record(spec, vm, _read_record(spec, vm) | {"install": state})
+    _write_record(spec, vm, replace(_read_record(spec, vm), install=state))
 
 
 def _make_iso(runner: Runner, options: list[str]) -> None:
@@ -221,33 +222,27 @@ def _state(runner: Runner, spec: ClusterSpec, vm: Vm, disk: Disk, path: str) -> 
 
 def _entry(spec: ClusterSpec, vm: Vm, disk: Disk) -> dict[str, Any]:
     """Return what the record says of ``disk``."""
-    return dict(_read_record(spec, vm).get("disks", {}).get(disk.place, {}))
+    return dict(_read_record(spec, vm).disks.get(disk.place, {}))
 
 
 def _note(spec: ClusterSpec, vm: Vm, disk: Disk, state: str, **more: str) -> None:
     record = _read_record(spec, vm)
     entry = {"state": state, "source": disk.source, "checksum": disk.checksum, **more}
-    record["disks"] = record.get("disks", {}) | {disk.place: entry}
-    _write_record(spec, vm, record)
+    _write_record(spec, vm, replace(record, disks={**record.disks, disk.place: entry}))
 
 
 def _record_path(spec: ClusterSpec, vm: Vm) -> Path:
     return Path(spec.folder_of(vm), domain_disks.RECORD)
 
 
-def _read_record(spec: ClusterSpec, vm: Vm) -> dict[str, Any]:
+def _read_record(spec: ClusterSpec, vm: Vm) -> Written:
     path = _record_path(spec, vm)
-    text = files.read(path)
-    try:
-        record = json.loads(text) if text else {}
-    except ValueError:
-        raise KvmhaError(
-            f"{path} is not valid JSON; it records which disks of {vm.name} have been written",
-            hint="repair the file, or delete it and set existing: true for the disks in use",
-        ) from None
-    return dict(record)
+    hint = (
+        f"set existing: true for the volumes and devices that {vm.name} has data on, then: "
+        f"{records.removal(path)}"
+    )
+    return records.parse(Written, files.read(path), path, hint=hint) or Written()
 
 
-def _write_record(spec: ClusterSpec, vm: Vm, record: dict[str, Any]) -> None:
-    text = json.dumps(record, indent=1, sort_keys=True) + "\n"
-    files.write(_record_path(spec, vm), text, mode=0o600)
+def _write_record(spec: ClusterSpec, vm: Vm, record: Written) -> None:
+    files.write(_record_path(spec, vm), records.text_of(record, sort_keys=True), mode=0o600)

@@ -7,19 +7,17 @@ written. A record in the VM's folder tells the next run which two files to choos
 
 from __future__ import annotations
 
-import json
 import shutil
 import time
 from collections.abc import Callable, Collection
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, values
+from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
-from kvmha.core.serialize import from_json
 from kvmha.disks.sources import path_of, sources
 from kvmha.host import system as host
 from kvmha.pacemaker import system as pacemaker
@@ -36,6 +34,15 @@ from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 from kvmha.vms.snapshots import system_layers as layers
+
+
+@dataclass(frozen=True)
+class Move:
+    """``.moving.json``: the disk ``target`` (``vda``) moves from the file ``old`` to ``new``."""
+
+    target: str
+    old: str
+    new: str
 
 
 def current_path(spec: ClusterSpec, vm: Vm, disk: Disk, used: Collection[str]) -> str:
@@ -68,15 +75,20 @@ def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
     return vm if disks == vm.disks else replace(vm, disks=disks)
 
 
-def begun(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
-    """Return ``target``, ``old`` and ``new`` of a move that has not ended; else nothing."""
-    record = from_json(files.read(_record(spec, vm)))
-    return record if record.keys() == {"target", "old", "new"} else {}
+def begun(spec: ClusterSpec, vm: Vm) -> Move | None:
+    """Return the move that has not ended, if any; raise KvmhaError if its record is damaged."""
+    path = _record(spec, vm)
+    hint = (
+        f"check {vm.name} as in docs/reference/stored-formats.md#a-damaged-record-of-a-move, "
+        f"then: {records.removal(path)}"
+    )
+    return records.parse(Move, files.read(path), path, hint=hint)
 
 
 def refuse_unfit(spec: ClusterSpec, vm: Vm, old: str, new: str) -> None:
     """Raise Refused where the file ``new`` is taken, or its filesystem has no room for ``old``."""
-    if new in map(overlays.base_of, begun(spec, vm).values()):
+    record = begun(spec, vm)
+    if record and new in map(overlays.base_of, (record.old, record.new)):
         return
     if taken := layers.existing(new):
         hint = "rename or remove the existing file"
@@ -115,9 +127,7 @@ def move(
     refuse_unfit(spec, vm, block.path, new)
     layer = overlays.layer_of(block.path)
     new = overlays.at_layer(new, layer)
-    files.write(
-        _record(spec, vm), json.dumps({"target": block.target, "old": block.path, "new": new})
-    )
+    files.write(_record(spec, vm), records.text_of(Move(block.target, block.path, new)))
     try:
         files.make_folder(Path(new).parent)
         if layer:
@@ -140,9 +150,10 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
     Returns the monotonic time at which the guest ran again.
     """
     record = begun(spec, vm)
-    both, used = {record["old"], record["new"]}, blocks.end_mirror(vm.name, record["target"])
+    assert record is not None
+    both, used = {record.old, record.new}, blocks.end_mirror(vm.name, record.target)
     if used not in both:
-        text = f"{vm.name} uses neither {record['old']} nor {record['new']}"
+        text = f"{vm.name} uses neither {record.old} nor {record.new}"
         raise Refused(
             text, hint=f"delete the files that are no longer needed, then {_record(spec, vm)}"
         )

@@ -43,7 +43,7 @@ def plan(blocks: Blocks, spec: ClusterSpec) -> Plan:
 def _plan(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
     changes, impact = list(snapshots.unfinished(spec, vm).changes), []
     if record := moves.begun(spec, vm):
-        text = f"clean up after an interrupted move to {record['new']}"
+        text = f"clean up after an interrupted move to {record.new}"
         changes.append(Change(Action.RUN, f"domain:{vm.name}:move", None, text, _LIVE))
     for disk, block in _pairs(spec, vm, used):
         address, path = f"domain:{vm.name}:disk[{block.target}]", path_of(spec, vm, disk)

@@ -9,7 +9,6 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import pause
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.record import Record
-from kvmha.drills.report import loaded
 from kvmha.health import guests, system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
@@ -53,6 +52,6 @@ def follow(
 def _newest_record(master: Master) -> Record | None:
     """Return the record of the newest drill; None when there is none that can be read."""
     try:
-        return loaded(drill_records.read(drill_records.folder_of(master.opts["cachedir"])))
+        return drill_records.read(drill_records.folder_of(master.opts["cachedir"]))
     except KvmhaError:
         return None

@@ -97,7 +97,10 @@ def heal(runner: Runner, drill: str = "", folder: Path = Path(FOLDER)) -> dict[s
     Nothing to heal, or a timer that has healed, is fine.
     """
     dead_man = DeadMan(runner, folder)
-    state = dead_man.state()
+    try:
+        state = dead_man.state()
+    except KvmhaError as error:  # heal.sh knows the faults, too
+        return {"drill": "", "faults": [], "said": f"{error.message}\n{dead_man.heal()}"}
     if state and drill and state.drill != drill:
         return {
             "drill": "",

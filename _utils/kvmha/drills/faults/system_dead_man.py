@@ -9,13 +9,12 @@ and so do the faults.
 from __future__ import annotations
 
 import contextlib
-import json
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, serialize
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
@@ -57,6 +56,7 @@ class DeadMan:
         self.runner = runner
         self.folder = folder
         self.script = folder / "heal.sh"
+        self._state = folder / "state.json"
 
     @contextlib.contextmanager
     def locked(self) -> Iterator[None]:
@@ -71,12 +71,17 @@ class DeadMan:
             yield
 
     def state(self) -> State | None:
-        """Return the drill that is under way here, None when there is none."""
-        return self._read("state.json")
+        """Return the drill that is under way here, None when there is none.
+
+        Raises KvmhaError if its file is newer or damaged; ``heal`` does not read it.
+        """
+        hint = f"heal this node: {salt_call()} kvmha_fault.heal"
+        return records.parse(State, files.read(self._state), self._state, hint=hint)
 
     def last_healed(self) -> State | None:
         """Return the drill that heal.sh ended, since the boot."""
-        return self._read("healed.json")
+        path = self.folder / "healed.json"
+        return records.parse_cache(State, files.read(path), path)
 
     def arm(self, drill: str, seconds: float) -> State:
         """Have this node healed in ``seconds``, not before; return the state.
@@ -130,11 +135,12 @@ class DeadMan:
         In that case the timer runs on, and tries again when its time comes. What was healed is
         healed once more only with ``again``: the clock may have been set since, and rightly so.
         """
-        output = self._run_script() if self.script.exists() and (again or self.state()) else ""
+        is_due = self.script.exists() and (again or self._state.exists())
+        output = self._run_script() if is_due else ""
         # The service, too: it would try for ever what is no longer there.
         units = (f"{_TIMERS}.timer", f"{_TIMERS}.service")
         with self.locked():
-            if self.state() is None:  # nobody has armed it again
+            if not self._state.exists():  # nobody has armed it again
                 self.runner.run(["systemctl", "stop", *units], ok=None)
                 files.remove(self.script)
         return output
@@ -156,12 +162,7 @@ class DeadMan:
         files.write(self.script, text, mode=0o700)
 
     def _write_state(self, state: State) -> None:
-        text = json.dumps(serialize.to_dict(state), indent=1)
-        files.write(self.folder / "state.json", text, mode=0o600)
-
-    def _read(self, name: str) -> State | None:
-        text = files.read(self.folder / name)
-        return serialize.from_dict(State, json.loads(text)) if text else None
+        files.write(self._state, records.text_of(state), mode=0o600)
 
 
 def _timer(name: str, seconds: float, script: Path) -> list[str]:

@@ -6,24 +6,14 @@ imported when one is asked for.
 
 from __future__ import annotations
 
-import json
 from typing import TYPE_CHECKING
 
-from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.drills.record import Record
 from kvmha.drills.report.overview import Overview
 
 if TYPE_CHECKING:
     from types import ModuleType
-
-
-def loaded(text: str) -> Record:
-    """Return the record that a file holds as JSON. Raises KvmhaError when it is none."""
-    try:
-        return serialize.from_dict(Record, json.loads(text))
-    except (ValueError, TypeError, AttributeError) as error:
-        raise KvmhaError(f"not a valid drill record: {error}") from error
 
 
 def html(record: Record) -> str:

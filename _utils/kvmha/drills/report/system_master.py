@@ -21,7 +21,7 @@ def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str
 
     ``folder`` has the records; without ``drill`` it is the newest. Returns ``text`` and its gist.
     """
-    record = drill_report.loaded(drill_records.read(folder, drill))
+    record = drill_records.read(folder, drill)
     makers = {path: drill_report.html, junit: drill_junit.of_record}
     targets = {target: make for target, make in makers.items() if target}
     for target, make in targets.items():

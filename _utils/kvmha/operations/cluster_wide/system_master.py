@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from kvmha.core import files, serialize
+from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
@@ -37,7 +38,7 @@ class _Stop:
 
     @property
     def kind(self) -> str:
-        """What has to stop; everything, where the record was damaged."""
+        """What has to stop; everything, where the addresses are not known."""
         is_all = cluster_wide.needs_restart(self.addresses) or not self.addresses
         return "services" if is_all else "resources"
 
@@ -49,7 +50,7 @@ def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
         return todo, []
     reasons = [*_away(job), *_obstacles(job, todo)]
     kind = _Stop(addresses=tuple(change.address for change in changes)).kind
-    last = job.master.record(job.cluster, _TIMES).get(kind)
+    last = _times(job).get(kind)
     length = f"{last} s, as last time" if last else f"{_USUAL[kind]} s, plus the guest's shutdown"
     what = "cluster services" if kind == "services" else "shared storage"
     impact = (
@@ -163,11 +164,9 @@ def _stop(job: Job, todo: Plan) -> Plan:
     )
     changes: list[Change] = []
     if stop.written != job.pillar:
-        master.keep(cluster, shutdown.CHANGING, serialize.to_dict(replace(stop, written="")))
+        master.keep(cluster, shutdown.CHANGING, replace(stop, written=""))
         changes += _write(job, stop)
-        master.keep(
-            cluster, shutdown.CHANGING, serialize.to_dict(replace(stop, written=job.pillar))
-        )
+        master.keep(cluster, shutdown.CHANGING, replace(stop, written=job.pillar))
         job.look()
     if stop.kind == "services":
         perform(job, [shutdown.start_services(job)])
@@ -176,7 +175,7 @@ def _stop(job: Job, todo: Plan) -> Plan:
     seconds = round(job.master.world.now() - stop.began)
     files.remove(master.folder_of(cluster) / shutdown.CHANGING)
     if is_fresh:
-        master.keep(cluster, _TIMES, master.record(cluster, _TIMES) | {stop.kind: seconds})
+        master.keep(cluster, _TIMES, _times(job) | {stop.kind: seconds})
     places = job.look().places
     notes = tuple(
         f"{vm} was down for at most {seconds} s" if vm in places else f"{vm} did not start again"
@@ -202,7 +201,15 @@ def _write(job: Job, stop: _Stop) -> tuple[Change, ...]:
 
 
 def _record(job: Job) -> _Stop:
-    try:
-        return serialize.from_dict(_Stop, job.master.record(job.cluster, shutdown.CHANGING))
-    except TypeError:
-        return _Stop()
+    """The hint keeps the stop in progress: the nodes may have different settings by now."""
+    path = shlex.quote(str(job.master.folder_of(job.cluster) / shutdown.CHANGING))
+    hint = (
+        "to stop everything and write the settings again: "
+        f"""echo '{{"began": {job.master.world.now():.0f}}}' > {path}; then {restarts.COMMAND}"""
+    )
+    return job.master.record(job.cluster, shutdown.CHANGING, _Stop, hint) or _Stop()
+
+
+def _times(job: Job) -> dict[str, int]:
+    """Return the seconds that the last stop of each kind took."""
+    return job.master.cached(job.cluster, _TIMES, dict[str, int]) or {}

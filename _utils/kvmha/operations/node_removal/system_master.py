@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from kvmha.core import files
+from kvmha.core import records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
@@ -221,8 +221,7 @@ def retired_ids(job: Job) -> dict[str, str]:
     Raises KvmhaError if the record is damaged: nothing else knows which ids must not be used again.
     """
     path = job.master.folder_of(job.cluster) / _RETIRED
-    retired = job.master.record(job.cluster, _RETIRED)
-    if not retired and path.exists() and (files.read(path) or "").strip() != "{}":
-        hint = f'write the removed nodes into it, such as {{"4": "ha-host4"}}, or: rm {path}'
-        raise KvmhaError(f"{path} is damaged", hint=hint)
-    return retired
+    hint = (
+        f'write the removed nodes into it, such as {{"4": "ha-host4"}}, or: {records.removal(path)}'
+    )
+    return job.master.record(job.cluster, _RETIRED, dict[str, str], hint) or {}

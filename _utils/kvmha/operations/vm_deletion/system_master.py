@@ -42,7 +42,7 @@ def _work(job: Job, vms: Sequence[str]) -> Work:
     steps = {vm: _step(job, vm) for vm in vms}
     absent = [vm.name for vm in job.cluster.former_vms if vm.name in vms]
     empty = [vm for vm in vms if not steps[vm].plan]
-    known = {*absent, *job.master.record(job.cluster, _DELETED)}
+    known = {*absent, *_deleted(job)}
     unknown = [vm for vm in empty if vm not in known]
     refuse([", ".join(steps[vm].plan.notes) or f"there is no VM {vm}" for vm in unknown])
     notes, names = [f"nothing is left of {vm}" for vm in empty], ",".join(vms)
@@ -65,8 +65,12 @@ def _step(job: Job, vm: str) -> Step:
     node = max(plans, key=lambda node: len(plans[node].changes))
 
     def delete() -> Plan:
-        deleted = job.master.record(job.cluster, _DELETED)
-        job.master.keep(job.cluster, _DELETED, deleted | {vm: int(job.master.world.now())})
+        job.master.keep(job.cluster, _DELETED, _deleted(job) | {vm: float(job.master.world.now())})
         return job.apply(node, _NOUN, plans[node], vm=vm)
 
     return Step(plans[node], delete)
+
+
+def _deleted(job: Job) -> dict[str, float]:
+    """Return when each VM was deleted. No integer: a VM may have the name ``version``."""
+    return job.master.record(job.cluster, _DELETED, dict[str, float]) or {}

@@ -177,7 +177,7 @@ def _draft(folder: Path) -> Path:
 def _read(folder: Path) -> Record | None:
     text = files.read(folder / _RECORD) if folder.is_dir() else None
     hint = "import under another name: name=NAME"
-    return None if text is None else records.parse(Record, text, folder / _RECORD, hint=hint)
+    return records.parse(Record, text, folder / _RECORD, hint=hint)
 
 
 def _write(folder: Path, record: Record) -> None:

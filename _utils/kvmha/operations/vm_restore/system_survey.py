@@ -155,8 +155,7 @@ def record_path(folder: Path) -> Path:
 def read_record(folder: Path) -> Record:
     """Return the record of the last restore; raise KvmhaError if it is damaged."""
     path = record_path(folder)
-    text = files.read(path)
-    return Record() if text is None else records.parse(Record, text, path, hint="delete it")
+    return records.parse(Record, files.read(path), path) or Record()
 
 
 def refuse_small(disk: Destination) -> None:

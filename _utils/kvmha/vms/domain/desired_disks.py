@@ -33,6 +33,18 @@ _TARGETS = {
 
 
 @dataclass(frozen=True)
+class Written:
+    """``disks.json``: how far each volume or device was written, by its place.
+
+    ``seed`` is the digest of the seed's files, ``install`` the state of the installer.
+    """
+
+    disks: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    seed: str = ""
+    install: str = ""
+
+
+@dataclass(frozen=True)
 class Block:
     """What was seen of a volume or device: its size, what it carries, how far a run got with it.
 

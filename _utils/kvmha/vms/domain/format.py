@@ -15,7 +15,7 @@ from typing import Any, TypeAlias
 
 from lxml import etree
 
-from kvmha.core import secrets, xml_text
+from kvmha.core import records, secrets, xml_text
 from kvmha.core import values as core_values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change
@@ -28,6 +28,7 @@ Value: TypeAlias = tuple[str, Element, str, str]
 
 NAMESPACE = "urn:kvmha:domain:1"
 OWNED = f"{{{NAMESPACE}}}owned"
+_OUR_METADATA = re.compile(r"\{urn:kvmha:\w+:(\d{1,9})\}")  # with the version of its format
 _UNFINISHED = "unfinished-restore"
 _WRAPPERS = ("domain", "devices")
 # Each is told as a whole when it comes or goes.
@@ -47,6 +48,9 @@ def parse(text: str, *, where: str = "domain XML") -> Element:
         )
     if root.tag != "domain":
         raise KvmhaError(f"{where} describes a <{root.tag}>, not a <domain>")
+    for element in root.iterfind("metadata/*"):
+        if (ours := _OUR_METADATA.match(element.tag)) and int(ours[1]) > 1:
+            raise records.NewerFormat(where, int(ours[1]))
     return root
 
 

@@ -5,12 +5,10 @@ A record stays while its host is down.
 
 from __future__ import annotations
 
-import json
 from contextlib import suppress
-from dataclasses import asdict
 from pathlib import Path
 
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
@@ -46,7 +44,7 @@ def record(runner: Runner, spec: ClusterSpec, node: str) -> None:
     homes = [item for item in spec.storage.filesystems if host.type_at(item.mount) == item.type]
     if not homes:
         return
-    text = json.dumps(asdict(ask(runner)), sort_keys=True) + "\n"
+    text = records.text_of(ask(runner), sort_keys=True)
     for filesystem in homes:
         answers.require(filesystem, spec.deadlines.answer / 1000)
         if files.read(_path(filesystem, node)) != text:
@@ -59,21 +57,12 @@ def gather(runner: Runner, spec: ClusterSpec, vm: Vm, minion: str) -> Offers:
     assert filesystem is not None  # its files are being written
     offers = {}
     for node in (node for node in spec.nodes if node.name not in vm.avoid):
-        offers[node.name] = _read(_path(filesystem, node.name))
+        path = _path(filesystem, node.name)
+        offers[node.name] = records.parse_cache(Offer, files.read(path), path)
         if node.minion_id == minion:
             with suppress(KvmhaError):
                 offers[node.name] = ask(runner)
     return offers
-
-
-def _read(path: Path) -> Offer | None:
-    """Return the offer in a record; None if it is missing or damaged."""
-    try:
-        data = json.loads(files.read(path) or "")
-        cpus = {kind: [*map(str, models)] for kind, models in data["cpus"].items()}
-        return Offer([*map(str, data["machines"])], cpus)
-    except (ValueError, KeyError, TypeError, AttributeError):
-        return None
 
 
 def _path(filesystem: Filesystem, node: str) -> Path:

@@ -5,13 +5,14 @@ Sources: qemuMigrationSrcIsAllowed and qemuMigrationSrcIsSafe in libvirt's qemu_
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection, Iterator
 from typing import Any
 
 from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import restart_command
-from kvmha.core.serialize import from_json, to_dict
+from kvmha.core.serialize import to_dict
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.needs import needs
 from kvmha.vms.libvirt import migration_blockers as blockers
@@ -75,8 +76,8 @@ def _keeps_tpm_locked(host: Host, name: str, root: Any) -> bool:
 
 def _of_qemu(host: Host, name: str) -> list[str]:
     """Return QEMU's own reasons. Asked only in doubt: libvirt then marks the domain as tainted."""
-    answer = from_json(host.virsh("qemu-monitor-command", name, '{"execute": "query-migrate"}'))
-    return list(answer.get("return", {}).get("blocked-reasons", ()))
+    answer = host.virsh("qemu-monitor-command", name, '{"execute": "query-migrate"}')
+    return list(json.loads(answer.strip() or "{}").get("return", {}).get("blocked-reasons", ()))
 
 
 def _local_disks(root: Any) -> Iterator[str]:
