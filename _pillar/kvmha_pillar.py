@@ -307,14 +307,18 @@ def _ids(path: Path) -> "list[str]":
 def _parsed(path: Path) -> "list[str] | None":
     """Return a list of ids; None where there is no file, or one that is no such list."""
     try:
-        ids = json.loads(_bytes(path) or b"null")
+        if (data := _bytes(path)) is None:
+            return None
+        ids = json.loads(data)
     except ValueError:
-        log.error("kvmha: %s is not valid JSON: salt-run kvmha.deploy recreates it", path)
-        return None
+        ids = None
     except OSError as error:
         log.error("kvmha: %s cannot be read: %s", path, error.strerror)
         return None
-    return ids if isinstance(ids, list) else None
+    if isinstance(ids, list):
+        return ids
+    log.error("kvmha: %s is damaged, or was written by a newer kvmha", path)
+    return None
 
 
 def _bytes(path: Path) -> "bytes | None":
@@ -356,9 +360,15 @@ def _passwords(data: bytes) -> "dict[str, str]":
     return named
 
 
+def _locking(data: bytes) -> str:
+    if data.strip() != b"virtlockd":
+        raise ValueError("it is damaged (hint: write the word virtlockd into it)")
+    return "virtlockd"
+
+
 _KEPT = (
     ("kvmha_authkey", "authkey", lambda data: base64.b64encode(data).decode()),
     ("kvmha_ssh", "ssh.json", _public_keys),
     ("kvmha_secrets", "passwords", _passwords),
-    ("kvmha_locking", _LOCKING, lambda data: data.decode().strip()),
+    ("kvmha_locking", _LOCKING, _locking),
 )

@@ -107,7 +107,7 @@ def test_keys_from_before_members_were_kept_stay_with_those_who_have_them(deploy
 def test_broken_file_is_named_with_what_to_type(deploy, tmp_path):
     deploy("alpha", NODES)
     (tmp_path / "kvmha/alpha/members.json").write_text("{")
-    with pytest.raises(KvmhaError, match=r"does not contain a list of minions.*rm .*members\.json"):
+    with pytest.raises(KvmhaError, match=r"is damaged.*rm .*members\.json"):
         members.read(tmp_path)
 
 

@@ -12,8 +12,10 @@ import pytest
 
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.runner import Result, Runner
+from kvmha.core.serialize import to_dict
 from kvmha.corosync import system_authkey as authkey
 from kvmha.disks import system_identity as identity
+from kvmha.health.failover_result import FailoverResult
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_packages as packages
@@ -222,15 +224,9 @@ def test_nothing_is_written_where_the_filesystem_is_not_mounted(mounted, tmp_pat
 
 
 def test_proof_is_kept_beside_the_vm(mounted):
-    marks.write_proof(mounted, "web1", {"seconds": 62.0})
-    assert marks.read_proofs(mounted) == {"web1": {"seconds": 62.0}}
-
-
-@pytest.mark.parametrize("text", ["{", "[1]"])
-def test_a_damaged_proof_is_none(text, mounted, tmp_path):
-    marks.write_proof(mounted, "web1", {"seconds": 62.0})
-    (tmp_path / ".kvmha/failover-web1.json").write_text(text)
-    assert marks.read_proofs(mounted) == {}
+    proof = to_dict(FailoverResult("ha-host1", "ha-host2", 62.0, 4.0, 20.0, 38.0))
+    marks.write_proof(mounted, "web1", proof)
+    assert marks.read_proofs(mounted) == {"web1": proof}
 
 
 # --- host --------------------------------------------------------------------------------------

@@ -134,4 +134,4 @@ def _unobserved(
             if subject not in known and (needs is None or subject in needs):
                 what = "the node" if subject == EVERYTHING else subject
                 text = f"cannot check {what}"
-                yield Problem(node.name, f"{text}: {short(reason, 200)}", code="UNOBSERVED")
+                yield Problem(node.name, f"{text}: {short(reason, 500)}", code="UNOBSERVED")

@@ -226,7 +226,7 @@ def test_a_record_that_is_no_json_is_not_taken_for_a_new_disk(pillar, device, fo
     folder.mkdir()
     (folder / "disks.json").write_text("{")
     spec = load(pillar)
-    with pytest.raises(KvmhaError, match=r"disks.json is not valid JSON"):
+    with pytest.raises(KvmhaError, match=r"disks.json is damaged"):
         vm_disks.observe(Runner(), spec, spec.vms[0], {})
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import json
 import os
 import subprocess
 import sys
@@ -17,7 +16,7 @@ from lxml import etree
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.corosync.quorum import Outcome, Partition
-from kvmha.drills import report
+from kvmha.drills import report, system_records
 from kvmha.drills.record import Breach, Record, StepRecord
 from kvmha.drills.report import facts, geometry, junit, lanes, page, palette, shapes
 from kvmha.drills.report import text as words
@@ -44,21 +43,16 @@ def test_words_and_junit_of_case(name):
 
 
 @every
-def test_a_record_comes_back_from_its_file(name):
+def test_a_record_comes_back_from_its_file(name, tmp_path):
     record = RECORDS[name]()
-    again = report.loaded(json.dumps(to_dict(record)))
+    system_records.write(tmp_path, record)
+    again = system_records.read(tmp_path)
     assert again == record and report.html(again) == report.html(record)
-
-
-@pytest.mark.parametrize("text", ["", "[]", "{}", '{"id": "x"}', "null", '{"steps": 3}'])
-def test_what_is_no_record_is_refused(text):
-    with pytest.raises(KvmhaError, match="not a valid drill record"):
-        report.loaded(text)
 
 
 def test_the_same_record_gives_the_same_bytes_in_another_process():
     code = (
-        "import hashlib; from tests.drill_records import RECORDS; from kvmha.drills import report\n"
+        "import hashlib; from tests.drill_records import RECORDS; from kvmha.drills import report, system_records\n"
         "print(hashlib.sha256(''.join(report.html(r()) for r in RECORDS.values()).encode())"
         ".hexdigest())"
     )
@@ -367,7 +361,7 @@ def test_who_has_no_drawsvg_is_told_how_to_get_it(monkeypatch):
 def test_words_and_junit_want_no_drawsvg():
     code = (
         "import sys; sys.modules['drawsvg'] = None\n"
-        "from kvmha.drills import report; from kvmha.drills.report import junit, text as words"
+        "from kvmha.drills import report, system_records; from kvmha.drills.report import junit, text as words"
     )
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "_utils")}
     subprocess.run([sys.executable, "-c", code], env=environment, check=True)

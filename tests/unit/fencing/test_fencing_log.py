@@ -105,9 +105,9 @@ def test_the_ledger_lasts_in_a_file(tmp_path):
 def test_a_broken_ledger_is_an_error_with_a_hint(tmp_path, text):
     path = tmp_path / "alpha.json"
     path.write_text(text)
-    with pytest.raises(KvmhaError, match="cannot read the fencing history") as caught:
+    with pytest.raises(KvmhaError, match=r"alpha\.json is damaged") as caught:
         system_fencing_history.read(path)
-    assert "fix the file, or delete it" in caught.value.hint
+    assert f"rm {path}" in caught.value.hint
 
 
 def test_a_ledger_that_cannot_be_kept_is_an_error(tmp_path):

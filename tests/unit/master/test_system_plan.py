@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import subprocess
+
 import pytest
 
 from kvmha.core import files
 from kvmha.core import fingerprint as code
-from kvmha.core.errors import Refused
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.deployment import preview, system_plan
@@ -62,6 +64,12 @@ def test_nodes_are_asked_once_and_the_masters_part_has_its_place(plan, nodes):
         *("master:", "master:", "master:", "all", "cluster:")
     ]
     assert data["impact"][0].startswith("once web1 runs, its host is fenced")
+
+
+def test_an_unreadable_proof_is_no_reason_to_fence(plan, nodes):
+    node = ObservedNode("ha-host2", answered=True, errors={"proofs": "failover-web1.json"})
+    nodes.running["ha-host2"] = {"node": to_dict(node)}
+    assert not any("fenced" in line for line in plan()["impact"])
 
 
 def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
@@ -193,10 +201,20 @@ def test_a_stop_needs_permission_for_all_and_covers_what_is_written_meanwhile(pl
     assert sum("ring0_addr" in line for line in data["changed"]) == 1
 
 
-@pytest.mark.parametrize("record", ["{", '{"began": "x"}', '{"addresses": ["dlm:protocol"]}'])
-def test_a_stop_that_was_cut_short_is_all_that_is_planned(plan, tmp_path, record):
-    files.write(tmp_path / "kvmha/alpha/stop.json", record)
+def test_a_stop_that_was_cut_short_is_all_that_is_planned(plan, tmp_path):
+    files.write(tmp_path / "kvmha/alpha/stop.json", '{"addresses": ["dlm:protocol"]}')
     assert not plan()["result"]
+    (line,) = plan(allow="cluster_stop")["changed"]
+    assert "resume the stop" in line
+
+
+@pytest.mark.parametrize("record", ["", "{", "{}", '{"began": "x"}'])
+def test_the_hint_for_a_damaged_stop_continues_it(plan, tmp_path, record):
+    files.write(tmp_path / "kvmha/alpha/stop.json", record)
+    with pytest.raises(KvmhaError, match=r"stop\.json is damaged") as caught:
+        plan(allow="cluster_stop")
+    command = caught.value.hint.partition(": ")[2].partition("; then ")[0]
+    subprocess.run(["sh", "-c", command], check=True)
     (line,) = plan(allow="cluster_stop")["changed"]
     assert "resume the stop" in line
 

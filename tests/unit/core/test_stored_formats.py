@@ -1,0 +1,356 @@
+"""What the releases stored opens whole; a newer or damaged file is named, and never taken for empty.
+
+tests/cases/stored/write.py has each release write its files. A new format needs a row in
+``FORMATS`` and on the page docs/reference/stored-formats.md.
+"""
+
+from __future__ import annotations
+
+import fnmatch
+import json
+import re
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from kvmha.backup.system_seal import Keys
+from kvmha.backup.system_store import Store
+from kvmha.core import files, records
+from kvmha.core.consent import NO_NOTE, Note
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Disruption
+from kvmha.core.runner import Runner
+from kvmha.core.serialize import to_dict
+from kvmha.core.values import MIB
+from kvmha.disks import system_blockdev as blockdev
+from kvmha.drills import system_records as drill_records
+from kvmha.drills.faults import system as faults
+from kvmha.drills.faults.healing import Piece
+from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
+from kvmha.health import system_fencing_history as ledger
+from kvmha.host import system as host
+from kvmha.host import system_timer as timer
+from kvmha.host.desired_timer import Settings
+from kvmha.jobs.system_job import Job
+from kvmha.monitoring.desired import MetricsSettings
+from kvmha.notifications import system_outbox as outbox
+from kvmha.notifications.system_watcher import Memory
+from kvmha.operations.cluster_wide import system_master as cluster_wide
+from kvmha.operations.node_removal.system_master import retired_ids
+from kvmha.operations.vm_deletion import system_master as deletion
+from kvmha.operations.vm_import import system_node as imports
+from kvmha.operations.vm_restore.system_survey import read_record
+from kvmha.pillar.loader import load
+from kvmha.salt_adapter import system_members as members
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.status import system_drift as drift
+from kvmha.storage import system_marks as marks
+from kvmha.vm_backup import system_store as vm_backups
+from kvmha.vms import system_disks as disks
+from kvmha.vms import system_move as moves
+from kvmha.vms.domain import desired as domain
+from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain import merge, system_offers
+from kvmha.vms.format_image import Image
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from tests.conftest import ROOT
+
+STORED = ROOT / "tests/cases/stored"
+PAGE = (ROOT / "docs/reference/stored-formats.md").read_text(encoding="utf-8")
+ROWS = {
+    name: (int(version), rest.rpartition("| ")[2])
+    for names, version, rest in re.findall(r"^\| (.+?) \| (\d+) \| (.*) \|$", PAGE, re.MULTILINE)
+    for name in re.findall(r"`(.+?)`", names)
+}
+RELEASES = sorted(path.name for path in STORED.glob("[0-9a-f]*"))
+BACKUP, VM_BACKUP = "2026-12-23T04:26:40Z", "20261223T042640Z"
+
+
+class Site:
+    """A master, a node and a shared filesystem below ``root``."""
+
+    def __init__(self, root, document):
+        opts = {"__role": "master", "id": "master", "conf_file": str(root / "master")}
+        self.root, self.master = root, Master(opts, {"kvmha": document})
+        self.job = Job.of(self.master)
+        self.spec = self.job.cluster
+        self.vm, self.folder = self.spec.vms[0], root / "web1"
+
+    def cached(self, name, kind):
+        return self.master.cached(self.spec, name, kind)
+
+
+@dataclass(frozen=True)
+class Format:
+    """The ``row`` on the page, the ``path`` in a site, and the product's way to ``open`` it."""
+
+    row: str
+    path: str
+    open: Callable[[Site], Any]
+
+
+def of_master(name, opener):
+    return Format(name, f"kvmha/alpha/{name}", opener)
+
+
+def of_vm(name, opener):
+    return Format(name, f"web1/{name}", opener)
+
+
+def backups(site):
+    return Store(site.root / "backups", Keys.of_master({"pki_dir": str(STORED)}))
+
+
+def memory(site):
+    path = site.root / "memory.json"
+    return records.parse_cache(Memory, files.read(path), path)
+
+
+FORMATS = {
+    "members.json": of_master("members.json", lambda s: sorted(members.read(s.root)["alpha"])),
+    "ssh.json": of_master("ssh.json", lambda s: s.cached("ssh.json", dict[str, dict[str, Any]])),
+    "stop.json": of_master("stop.json", lambda s: cluster_wide._record(s.job)),
+    "retired_ids.json": of_master("retired_ids.json", lambda s: retired_ids(s.job)),
+    "deleted_vms.json": of_master("deleted_vms.json", lambda s: deletion._deleted(s.job)),
+    "outages.json": of_master("outages.json", lambda s: cluster_wide._times(s.job)),
+    "deployed.json": of_master(
+        "deployed.json", lambda s: s.cached(drift._DEPLOYED, drift._Deployed)
+    ),
+    "drift.json": of_master("drift.json", lambda s: s.cached(drift._SEEN, dict[str, str])),
+    "backup.json": Format(
+        "backups/TIME.json", f"backups/{BACKUP}.json", lambda s: backups(s)._read(BACKUP)
+    ),
+    "ledger.json": Format(
+        "ledger/CLUSTER.json", "alpha.json", lambda s: ledger.read(s.root / "alpha.json")
+    ),
+    "drill.json": Format(
+        "drills/ID.json", "drills/one.json", lambda s: drill_records.read(s.root / "drills")
+    ),
+    "monitoring.json": Format(
+        "/etc/kvmha/monitoring.json",
+        "monitoring.json",
+        lambda s: timer.saved(MetricsSettings, s.root / "monitoring.json", "")[1],
+    ),
+    "vm-backups.json": Format(
+        "/etc/kvmha/vm-backups.json",
+        "vm-backups.json",
+        lambda s: timer.saved(Settings, s.root / "vm-backups.json", "")[1],
+    ),
+    "notifications.json": Format(
+        "/etc/kvmha/notifications.json",
+        "etc/kvmha/notifications.json",
+        lambda s: outbox.read_settings(s.root),
+    ),
+    "message.json": Format(
+        "/var/lib/kvmha/notifications/outbox/ID.json",
+        "var/lib/kvmha/notifications/outbox/one.json",
+        lambda s: next(outbox.messages(s.root), None),
+    ),
+    "memory.json": Format("/run/kvmha-notifications/memory.json", "memory.json", memory),
+    "state.json": Format(
+        "/run/kvmha/drill/state.json", "state.json", lambda s: DeadMan(Runner(), s.root).state()
+    ),
+    "failover-web1.json": Format(
+        "failover-VM.json", ".kvmha/failover-web1.json", lambda s: marks.read_proofs(s.spec)["web1"]
+    ),
+    "host-ha-host1.json": Format(
+        "host-NODE.json",
+        ".kvmha/host-ha-host1.json",
+        lambda s: system_offers.gather(Runner(), s.spec, s.vm, "")["ha-host1"],
+    ),
+    "disks.json": of_vm("disks.json", lambda s: disks._read_record(s.spec, s.vm)),
+    ".moving.json": of_vm(".moving.json", lambda s: moves.begun(s.spec, s.vm)),
+    ".snapshots.json": of_vm(".snapshots.json", lambda s: catalogues.read(s.spec, s.vm)),
+    ".backups.json": of_vm(".backups.json", lambda s: vm_backups.history(s.spec, s.vm)),
+    ".restore.json": of_vm(".restore.json", lambda s: read_record(s.folder)),
+    "import.json": of_vm("import.json", lambda s: imports._read(s.folder)),
+    "manifest.json": Format(
+        "manifest.json",
+        f"{VM_BACKUP}/manifest.json",
+        lambda s: vm_backups.manifest(s.root, VM_BACKUP),
+    ),
+}
+FILES = {f"{path.parent.name}/{path.name}": path for path in sorted(STORED.glob("*/*.json"))}
+SAMPLES = {path.name: path.read_text() for path in FILES.values()}
+
+
+@pytest.fixture
+def site(tmp_path, example, changed, monkeypatch):
+    monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {"type": "ocfs2"}})
+    monkeypatch.setattr(marks.answers, "before_reading", lambda *_: None)
+    return Site(tmp_path, changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
+
+
+def opened(site, name, text):
+    files.write(site.root / FORMATS[name].path, text)
+    return FORMATS[name].open(site)
+
+
+def lost(stored, read, place=""):
+    """Return the places in ``stored`` whose values are not in ``read``."""
+    if isinstance(stored, dict) and isinstance(read, dict):
+        pairs = [(key, value, read.get(key, "missing")) for key, value in stored.items()]
+    elif isinstance(stored, list) and isinstance(read, list) and len(stored) == len(read):
+        pairs = zip(range(len(read)), stored, read, strict=True)
+    else:
+        return [] if stored == read else [place]
+    return [found for key, old, new in pairs for found in lost(old, new, f"{place}/{key}")]
+
+
+@pytest.mark.parametrize("file", FILES)
+def test_a_file_of_a_release_opens_with_all_its_values(site, file):
+    name, text = FILES[file].name, FILES[file].read_text()
+    record = opened(site, name, text)
+    assert not lost(json.loads(text), to_dict(record))
+    assert opened(site, name, records.text_of(record)) == record
+    assert records.version_of(record) == ROWS[FORMATS[name].row][0]
+
+
+def variants(text):
+    data = json.loads(text)
+    newer = (data if isinstance(data, dict) else {"minions": data}) | {"version": 2}
+    yield json.dumps(newer), "was written by a newer kvmha"
+    for damaged in ("", "\n", text[: len(text) // 2], "\0" * len(text), "null", "7", "[" * 99999):
+        yield damaged, "is damaged"
+    if isinstance(data, dict):
+        yield "[]", "is damaged"
+        yield json.dumps(dict.fromkeys(data, [[7]])), "is damaged"
+
+
+@pytest.mark.parametrize("name", FORMATS)
+def test_a_newer_or_damaged_file_is_treated_as_the_page_says(site, name, caplog):
+    path, is_error = site.root / FORMATS[name].path, ROWS[FORMATS[name].row][1].startswith("error")
+    for text, words in variants(SAMPLES[name]):
+        caplog.clear()
+        if is_error:
+            with pytest.raises(KvmhaError, match=re.escape(f"{path} {words}")) as caught:
+                opened(site, name, text)
+            assert caught.value.hint
+        else:
+            assert not opened(site, name, text)
+            assert f"{path} {words}" in caplog.text
+
+
+@pytest.mark.parametrize("name", ["stop.json", ".moving.json", "disks.json", ".snapshots.json"])
+@pytest.mark.parametrize("text", ["{}", '{"version": 1}', '{"version": "2"}', '{"version": 0}'])
+def test_a_record_without_content_is_not_nothing_in_progress(site, name, text):
+    with pytest.raises(KvmhaError, match="is damaged"):
+        opened(site, name, text)
+
+
+@pytest.mark.parametrize(
+    "name", [".moving.json", "disks.json", ".backups.json", "ledger.json", "deleted_vms.json"]
+)
+def test_the_command_in_the_hint_ends_the_error(site, name):
+    with pytest.raises(KvmhaError) as caught:
+        opened(site, name, "{")
+    subprocess.run(["sh", "-c", caught.value.hint.rpartition(": ")[2]], check=True)
+    assert FORMATS[name].open(site) != opened(site, name, SAMPLES[name])
+
+
+def test_a_node_or_vm_may_have_the_name_version(site):
+    for name, entry in (("ledger.json", {"node": "version"}), ("deleted_vms.json", 1798000000.0)):
+        assert list(opened(site, name, json.dumps({"version": entry}))) == ["version"]
+
+
+@pytest.mark.parametrize("file", [file for file in FILES if file.endswith("/backup.json")])
+def test_a_backup_of_a_release_is_decrypted(site, file):
+    opened(site, "backup.json", FILES[file].read_text())
+    assert backups(site).load(BACKUP) == {"corosync.conf/ha-host1": "totem {\n}\n"}
+
+
+@pytest.mark.parametrize("text", ["", "{", '{"version": 2}'])
+def test_a_node_heals_whatever_its_state_file_holds(tmp_path, text):
+    class WithoutSystemd(Runner):
+        def run(self, argv, **options):
+            return super().run(["true"] if argv[0] == "systemctl" else argv, **options)
+
+    made = Made("isolate", {}, {}, (Piece("isolate", f"touch {tmp_path}/whole\n"),))
+    DeadMan(Runner(), tmp_path).add(State("partition3", 0.0, "none"), made)
+    (tmp_path / "state.json").write_text(text)
+    assert str(tmp_path / "state.json") in faults.heal(WithoutSystemd(), "", tmp_path)["said"]
+    assert (tmp_path / "whole").exists()
+    assert faults.status(WithoutSystemd(), tmp_path)["drill"] == ""
+
+
+@pytest.fixture
+def disk(tmp_path):
+    """Return a function that puts a note on a disk, so many bytes before its end."""
+
+    def with_note(note, before_end=MIB):
+        (tmp_path / "disk").write_bytes(bytes(4 * MIB - before_end) + note.ljust(before_end, b"\0"))
+        return str(tmp_path / "disk")
+
+    return with_note
+
+
+def test_the_notes_of_the_releases(disk):
+    for release in {*RELEASES} - {"6571236"}:
+        path = disk((STORED / release / "note").read_bytes())
+        assert blockdev.read_note(path) == Note("of cluster alpha", "0123456789ab")
+    path = disk((STORED / "6571236/note").read_bytes(), before_end=4096)
+    assert blockdev.read_note(path) == NO_NOTE and not blockdev.is_blank(path)
+
+
+def test_a_newer_or_damaged_note_is_named_and_its_hint_erases_it(disk):
+    note = (STORED / "71ad376a/note").read_text().removeprefix("kvmha: ")
+    for text, words in variants(note):
+        path = disk(blockdev.NOTE_PREFIX + text.encode()[:4000])
+        with pytest.raises(KvmhaError, match=f"note on {path} {words}") as caught:
+            blockdev.read_note(path)
+    subprocess.run(["sh", "-c", caught.value.hint.partition(": ")[2]], check=True)
+    assert Path(path).read_bytes() == bytes(4 * MIB)
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_domain_of_a_release_needs_no_restart(release):
+    text = (STORED / release / "web1.xml").read_text()
+    spec = load(json.loads((STORED / release / "monitoring.json").read_text())["spec"])
+    images = {disk.file: Image(disk.format, disk.size) for disk in spec.vms[0].disks}
+    todo = domain.plan(spec, spec.vms[0], domain.Observed("ocfs2", True, text, images=images))
+    assert todo.disruption is Disruption.NONE, todo.text()
+    assert "vcpu" in merge.owned(domain_format.parse(text))
+    with pytest.raises(KvmhaError, match=r"web1\.xml was written by a newer kvmha"):
+        domain_format.parse(text.replace("domain:1", "domain:2"), where="web1.xml")
+
+
+def sources():
+    return {
+        str(path.relative_to(ROOT)).removeprefix("_utils/kvmha/"): path.read_text(encoding="utf-8")
+        for folder in ("_utils", "_modules", "_runners", "_states", "_pillar", "_executors")
+        for path in (ROOT / folder).rglob("*.py")
+    }
+
+
+def test_the_page_has_each_file_and_namespace_of_the_code_and_no_other():
+    code = "\n".join(sources().values())
+    patterns = {
+        re.sub(r"\{.*?\}", "*", name).rpartition("/")[2]
+        for name in re.findall(r'"([^"\s]+\.json|urn:kvmha:\w+:\d+)"', code)
+    } - {"*Z.json"}
+    listed = {row.rpartition("/")[2] for row in ROWS if re.search(r"\.json$|^urn:", row)}
+    assert not [pattern for pattern in patterns if not fnmatch.filter(listed, pattern)]
+    known = {name for pattern in patterns - {"*.json"} for name in fnmatch.filter(listed, pattern)}
+    assert listed - known == {"CLUSTER.json", "ID.json", "TIME.json"}
+
+
+def test_each_json_file_on_the_page_has_test_data():
+    like_others = {"former.json", "/run/kvmha/drill/healed.json"}
+    listed = {row for row in ROWS if row.endswith(".json")} - like_others
+    assert listed == {FORMATS[name].row for name in SAMPLES}
+
+
+def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
+    readers = {name for name, text in sources().items() if "json.load" in text}
+    assert readers <= {
+        "core/records.py",
+        "_pillar/kvmha_pillar.py",  # runs without the library
+        *("backup/objects.py", "backup/system_seal.py", "status/system_deleted.py"),
+        *("disks/system_blockdev.py", "first_pillar/system.py", "storage/lvm/format_report.py"),
+        *("vm_backup/system_images.py", "vms/system_images.py", "vms/system_leftovers.py"),
+        *("vms/libvirt/system_migration_source.py", "vms/snapshots/system_layers.py"),
+    }
