@@ -1,4 +1,4 @@
-"""A cluster that the last release deployed gets today's protections, and no VM restarts.
+"""A cluster that an earlier release deployed is upgraded by the manual, and no VM restarts.
 
 The lab runs from a copy of this checkout with the release's Salt code, which is then replaced.
 With ``KVMHA_KEEP_LAB`` the lab ``upgrade`` stays up, for ``test_storage_loss_live.py``.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -23,6 +24,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 
 RELEASE = "71ad376a"
 PRODUCT = ("_executors", "_modules", "_pillar", "_runners", "_states", "_utils", "salt")
+PAGE = CHECKOUT / "docs/how-to/upgrade.md"
+QEMU = "cat /run/libvirt/qemu/{}.pid"
 
 
 @pytest.fixture(scope="module")
@@ -51,7 +54,38 @@ def story(copy):
 
 
 def lives(story):
-    return {vm: (story.host_of(vm), story.guest(vm).wait().boot) for vm in DISK_OF}
+    """Return, for each VM, its host, the process of QEMU there, and the boot of its guest."""
+    hosts = {vm: story.host_of(vm) for vm in DISK_OF}
+    return {
+        vm: (host, story.lab.node(host).run(QEMU.format(vm)).stdout, story.guest(vm).wait().boot)
+        for vm, host in hosts.items()
+    }
+
+
+def commands_of_the_manual():
+    """Return the commands for every version: all before the first section that is conditional."""
+    steps = PAGE.read_text(encoding="utf-8").partition("\n## If ")[0]
+    blocks = re.findall(r"```console\n(.*?)```", steps, re.DOTALL)
+    return re.findall(r"^# (.+)$", "".join(blocks), re.MULTILINE)
+
+
+def typed(story, command):
+    """Return what ``command`` prints on the master, which in the lab is no service of systemd."""
+    print(f"# {command}", flush=True)
+    if command == "systemctl restart salt-master":
+        story.lab.master.kill()
+        story.lab.wait_minions()
+        return ""
+    assert command.split()[0] in {"salt", "salt-run"}, f"the lab cannot type: {command}"
+    done = story.lab.master.run(command, timeout=1500, check=False)
+    print(done.stdout, done.stderr, flush=True)
+    assert done.returncode == 0, command
+    return done.stdout + done.stderr
+
+
+def backups(story):
+    done = story.lab.master.run("salt-run --out=json kvmha.backups")
+    return set(json.loads(done.stdout)["backups"])
 
 
 def agents_in_use(story):
@@ -63,23 +97,24 @@ def agents_in_use(story):
     }
 
 
-def test_a_deployment_announces_the_protections_and_restarts_no_vm(story, copy):
-    before = lives(story)
+def test_the_steps_of_the_manual_upgrade_the_cluster_and_restart_no_vm(story, copy):
+    before, boots = lives(story), [node.state()["boots"] for node in story.nodes]
     assert agents_in_use(story) == {"heartbeat"}
-    for name in PRODUCT:
+    story.lab.master.run("salt-run kvmha.backup")
+    old_backups = backups(story)
+    for name in PRODUCT:  # as git pull does in a clone
         shutil.rmtree(copy / name)
         shutil.copytree(CHECKOUT / name, copy / name, symlinks=True)
-    story.lab.master.kill()
-    story.lab.wait_minions()
-    story.lab.master.run("salt-run fileserver.update && salt-run saltutil.sync_all")
 
-    plan = story.lab.master.run("salt-run --no-color kvmha.plan")
-    print(plan.stdout, plan.stderr)
-    assert "never runs twice" in plan.stdout + plan.stderr
-    assert story.deploy()["changes"]
+    printed = {command: typed(story, command) for command in commands_of_the_manual()}
+
+    assert "never runs twice" in printed["salt-run kvmha.plan"]
+    assert not re.search("is damaged|a newer kvmha", "".join(printed.values()))
     assert agents_in_use(story) == {"kvmha"}
+    assert old_backups and old_backups <= backups(story)
     assert story.deploy()["changes"] == 0
     assert lives(story) == before
+    assert [node.state()["boots"] for node in story.nodes] == boots
 
 
 def test_migration_and_guest_checks_are_switched_on_without_a_restart(story):

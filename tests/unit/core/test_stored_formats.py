@@ -1,4 +1,4 @@
-"""What the releases stored opens whole; a newer or damaged file is named, and never taken for empty.
+"""What the releases stored opens whole; a newer or damaged file is never taken for empty.
 
 tests/cases/stored/write.py has each release write its files. A new format needs a row in
 ``FORMATS`` and on the page docs/reference/stored-formats.md.
@@ -32,6 +32,7 @@ from kvmha.drills.faults import system as faults
 from kvmha.drills.faults.healing import Piece
 from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
 from kvmha.health import system_fencing_history as ledger
+from kvmha.health.snapshot import Snapshot
 from kvmha.host import system as host
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
@@ -76,8 +77,8 @@ class Site:
     def __init__(self, root, document):
         opts = {"__role": "master", "id": "master", "conf_file": str(root / "master")}
         self.root, self.master = root, Master(opts, {"kvmha": document})
-        self.job = Job.of(self.master)
-        self.spec = self.job.cluster
+        self.spec = load(document)
+        self.job = Job(self.master, "", self.spec, Snapshot(0.0, ()))
         self.vm, self.folder = self.spec.vms[0], root / "web1"
 
     def cached(self, name, kind):
@@ -214,11 +215,11 @@ def variants(text):
     data = json.loads(text)
     newer = (data if isinstance(data, dict) else {"minions": data}) | {"version": 2}
     yield json.dumps(newer), "was written by a newer kvmha"
-    for damaged in ("", "\n", text[: len(text) // 2], "\0" * len(text), "null", "7", "[" * 99999):
+    for damaged in ("", "\n", text[: len(text) // 2], "\0" * len(text), "null", "7", "[" * 3000):
         yield damaged, "is damaged"
     if isinstance(data, dict):
         yield "[]", "is damaged"
-        yield json.dumps(dict.fromkeys(data, [[7]])), "is damaged"
+        yield json.dumps({key: [[7]] for key in data}), "is damaged"
 
 
 @pytest.mark.parametrize("name", FORMATS)
@@ -313,7 +314,7 @@ def test_the_domain_of_a_release_needs_no_restart(release):
     images = {disk.file: Image(disk.format, disk.size) for disk in spec.vms[0].disks}
     todo = domain.plan(spec, spec.vms[0], domain.Observed("ocfs2", True, text, images=images))
     assert todo.disruption is Disruption.NONE, todo.text()
-    assert "vcpu" in merge.owned(domain_format.parse(text))
+    assert "disk[hda]" in merge.owned(domain_format.parse(text))
     with pytest.raises(KvmhaError, match=r"web1\.xml was written by a newer kvmha"):
         domain_format.parse(text.replace("domain:1", "domain:2"), where="web1.xml")
 

@@ -52,7 +52,7 @@ def test_a_record_comes_back_from_its_file(name, tmp_path):
 
 def test_the_same_record_gives_the_same_bytes_in_another_process():
     code = (
-        "import hashlib; from tests.drill_records import RECORDS; from kvmha.drills import report, system_records\n"
+        "import hashlib; from tests.drill_records import RECORDS; from kvmha.drills import report\n"
         "print(hashlib.sha256(''.join(report.html(r()) for r in RECORDS.values()).encode())"
         ".hexdigest())"
     )
@@ -361,7 +361,7 @@ def test_who_has_no_drawsvg_is_told_how_to_get_it(monkeypatch):
 def test_words_and_junit_want_no_drawsvg():
     code = (
         "import sys; sys.modules['drawsvg'] = None\n"
-        "from kvmha.drills import report, system_records; from kvmha.drills.report import junit, text as words"
+        "from kvmha.drills import report; from kvmha.drills.report import junit, text as words"
     )
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "_utils")}
     subprocess.run([sys.executable, "-c", code], env=environment, check=True)
