@@ -67,12 +67,7 @@ def show(spec: dict[str, Any] | None = None) -> str:
         salt ha-host1 kvmha_metrics.show
     """
     here = _here(spec)
-    settings = {
-        "node": here.node,
-        "sbd_config": here.platform.sbd_config,
-        "fencing_agent": here.platform.fencing_agent,
-    }
-    return monitoring.render(here.spec, monitoring.observe(Runner(), here.spec, settings))
+    return monitoring.render(here.spec, monitoring.observe(Runner(), here.spec, here.settings))
 
 
 def _here(spec: dict[str, Any] | None) -> Any:

@@ -103,7 +103,7 @@ def of_snapshot(
 def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tuple[str, ...]:
     """Return why a deployment fences nobody for a proof, the old proof's age first."""
     if unread := next(filter(None, (node.errors.get("proofs") for node in snapshot.nodes)), ""):
-        return (f"cannot tell whether failover was tested, so no host is fenced: {unread}",)
+        return (f"cannot read the failover tests, so no host is fenced: {unread}",)
     results = {vm: result for node in snapshot.nodes for vm, result in node.proofs.items()}
     doubts = tuple(texts(failover_result.doubts(cluster, results)))
     if known := failover_result.readable(results):

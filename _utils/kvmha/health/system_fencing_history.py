@@ -21,7 +21,7 @@ def read(path: Path) -> dict[str, NodeFencing]:
         text = files.read(path)
     except OSError as error:
         raise KvmhaError(f"cannot read the fencing history: {error}") from None
-    hint = f"to start the history anew: {records.removal(path)}"
+    hint = f"to start a new history: {records.removal(path)}"
     return records.parse(dict[str, NodeFencing], text, path, hint=hint) or {}
 
 

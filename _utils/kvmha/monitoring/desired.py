@@ -57,25 +57,30 @@ class Here:
         """The service of ha_cluster_exporter that is to run; empty for none."""
         return self.platform.cluster_exporter if self.spec.monitoring.exporter else ""
 
+    @property
+    def settings(self) -> MetricsSettings:
+        """What the writer is told."""
+        return MetricsSettings(
+            node=self.node,
+            spec=self.document,
+            path=self.textfile,
+            exporter=self.exporter,
+            fencing_agent=self.platform.fencing_agent,
+            sbd_config=self.platform.sbd_config,
+        )
+
 
 def files(here: Here) -> dict[str, str]:
     """Return the files that the node is to have: path -> text; none where nothing is said."""
     if not (here.textfile or here.exporter):
         return {}
-    settings = MetricsSettings(
-        node=here.node,
-        spec=here.document,
-        path=here.textfile,
-        exporter=here.exporter,
-        fencing_agent=here.platform.fencing_agent,
-        sbd_config=here.platform.sbd_config,
-    )
+    config = METRICS.settings(here.settings)
     if not here.textfile:
-        return METRICS.settings(settings)
+        return config
     interval = here.spec.monitoring.interval
     # A look that hangs ends before the next: figures that are late tell that by their age.
     limits = f"IOSchedulingClass=idle\nTimeoutStartSec={duration(max(interval, 30_000))}\n"
-    return METRICS.settings(settings) | METRICS.units(here.python, here.library, interval, limits)
+    return config | METRICS.units(here.python, here.library, interval, limits)
 
 
 def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:
