@@ -43,7 +43,7 @@ def spec(example, changed):
 
 
 def figures(runner, spec):
-    config = {"node": "ha-host1", "sbd_config": "/none", "fencing_agent": "external/sbd"}
+    config = build.MetricsSettings("ha-host1", {}, "", "", "external/sbd", sbd_config="/none")
     text = monitoring.render(spec, monitoring.observe(runner, spec, config))
     return text, {
         " ".join([name, *(value for key, value in labels if key != "cluster")]): value

@@ -179,6 +179,13 @@ FILES = {f"{path.parent.name}/{path.name}": path for path in sorted(STORED.glob(
 SAMPLES = {path.name: path.read_text() for path in FILES.values()}
 
 
+@pytest.fixture(autouse=True)
+def warnings_only_to_caplog(caplog, monkeypatch):
+    """Salt's handler would keep them, and print them when pytest has ended."""
+    monkeypatch.setattr(records.log, "propagate", False)
+    monkeypatch.setattr(records.log, "handlers", [caplog.handler])
+
+
 @pytest.fixture
 def site(tmp_path, example, changed, monkeypatch):
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {"type": "ocfs2"}})
@@ -300,7 +307,7 @@ def test_the_notes_of_the_releases(disk):
 def test_a_newer_or_damaged_note_is_named_and_its_hint_erases_it(disk):
     note = (STORED / "71ad376a/note").read_text().removeprefix("kvmha: ")
     for text, words in variants(note):
-        path = disk(blockdev.NOTE_PREFIX + text.encode()[:4000])
+        path = disk(blockdev.NOTE_PREFIX + f"{text}\n".encode())
         with pytest.raises(KvmhaError, match=f"note on {path} {words}") as caught:
             blockdev.read_note(path)
     subprocess.run(["sh", "-c", caught.value.hint.partition(": ")[2]], check=True)
