@@ -19,7 +19,8 @@ FOLDERS = ("_modules", "_states", "_runners", "_pillar", "_executors", "_utils/k
 class BuildWithFileRoot(build_py):
     """Add ``kvmha/_salt``: Salt loads the modules from there, and serves all of it to the nodes.
 
-    It has a second copy of the library, since a wheel cannot hold a symbolic link.
+    It has a second copy of the library, since a wheel cannot hold a symbolic link. The example
+    pillars are in ``kvmha/examples``, which is not served.
     """
 
     def run(self) -> None:
@@ -30,6 +31,7 @@ class BuildWithFileRoot(build_py):
         for folder in FOLDERS:
             target = package / "_salt" / folder.removeprefix("salt/")
             shutil.copytree(HERE / folder, target, ignore=shutil.ignore_patterns("__pycache__"))
+        shutil.copytree(HERE / "pillar/examples", package / "examples")
 
 
 setup(

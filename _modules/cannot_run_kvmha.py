@@ -12,14 +12,13 @@ from pathlib import Path
 from salt.exceptions import CommandExecutionError
 from salt.utils.path import which
 
-__version__ = "0.1.0"
-
 _KIND = Path(__file__).parent.name.strip("_")  # modules, states or runners
 # On a server of SUSE Multi-Linux Manager our package is here.
 _ON_SERVER = "/srv/salt/kvmha/code/" in __file__
 _OURS = re.compile(r"^from kvmha", re.MULTILINE)
 _NAME = re.compile(r'^__virtualname__ = "(\w+)"', re.MULTILINE)
 _FUNCTION = re.compile(r"^def ([a-z]\w*)\(", re.MULTILINE)
+_VERSION = re.compile(r'^__version__ = "(.+)"', re.MULTILINE)
 _PACKAGES = {
     "zypper": "zypper install python{}{}-lxml",
     "apt-get": "apt-get install python3-lxml",
@@ -45,10 +44,27 @@ def _reason() -> str:
         import kvmha  # noqa: PLC0415
     except ImportError:
         return f"kvmha needs its library: {_get_library()}, then restart Salt"
-    if kvmha.__version__ != __version__:
-        library = f"{kvmha.__version__} in {Path(kvmha.__file__).parent}"
-        return f"kvmha {__version__} found its library {library}: upgrade that, then restart Salt"
-    return ""
+    return _other_version(kvmha.__version__, Path(kvmha.__file__).parent)
+
+
+def _other_version(loaded: str, library: Path) -> str:
+    """Return what to do if ``library`` has another version than the one beside these modules."""
+    folder = Path(__file__).parent
+    expected = _version(folder.with_name(folder.name.replace(_KIND, "utils")) / "kvmha")
+    if expected in ("", loaded):
+        return ""
+    start = f"the modules need kvmha {expected}, but Salt"
+    if _version(library) != loaded:
+        return f"{start} still has kvmha {loaded} in memory: restart Salt"
+    return (
+        f"{start} uses kvmha {loaded} from {library}: uninstall or upgrade that copy, "
+        f"{_get_library()}, then restart Salt"
+    )
+
+
+def _version(library: Path) -> str:
+    path = library / "__init__.py"
+    return "".join(_VERSION.findall(path.read_text(encoding="utf-8"))) if path.exists() else ""
 
 
 def _get_library() -> str:
@@ -56,7 +72,7 @@ def _get_library() -> str:
         return "reinstall the package kvmha-formula"
     bundle = "venv-" if "/venv-salt-minion/" in sys.executable else ""
     program = "salt-run" if _KIND == "runners" else f"{bundle}salt-call"
-    return f"run `{program} saltutil.sync_utils`"
+    return f"run `{program} saltutil.sync_all`"
 
 
 def _newer_python() -> str:

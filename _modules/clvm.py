@@ -7,16 +7,13 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.lvm import system_conf
 
-__version__ = "0.1.0"
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable("clvm", __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

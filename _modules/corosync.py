@@ -16,19 +16,15 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync import system_running as running
 from kvmha.pillar import load_own, load_part
 from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.modules import loadable, own_path, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import own_path, user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import ClusterPart, is_part
 
-__version__ = "0.1.0"
-__virtualname__ = "corosync"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

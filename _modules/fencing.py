@@ -8,17 +8,13 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.fencing import system as fencing
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import is_test, loadable, refuse_unconfirmed, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import is_test, refuse_unconfirmed, user_errors
 from kvmha.spec.cluster import ClusterSpec
 
-__version__ = "0.1.0"
-__virtualname__ = "fencing"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

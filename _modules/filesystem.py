@@ -8,18 +8,15 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.storage import system_marks as marks
 from kvmha.storage import system_on_volume as on_volume
 from kvmha.storage.local import system as local
 
-__version__ = "0.1.0"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable("filesystem", __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -13,18 +13,15 @@ from kvmha.host import system_services as services
 from kvmha.host.system_services import Unit
 from kvmha.pillar import load_own
 from kvmha.pillar.document import secrets_of
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import system as iscsi
 
-__version__ = "0.1.0"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable("iscsi", __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

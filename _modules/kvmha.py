@@ -26,23 +26,19 @@ from kvmha.host.system_services import Unit
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED, refuse_other_forms
-from kvmha.salt_adapter.modules import loadable, unless_as_found, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import unless_as_found, user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_dlm as dlm
 from kvmha.storage.system_platform import tolerated
 from kvmha.vms.firmware import desired as firmware
 from kvmha.vms.libvirt import system_daemons as daemons
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

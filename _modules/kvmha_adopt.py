@@ -20,14 +20,14 @@ from kvmha.pacemaker.system_domains import adopted
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import files_beside, own_document, with_passwords
 from kvmha.salt_adapter import former_names
-from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import disruptive, user_errors
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import system as adopt_system
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.firmware import system as firmware
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha_adopt"
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -46,10 +46,7 @@ _PLANS = {
 }
 
 log = logging.getLogger(__name__)
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -8,16 +8,12 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.pacemaker.agents import system as agents
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_agents"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> Any:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

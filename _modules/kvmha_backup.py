@@ -15,17 +15,13 @@ from kvmha.core.runner import Runner
 from kvmha.host import platforms
 from kvmha.pillar import inline_secrets, load_own
 from kvmha.pillar.document import secrets_of
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_backup"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

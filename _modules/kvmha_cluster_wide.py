@@ -13,17 +13,13 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync import system_running as running
 from kvmha.operations.cluster_wide import system_node as cluster_wide
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import disruptive, user_errors
 from kvmha.spec.cluster import ClusterSpec
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_cluster_wide"
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

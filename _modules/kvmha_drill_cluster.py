@@ -18,17 +18,13 @@ from kvmha.health import failover_result
 from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import disruptive, user_errors
 from kvmha.storage import system_marks as marks
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_drill_cluster"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -9,22 +9,17 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.drills.faults import system as faults
 from kvmha.pillar import load_own
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import (
     disruptive,
     is_test,
-    loadable,
     refuse_unconfirmed,
     user_errors,
 )
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_fault"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

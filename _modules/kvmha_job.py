@@ -10,18 +10,14 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import disruptive, user_errors
 from kvmha.salt_adapter.progress_events import tell
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_job"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

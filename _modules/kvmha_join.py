@@ -8,20 +8,16 @@ from kvmha.core.runner import Runner
 from kvmha.health import system_joining as joining
 from kvmha.host import system_services as services
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.vms.libvirt import system_daemons as daemons
 from kvmha.vms.libvirt.system_migration_host import Host
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_join"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> Any:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -23,19 +23,15 @@ from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.operations.vm_restart import system_node as vm_restart
 from kvmha.pacemaker.resources import migration_time
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import at_work, disruptive, loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import at_work, disruptive, user_errors
 from kvmha.vms import stop_time
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_maintenance"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

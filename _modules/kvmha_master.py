@@ -10,20 +10,14 @@ from kvmha.core.errors import KvmhaError
 from kvmha.deployment import sls
 from kvmha.health import system_gather
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.status import system_master as status
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_master"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    if __opts__.get("__role") != "master":
-        return False, "kvmha_master runs only on the master"
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals(), master_only=True)
 
 
 @user_errors

@@ -11,16 +11,12 @@ from kvmha.notifications import system as notifications
 from kvmha.notifications.desired import Settings
 from kvmha.pillar import load_own
 from kvmha.pillar.document import secret_of
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_notifications"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -6,6 +6,7 @@
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from kvmha import __version__
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import one_look
@@ -30,20 +31,16 @@ from kvmha.host import platforms
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PillarDiffers, own_document, with_locking
 from kvmha.pillar.system_salt import renew
-from kvmha.salt_adapter.modules import at_work, loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import at_work, user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_platform
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_observe"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -8,18 +8,14 @@ from kvmha.core.runner import Runner
 from kvmha.corosync import system_qdevice as qdevice
 from kvmha.host import system_packages as packages
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import disruptive, loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import disruptive, user_errors
 from kvmha.spec.cluster import Deadlines
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_qdevice"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

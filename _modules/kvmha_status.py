@@ -1,19 +1,10 @@
 """Former names of functions: see ``kvmha.salt_adapter.former_names``."""
 
-from typing import Any
-
 from kvmha.salt_adapter import former_names
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha_status"
-__opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    if __opts__.get("__role") != "master":
-        return False, "kvmha_status is only available on the master"
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals(), master_only=True)
 
 
 globals().update(former_names.functions(__virtualname__, globals()))

@@ -1,14 +1,10 @@
 """Former names of functions: see ``kvmha.salt_adapter.former_names``."""
 
 from kvmha.salt_adapter import former_names
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha_view"
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 globals().update(former_names.functions(__virtualname__, globals()))

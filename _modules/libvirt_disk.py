@@ -9,22 +9,18 @@ from kvmha.core.runner import Runner
 from kvmha.disks import system_rescan as rescan
 from kvmha.pillar import load_own
 from kvmha.salt_adapter import progress_events
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_running_disks as running_disks
 from kvmha.vms import system_seed as seeds
 from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt.system_blocks import Blocks
 
-__version__ = "0.1.0"
-__virtualname__ = "libvirt_disk"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

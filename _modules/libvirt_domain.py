@@ -19,7 +19,8 @@ from kvmha.core.secrets import REFERENCE
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document, secret_of, with_passwords
 from kvmha.salt_adapter import progress_events
-from kvmha.salt_adapter.modules import loadable, own_path, unless_as_found, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import own_path, unless_as_found, user_errors
 from kvmha.salt_adapter.system_salt_images import Downloads, not_found
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
@@ -33,18 +34,13 @@ from kvmha.vms.libvirt.system import Host, apply_host, observe_host
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_running_disks import any_runs
 
-__version__ = "0.1.0"
-__virtualname__ = "libvirt_domain"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
 
 log = logging.getLogger(__name__)
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

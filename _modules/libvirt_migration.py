@@ -12,7 +12,8 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt import system_migration as migration
@@ -20,8 +21,6 @@ from kvmha.vms.libvirt import system_migration_source as source
 from kvmha.vms.libvirt.system_migration_host import Host
 from kvmha.vms.libvirt.system_openssh import Ssh
 
-__version__ = "0.1.0"
-__virtualname__ = "libvirt_migration"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
@@ -29,10 +28,7 @@ __salt__: dict[str, Callable[..., Any]]
 log = logging.getLogger(__name__)
 
 _MINE = "kvmha_migration"
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -8,18 +8,15 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.vms.libvirt import desired_objects
 from kvmha.vms.libvirt import system_objects as libvirt_objects
 from kvmha.vms.libvirt.system_client import Libvirt
 
-__version__ = "0.1.0"
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable("libvirt_pool", __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -9,17 +9,14 @@ from kvmha.core.runner import Runner
 from kvmha.host import platforms
 from kvmha.pillar import load_storage
 from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.spec.storage_part import HasStorage
 from kvmha.storage.ocfs2 import system_o2cb
 
-__version__ = "0.1.0"
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable("o2cb", __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

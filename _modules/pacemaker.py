@@ -30,21 +30,17 @@ from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load, load_own, load_part
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
 from kvmha.salt_adapter import progress_events
-from kvmha.salt_adapter.modules import allowance, disruptive, loadable, own_path, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import allowance, disruptive, own_path, user_errors
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import is_part
 
-__version__ = "0.1.0"
-__virtualname__ = "pacemaker"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -8,16 +8,13 @@ from kvmha.fencing import system_watchdog_reset as watchdog_reset
 from kvmha.host import platforms
 from kvmha.host import system as host
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import disruptive, loadable, unless_as_found, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import disruptive, unless_as_found, user_errors
 
-__version__ = "0.1.0"
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable("sbd", __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -9,19 +9,15 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.libvirt import desired as libvirt_desired
 from kvmha.vms.libvirt import system_selinux as selinux
 
-__version__ = "0.1.0"
-__virtualname__ = "virtlockd"
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

@@ -28,20 +28,16 @@ from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, with_file
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.format_results import function_of
-from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, only, own_path, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import exit_status, is_for_people, only, own_path, typed
 from kvmha.salt_adapter.progress_events import heard
 from kvmha.status import system_master as status_master
 from kvmha.watch.system_master import follow
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

@@ -9,17 +9,14 @@ from typing import Any
 from kvmha.backup import system_master as system_backup
 from kvmha.jobs.system_salt_run import answer_of, job
 from kvmha.operations.restore import system_master as system_restore
-from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import exit_status, is_for_people, typed
 from kvmha.status import system_drift
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

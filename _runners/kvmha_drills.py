@@ -11,16 +11,13 @@ from kvmha.drills import system_records as drill_records
 from kvmha.drills.report import system_master as reports
 from kvmha.health import system_gather
 from kvmha.jobs.system_salt_run import answer_of
-from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, own_path, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

@@ -4,16 +4,13 @@ from typing import Any
 
 from kvmha.first_pillar import system_master as first_pillar
 from kvmha.jobs.system_salt_run import answer_of
-from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import exit_status, is_for_people, typed
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

@@ -9,16 +9,13 @@ from kvmha.operations.maintenance import system_master as system_maintenance
 from kvmha.operations.patch import system_master as system_patch
 from kvmha.operations.shutdown import system_master as system_shutdown
 from kvmha.operations.vm_deletion import system_master as vm_deletion
-from kvmha.salt_adapter.modules import loadable, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import typed
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

@@ -5,16 +5,13 @@ from typing import Any
 from kvmha.jobs.system_salt_run import job
 from kvmha.operations.vm_restore import system_master as vm_restore
 from kvmha.operations.vm_restore.system_survey import Request
-from kvmha.salt_adapter.modules import loadable, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import typed
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

@@ -9,20 +9,17 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.pillar import system as pillar
 from kvmha.salt_adapter.internal_errors import reporting_errors
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import exit_status, is_for_people, loadable, own_path, typed
+from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.salt_adapter.screen import for_people
 from kvmha.spec.json_schema import json_schema, schema_text
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @reporting_errors

@@ -3,17 +3,14 @@
 from typing import Any
 
 from kvmha.jobs.system_salt_run import job, names_in, view
-from kvmha.salt_adapter.modules import loadable, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import typed
 from kvmha.vm_backup import system_master as vm_backup
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

@@ -9,16 +9,13 @@ from kvmha.operations.vm_list import system_master as vm_list
 from kvmha.operations.vm_move import system_master as vm_move
 from kvmha.operations.vm_power import system_master as vm_power
 from kvmha.operations.vm_restart import system_master as vm_restart
-from kvmha.salt_adapter.modules import loadable, typed
+from kvmha.salt_adapter.loading import virtual
+from kvmha.salt_adapter.modules import typed
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @typed

@@ -18,20 +18,15 @@ from kvmha.jobs.system_states import run_states
 from kvmha.migration import system_master as migration
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.rolling_restart import system_master as restart
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import converged, user_errors, when_due
 from kvmha.salt_adapter.system_salt_master import Master
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 def packages_installed(

@@ -3,20 +3,15 @@
 from typing import Any
 
 from kvmha.backup import system_master as system_backup
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.status import system_drift
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_backup"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @user_errors

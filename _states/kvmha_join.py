@@ -4,19 +4,14 @@ from typing import Any
 
 from kvmha.core.converge import checked
 from kvmha.deployment import system_joining as joining
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import when_due
 from kvmha.salt_adapter.system_salt_master import Master
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_join"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @when_due

@@ -6,20 +6,15 @@ from typing import Any
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.operations.cluster_wide import system_master as cluster_wide
 from kvmha.operations.node_removal import system_master as removal
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import converged, when_due
 from kvmha.salt_adapter.system_salt_master import Master
 
-__version__ = "0.1.0"
-__virtualname__ = "kvmha_maintenance"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 @when_due

@@ -4,17 +4,12 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import committed
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import converged, own_function
 
-__version__ = "0.1.0"
-__virtualname__ = "pacemaker"
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 def configured(

@@ -3,17 +3,12 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import converged
 
-__version__ = "0.1.0"
-__virtualname__ = "virtlockd"
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
+__virtual__ = virtual(globals())
 
 
 def lockspace_made(

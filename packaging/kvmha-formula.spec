@@ -22,7 +22,7 @@ local function sweep(path, all) \
 end
 
 Name:           kvmha-formula
-Version:        0.1.0
+Version:        %{kvmha_version}
 Release:        %{?built}%{!?built:1}
 Summary:        Highly available virtual machines on KVM hosts, for SUSE Multi-Linux Manager
 License:        Apache-2.0

@@ -10,7 +10,12 @@ from pathlib import Path
 
 from tests.conftest import ROOT
 
-_FOLDERS = ("_modules", "_states", "_runners", "_pillar", "_executors", "_utils", "salt")
+_FOLDERS = (
+    *("_modules", "_states", "_runners", "_pillar", "_executors", "_utils"),
+    *("salt", "pillar", "formulas", "packaging", "scripts"),
+)
+_PIP = (sys.executable, "-m", "pip", "--quiet")
+_OFFLINE = ("--no-index", "--no-deps", "--no-build-isolation")
 
 
 def block(part: str) -> str:
@@ -29,12 +34,36 @@ def copy_source(source: Path) -> Path:
     return source
 
 
-def install_wheel(folder: Path) -> Path:
-    """Build the wheel, and install it with ``--target`` as salt-pip does; return the target."""
-    pip, offline = [sys.executable, "-m", "pip", "--quiet"], ["--no-index", "--no-deps"]
-    build = ["wheel", *offline, "--no-build-isolation", "--wheel-dir", folder]
-    subprocess.run([*pip, *build, copy_source(folder / "source")], check=True)
-    (wheel,) = folder.glob("*.whl")
-    assert wheel.name in block("salt-pip install")
-    subprocess.run([*pip, "install", *offline, "--target", folder / "site", wheel], check=True)
+def repository(source: Path) -> str:
+    """Make ``source`` a Git repository of those files, and return its URL."""
+    git = ["git", "-C", copy_source(source), "-c", "user.name=t", "-c", "user.email=t@example.com"]
+    for command in ("init -q -b main", "add .", "commit -q -m kvmha"):
+        subprocess.run([*git, *command.split()], check=True)
+    return source.as_uri()
+
+
+def install(what: Path | str, folder: Path) -> Path:
+    """Install a wheel or a URL with ``--target`` as salt-pip does; return the target."""
+    subprocess.run([*_PIP, "install", *_OFFLINE, "--target", folder / "site", what], check=True)
     return folder / "site"
+
+
+def install_wheel(folder: Path) -> Path:
+    """Build the wheel and install it; return the target."""
+    source = copy_source(folder / "source")
+    subprocess.run([*_PIP, "wheel", *_OFFLINE, "--wheel-dir", folder, source], check=True)
+    (wheel,) = folder.glob(re.search(r"salt-pip install \./(\S+)", block("salt-pip install"))[1])
+    return install(wheel, folder)
+
+
+def build_rpm(source: Path, folder: Path) -> Path:
+    """Return the package that is built from ``source``."""
+    printed = subprocess.check_output([source / "scripts/rpm", folder], text=True)
+    return Path(printed.splitlines()[-1])
+
+
+def has_examples(folder: Path) -> bool:
+    """Return True if ``folder`` is a whole copy of the example pillars."""
+    return not subprocess.run(
+        ["diff", "-r", ROOT / "pillar/examples", folder], check=False
+    ).returncode

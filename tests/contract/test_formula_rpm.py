@@ -9,46 +9,23 @@ from pathlib import Path
 import pytest
 
 import kvmha
+from tests.installation import build_rpm, copy_source, has_examples
 from tests.salt.managed import OWN
 
 ROOT = Path(__file__).parent.parent.parent
-SOURCES = (
-    "_modules",
-    "_states",
-    "_utils",
-    "_runners",
-    "_pillar",
-    "_executors",
-    "salt",
-    "formulas",
-    "packaging",
-)
 CODE = "srv/salt/kvmha/code"
-
-
-def build(source, folder):
-    done = subprocess.run(
-        [source / "scripts/rpm", folder], capture_output=True, text=True, check=False
-    )
-    assert done.returncode == 0, done.stderr
-    return Path(done.stdout.splitlines()[-1])
 
 
 @pytest.fixture(scope="module")
 def packages(tmp_path_factory):
     """Return the package of this version, and that of a next one which lacks a module."""
     folder = tmp_path_factory.mktemp("rpm")
-    following = folder / "source"
-    for name in SOURCES:
-        shutil.copytree(ROOT / name, following / name)
-    (following / "scripts").mkdir()
-    for name in ("LICENSE", "scripts/rpm"):
-        shutil.copy(ROOT / name, following / name)
+    following = copy_source(folder / "source")
     (following / "_modules/o2cb.py").unlink()
     shutil.rmtree(following / "_utils/kvmha/watch")
-    spec = following / "packaging/kvmha-formula.spec"
-    spec.write_text(spec.read_text().replace(kvmha.__version__, "99.0"))
-    return build(ROOT, folder), build(following, folder)
+    library = following / "_utils/kvmha/__init__.py"
+    library.write_text(library.read_text().replace(kvmha.__version__, "99.0"))
+    return build_rpm(ROOT, folder), build_rpm(following, folder)
 
 
 @pytest.fixture
@@ -100,6 +77,7 @@ def test_installed_updated_and_removed(packages, server):
     }
     assert expected <= set(added)
     assert set(added.values()) == {0o644}
+    assert has_examples(server / "srv/formula_metadata/kvmha/examples")
     assert (server / "etc/salt/kvmha").stat().st_mode & 0o777 == 0o700
     run_modules(server)
     rpm(server, "-U", packages[1])
@@ -126,7 +104,7 @@ def test_new_container_finds_the_files_of_an_older_version(packages, server):
 
 def test_a_later_build_of_the_same_version_is_an_update(packages, server, tmp_path_factory):
     rpm(server, "-i", packages[0])
-    rpm(server, "-U", build(ROOT, tmp_path_factory.mktemp("again")))
+    rpm(server, "-U", build_rpm(ROOT, tmp_path_factory.mktemp("again")))
 
 
 @pytest.mark.parametrize("kind", ["checkout", "formula"])

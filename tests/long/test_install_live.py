@@ -1,4 +1,4 @@
-"""The wheel and GitFS, set up as the manual shows, on a real master and minion on the loopback.
+"""Each way to install, set up as the manual shows, on a real master and minion on the loopback.
 
 Neither daemon sees this checkout. The minion is this machine, so deployments are only previewed.
 """
@@ -22,9 +22,11 @@ from pytestshellutils.utils.ports import get_unused_localhost_port
 
 from kvmha.core.fingerprint import fingerprint
 from kvmha.core.wait import eventually
-from tests.installation import block, copy_source, install_wheel
+from tests.conftest import ROOT
+from tests.installation import block, build_rpm, has_examples, install, install_wheel, repository
+from tests.salt import managed
 
-pytestmark = pytest.mark.timeout(1200)
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(1200)]
 
 HOST = os.uname().nodename
 ADDRESS = subprocess.check_output(["hostname", "-I"], text=True).split()[0]
@@ -37,18 +39,24 @@ CLUSTER = {
 }
 
 
+def served(site: Path) -> str:
+    """Return the master's settings for what pip installed into ``site``."""
+    assert has_examples(site / "kvmha/examples")
+    settings = block("file_roots:").replace("/opt/saltstack/salt/extras-3.10", str(site))
+    return settings.replace("/srv/salt", str(site.parent / "states"))
+
+
 def wheel(folder: Path) -> str:
-    site = str(install_wheel(folder))
-    settings = block("file_roots:").replace("/opt/saltstack/salt/extras-3.10", site)
-    return settings.replace("/srv/salt", str(folder / "states"))
+    return served(install_wheel(folder))
+
+
+def pip_from_git(folder: Path) -> str:
+    return served(install(f"git+{repository(folder / 'source')}", folder))
 
 
 def gitfs(folder: Path) -> str:
-    source = copy_source(folder / "source")
-    git = ["git", "-C", source, "-c", "user.name=test", "-c", "user.email=test@example.com"]
-    for command in ("init -q -b main", "add .", "commit -q -m kvmha"):
-        subprocess.run([*git, *command.split()], check=True)
-    return block("gitfs_remotes:").replace("https://git.example.com/kvmha.git", source.as_uri())
+    url = repository(folder / "source")
+    return block("gitfs_remotes:").replace("https://git.example.com/kvmha.git", url)
 
 
 def configure(folder: Path, settings: str) -> None:
@@ -104,29 +112,50 @@ def daemon(folder: Path, program: str) -> Iterator[None]:
             os.killpg(process.pid, signal.SIGKILL)
 
 
-@pytest.fixture(params=[wheel, gitfs])
-def installed(request) -> Iterator[Path]:
-    """Yield the folder of a running master with kvmha; its path is short enough for sockets."""
+@contextlib.contextmanager
+def running(folder: Path) -> Iterator[None]:
+    def silence() -> str:
+        return "no response" if start(folder, f"salt -t 5 {MINION} test.ping").wait() else ""
+
+    with daemon(folder, "salt-master"), daemon(folder, "salt-minion"):
+        eventually(silence, timeout=400, interval=5)
+        yield
+
+
+@pytest.fixture
+def folder() -> Iterator[Path]:
+    """Yield a folder whose path is short enough for sockets."""
     with tempfile.TemporaryDirectory(prefix="k", dir="/tmp") as name:
-        folder = Path(name)
-        configure(folder, request.param(folder))
+        yield Path(name)
 
-        def silence() -> str:
-            return "no response" if start(folder, f"salt -t 5 {MINION} test.ping").wait() else ""
 
-        with daemon(folder, "salt-master"), daemon(folder, "salt-minion"):
-            eventually(silence, timeout=400, interval=5)
-            _restart, *commands = block("systemctl restart").splitlines()
-            for command in commands:
-                run(folder, command.removeprefix("# "))
-            yield folder
+@pytest.fixture(params=[wheel, pip_from_git, gitfs])
+def installed(request, folder) -> Iterator[Path]:
+    """Yield the folder of a running master with kvmha."""
+    configure(folder, request.param(folder))
+    with running(folder):
+        _restart, *commands = block("systemctl restart").splitlines()
+        for command in commands:
+            run(folder, command.removeprefix("# "))
+        yield folder
+
+
+def test_the_rpm_needs_no_sync_on_a_managed_server(folder):
+    configure(folder, "")
+    (folder / "etc/master.d/kvmha.conf").unlink()
+    managed.lay_out(folder, folder / "etc", build_rpm(ROOT, folder))
+    managed.take_over(folder / "etc/master")
+    managed.save_form(folder, [MINION], CLUSTER)
+    with running(folder):
+        preview = run(folder, f"salt-run kvmha.deploy test=True details=True minion={MINION}")
+    assert "corosync.conf" in preview
 
 
 def test_master_alone_is_installed_and_the_node_gets_code_states_and_key(installed):
     def call(function: str) -> Any:
         return json.loads(run(installed, f"salt --out=json --static {MINION} {function}"))[MINION]
 
-    assert "corosync.conf" in run(installed, "salt-run kvmha.plan details=True")
+    assert "corosync.conf" in run(installed, "salt-run kvmha.deploy test=True details=True")
     assert "corosync.conf" in run(installed, "salt-run state.orchestrate kvmha test=True")
     assert call("kvmha_observe.plan")["code"] == fingerprint()
 

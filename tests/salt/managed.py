@@ -67,15 +67,17 @@ forms_of_test: /srv/forms
 }
 
 
-def lay_out(root: Path, etc: Path) -> None:
+def lay_out(root: Path, etc: Path, package: Path | None = None) -> None:
     """Make the server's folders below ``root``, and install the formula there.
 
     ``etc`` is the folder of the master's settings. Paths in those settings begin with ``root``.
+    Without an RPM as ``package``, the files are copied.
     """
     for name, text in OWN.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text, encoding="utf-8")
-    subprocess.run([ROOT / "packaging/install", root], check=True)
+    rpm = ["rpm", "--root", root, "--dbpath", "/var/lib/rpm", "--nodeps", "-U", package]
+    subprocess.run(rpm if package else [ROOT / "packaging/install", root], check=True)
     (root / "srv/forms").mkdir()
     (etc / "master.d").mkdir(parents=True, exist_ok=True)
     for path in (root / "etc/salt/master.d").iterdir():

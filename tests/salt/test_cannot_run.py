@@ -15,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+from kvmha import __version__
 from tests.salt.conftest import ROOT
 from tests.salt.test_loading import KINDS
 
@@ -123,8 +124,53 @@ def test_a_service_pack_without_a_newer_python_has_another_way(tmp_path):
 def test_a_missing_library_is_told(python, program, tmp_path):
     without_library(tmp_path)
     assert answers(tmp_path, f"sys.executable = {python!r}", code=tmp_path) == {
-        f"kvmha needs its library: run `{command} saltutil.sync_utils`, then restart Salt"
+        f"kvmha needs its library: run `{command} saltutil.sync_all`, then restart Salt"
         for command in (program, "salt-run")
+    }
+
+
+def library_of(release: str, folder: Path) -> Path:
+    """Make ``folder`` hold the library of a commit, or without one today's as version 0.1.0."""
+    if release:
+        archive = subprocess.check_output(["git", "-C", ROOT, "archive", f"{release}:_utils"])
+        folder.mkdir()
+        subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+    else:
+        shutil.copytree(ROOT / "_utils", folder, ignore=shutil.ignore_patterns("__pycache__"))
+        first = folder / "kvmha/__init__.py"
+        first.write_text(first.read_text().replace(__version__, "0.1.0"))
+    return folder
+
+
+RELEASES = ["", *(pytest.param(name, marks=pytest.mark.slow) for name in ("6571236", "71ad376a"))]
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_process_that_imported_the_library_before_a_sync_asks_for_a_restart(release, tmp_path):
+    for kind in set(KINDS) - {"utils"}:
+        shutil.copytree(ROOT / f"_{kind}", tmp_path / kind)
+    utils = str(library_of(release, tmp_path / "utils"))
+    before = f"""
+import shutil
+opts["module_dirs"] = []
+sys.path.append({utils!r})
+import kvmha.core.plan
+shutil.rmtree({utils!r})
+shutil.copytree({str(ROOT / "_utils")!r}, {utils!r})
+"""
+    assert answers(tmp_path, before) == {
+        f"the modules need kvmha {__version__}, but Salt still has kvmha 0.1.0 in memory:"
+        " restart Salt"
+    }
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_another_version_that_pip_installed_is_named(release, tmp_path):
+    site = library_of(release, tmp_path / "site")
+    assert answers(tmp_path, f"sys.path.append({str(site)!r})") == {
+        f"the modules need kvmha {__version__}, but Salt uses kvmha 0.1.0 from {site}/kvmha:"
+        f" uninstall or upgrade that copy, run `{program} saltutil.sync_all`, then restart Salt"
+        for program in ("salt-call", "salt-run")
     }
 
 

@@ -99,18 +99,3 @@ def test_installed_modules_load_and_the_wheel_has_all_files_for_nodes(tmp_path, 
     states = [path.relative_to(ROOT / "salt") for path in ROOT.glob("salt/**/*.sls")]
     code = [path.relative_to(ROOT) for kind in KINDS for path in ROOT.glob(f"_{kind}/**/*.py")]
     assert not [path for path in [*states, *code] if not (wheel / "kvmha/_salt" / path).is_file()]
-
-
-def test_other_version_of_the_library_is_refused_with_what_to_do(tmp_path):
-    synced(tmp_path / "ext")
-    library = tmp_path / "ext/utils/kvmha/__init__.py"
-    library.write_text(library.read_text().replace("0.1.0", "0.0.9"))
-    environment = os.environ | {"PYTHONPATH": ""}
-    more = json.dumps({"extension_modules": str(tmp_path / "ext"), "cachedir": str(tmp_path)})
-    argv = [sys.executable, "-W", "ignore", "-c", ASK, more]
-    done = subprocess.run(
-        argv, capture_output=True, text=True, cwd=tmp_path, env=environment, check=False
-    )
-    assert done.returncode != 0
-    assert "kvmha 0.1.0 found its library 0.0.9 in " in done.stderr
-    assert "upgrade that, then restart Salt" in done.stderr

@@ -17,6 +17,7 @@ from typing import Any
 
 from salt.exceptions import CommandExecutionError
 
+from kvmha import __version__
 from kvmha.backup.system_seal import Keys
 from kvmha.core import fingerprint, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
@@ -150,6 +151,7 @@ class Node:
         name = self.host.name
         is_able = seen_by(self.spec, self._observed()) == name
         return recorded("kvmha_observe.plan") | {
+            "version": __version__,
             "code": fingerprint.fingerprint(),
             "hostname": name,
             "ssh": ssh_identity(name),

@@ -1,4 +1,4 @@
-"""Where the library meets Salt's execution modules: versions, errors, consent and test mode."""
+"""Where the library meets Salt's execution modules: errors, consent and test mode."""
 
 from __future__ import annotations
 
@@ -8,9 +8,6 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict
 from typing import Any, ParamSpec, TypeVar
 
-import lxml  # noqa: F401 - all modules import this file: without lxml none is loaded
-
-import kvmha
 from kvmha.core import signals
 from kvmha.core.allowance import Allowance
 from kvmha.core.cost import meter
@@ -42,17 +39,6 @@ _BESIDE_OTHERS = ("vm_backup.system_node.back_up", "vm_backup.system_proof.prove
 Name = TypeVar("Name", str, str | None)
 
 hide_unclosed_runner()
-
-
-def loadable(virtualname: str, version: str) -> str | tuple[bool, str]:
-    """Return what ``__virtual__`` returns: the name, or that the module cannot be used.
-
-    ``version`` is that of the library for which the module was written. ``cannot_run_kvmha`` says
-    what to do, in the place of the module's functions.
-    """
-    if version != kvmha.__version__:
-        return False, f"{virtualname} {version} found library kvmha {kvmha.__version__}"
-    return virtualname
 
 
 def exit_status(context: dict[str, Any], well: bool) -> dict[str, Any]:

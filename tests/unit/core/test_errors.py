@@ -6,7 +6,7 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError, Problem
-from kvmha.salt_adapter.modules import loadable, user_errors
+from kvmha.salt_adapter.modules import user_errors
 
 
 def test_a_problem_says_place_message_hint_and_code():
@@ -45,10 +45,3 @@ def test_our_own_bugs_keep_their_traceback():
 
     with pytest.raises(KeyError):
         fails()
-
-
-def test_a_module_of_another_version_is_not_loaded():
-    assert loadable("corosync", "0.1.0") == "corosync"
-    loaded, reason = loadable("corosync", "9.9.9")
-    assert loaded is False
-    assert "9.9.9" in reason and "0.1.0" in reason

@@ -6,6 +6,7 @@ import copy
 
 import pytest
 
+import kvmha
 from kvmha.pillar import load
 from tests.unit.health.seen import NAMES, SBD, STORE
 
@@ -52,7 +53,7 @@ def facts(spec):
     disk = {"kind": "block", "size": 1 << 30, "serial": "", "wwid": ""}
     return {
         node.name: {
-            "version": "0.1.0",
+            "version": kvmha.__version__,
             "platform": "Debian",
             "corosync": 3,
             "hostname": node.name,

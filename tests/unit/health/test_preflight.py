@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha import __version__
 from kvmha.core.errors import Problem, texts
 from kvmha.health import answers, preflight
 from kvmha.pillar import load
@@ -15,7 +16,7 @@ def test_right_hosts_pass_preflight(spec, facts):
 
 
 AMISS = [
-    (("version",), "0.0.9", "ha-host2: has kvmha 0.0.9, but the master has 0.1.0"),
+    (("version",), "0.1.0", f"ha-host2: has kvmha 0.1.0, but the master has {__version__}"),
     (("hostname",), "localhost", "ha-host2: the host name is localhost"),
     (("addresses",), [], "ha-host2: has no address 192.168.56.102 for link 0"),
     (("time",), 1010.0, "clocks:"),
