@@ -25,6 +25,7 @@ from kvmha.core.wait import eventually
 from tests.conftest import ROOT
 from tests.installation import block, build_rpm, has_examples, install, install_wheel, repository
 from tests.salt import managed
+from tests.salt.test_cannot_run import library_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(1200)]
 
@@ -92,7 +93,9 @@ def start(folder: Path, command: str, **options: Any) -> subprocess.Popen[str]:
     """Start one of Salt's programs. Only those of the master find an installed wheel."""
     program, *arguments = command.split()
     argv = [sys.executable, Path(sys.executable).with_name(program), "-c", folder / "etc"]
-    env = os.environ | {"PYTHONPATH": "" if program == "salt-minion" else str(folder / "site")}
+    env = os.environ | {
+        "PYTHONPATH": str(folder / ("node" if program == "salt-minion" else "site"))
+    }
     return subprocess.Popen([*argv, *arguments], env=env, cwd="/", text=True, **options)
 
 
@@ -149,6 +152,16 @@ def test_the_rpm_needs_no_sync_on_a_managed_server(folder):
     with running(folder):
         preview = run(folder, f"salt-run kvmha.deploy test=True details=True minion={MINION}")
     assert "corosync.conf" in preview
+
+
+def test_the_plan_names_a_node_with_the_library_of_an_earlier_release(folder):
+    configure(folder, wheel(folder))
+    library_of("71ad376a", folder / "node")
+    with running(folder):
+        plan = start(folder, "salt-run kvmha.plan", stdout=subprocess.PIPE)
+        output = plan.communicate()[0]
+    assert plan.returncode == 1
+    assert HOST in output and f"but Salt uses kvmha 0.1.0 from {folder}/node/kvmha" in output
 
 
 def test_master_alone_is_installed_and_the_node_gets_code_states_and_key(installed):
