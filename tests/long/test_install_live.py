@@ -148,7 +148,9 @@ def test_the_rpm_needs_no_sync_on_a_managed_server(folder):
     (folder / "etc/master.d/kvmha.conf").unlink()
     managed.lay_out(folder, folder / "etc", build_rpm(ROOT, folder))
     managed.take_over(folder / "etc/master")
-    managed.save_form(folder, [MINION], CLUSTER)
+    fields = {key: CLUSTER[key] for key in ("cluster", "nodes")}
+    more = yaml.safe_dump({"kvmha": {"fencing": CLUSTER["fencing"]}})
+    managed.save_form(folder, [MINION], fields | {"yaml": more})
     with running(folder):
         preview = run(folder, f"salt-run kvmha.deploy test=True details=True minion={MINION}")
     assert "corosync.conf" in preview
