@@ -15,6 +15,7 @@ from kvmha.salt_adapter.modules import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.status import system_master as status
 
+__virtualname__ = "kvmha_master"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals(), master_only=True)
