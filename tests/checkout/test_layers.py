@@ -32,6 +32,7 @@ EXCEPTIONS = {
     "core/cost.py": {"time"},  # measures
     "deployment/failover.py": {"time"},  # measures: its clock can be replaced
     "loader.py": {"pathlib"},  # tells Salt where the installed modules are
+    "salt_adapter/loading.py": {"pathlib"},  # reads the version of the installed library
     "salt_adapter/log.py": {"salt"},
     "salt_adapter/modules.py": {"salt"},
     "salt_adapter/progress_events.py": {"salt", "threading", "time"},
@@ -196,7 +197,8 @@ def test_programs_are_run_by_the_runner_alone():
 def test_states_know_nothing_but_converge():
     """And what the master does, for those of the orchestration."""
     standard = {"__future__", "typing", "collections"}
-    homes = {"kvmha.core.converge", "kvmha.salt_adapter.modules", "kvmha.salt_adapter.states"}
+    adapters = {f"kvmha.salt_adapter.{name}" for name in ("loading", "modules", "states")}
+    homes = {"kvmha.core.converge", *adapters}
     problems = [
         f"{short(path)}: {name}"
         for path in python_files("_states")

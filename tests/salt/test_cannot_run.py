@@ -154,7 +154,7 @@ def test_a_process_that_imported_the_library_before_a_sync_asks_for_a_restart(re
 import shutil
 opts["module_dirs"] = []
 sys.path.append({utils!r})
-import kvmha.spec
+import kvmha
 shutil.rmtree({utils!r})
 shutil.copytree({str(ROOT / "_utils")!r}, {utils!r})
 """
