@@ -146,11 +146,12 @@ def installed(request, folder) -> Iterator[Path]:
 def test_the_rpm_needs_no_sync_on_a_managed_server(folder):
     configure(folder, "")
     (folder / "etc/master.d/kvmha.conf").unlink()
-    managed.lay_out(folder, folder / "etc", build_rpm(ROOT, folder))
+    root = folder / "master"  # Salt puts its root_dir before an extension_modules outside it
+    managed.lay_out(root, folder / "etc", build_rpm(ROOT, folder))
     managed.take_over(folder / "etc/master")
     fields = {key: CLUSTER[key] for key in ("cluster", "nodes")}
     more = yaml.safe_dump({"kvmha": {"fencing": CLUSTER["fencing"]}})
-    managed.save_form(folder, [MINION], fields | {"yaml": more})
+    managed.save_form(root, [MINION], fields | {"yaml": more})
     with running(folder):
         preview = run(folder, f"salt-run kvmha.deploy test=True details=True minion={MINION}")
     assert "corosync.conf" in preview
