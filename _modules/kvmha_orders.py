@@ -1,14 +1,9 @@
 """Functions of earlier releases: see ``kvmha.compat.system_functions``."""
 
 from kvmha.compat.system_functions import former_functions
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha_orders"
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    return loadable(__virtualname__, __version__)
-
+__virtual__ = virtual(globals())
 
 globals().update(former_functions(globals()))

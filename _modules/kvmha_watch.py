@@ -1,19 +1,9 @@
 """Functions of earlier releases: see ``kvmha.compat.system_functions``."""
 
-from typing import Any
-
 from kvmha.compat.system_functions import former_functions
-from kvmha.salt_adapter.modules import loadable
+from kvmha.salt_adapter.loading import virtual
 
-__version__ = "0.1.0"
 __virtualname__ = "kvmha_watch"
-__opts__: dict[str, Any]
-
-
-def __virtual__() -> str | tuple[bool, str]:
-    if __opts__.get("__role") != "master":
-        return False, "kvmha_watch is only available on the master"
-    return loadable(__virtualname__, __version__)
-
+__virtual__ = virtual(globals(), master_only=True)
 
 globals().update(former_functions(globals()))
