@@ -68,7 +68,7 @@ def test_release_is_still_offered(release, offered):
 
 
 def test_this_version_is_recorded():
-    assert kvmha.__version__ in {*RELEASES, "0.1.0"}  # its two releases are named by their commits
+    assert kvmha.__version__ in RELEASES
 
 
 @pytest.mark.parametrize(
