@@ -307,7 +307,8 @@ def _ids(path: Path) -> "list[str]":
 def _parsed(path: Path) -> "list[str] | None":
     """Return a list of ids; None where there is no file, or one that is no such list."""
     try:
-        if (data := _bytes(path)) is None:
+        data = _bytes(path)
+        if data is None:
             return None
         ids = json.loads(data)
     except ValueError:

@@ -151,9 +151,8 @@ def image(kind: str, release: str, kernel: Path) -> Path:
         run_logged(kind, ["tar", "-C", tree, "--numeric-owner", "--xattrs", "-xpf",
                        base / f"{kind}.tar"])  # fmt: skip
         _add_mount_points(tree)
-        shutil.copytree(
-            kernel / "modules", tree / "usr/lib/modules", symlinks=True, dirs_exist_ok=True
-        )
+        files.make_folder(tree / "usr/lib/modules")
+        run_logged(kind, ["cp", "-a", kernel / "modules", tree / "usr/lib"])
         for version in (kernel / "modules").iterdir():
             run_logged(kind, ["depmod", "--basedir", tree, version.name])
         run_logged(kind, ["cp", "-a", "--no-preserve=ownership", f"{OVERLAY}/.", tree])

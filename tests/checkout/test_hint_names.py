@@ -23,8 +23,9 @@ NAME = re.compile(
 FILES = re.compile(
     r"(fsck|iqn|this)\..*|.*\.(conf|img|xml|sls|md|raw|service|prom|yaml|json|log|py|com|org|example)\Z"
 )
-# Functions of Salt itself.
+# Functions and settings of Salt itself.
 SALT = {
+    "keys.cache_driver",
     "pillar.get",
     "pillar.show_pillar",
     "saltutil.refresh_pillar",

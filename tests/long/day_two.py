@@ -26,7 +26,7 @@ PATIENT_VM = {"start_timeout": "10min", "monitor_timeout": "5min", "monitor_inte
 DEADLINES = {"answer": "2min", "check": "30s", "heartbeat": "3min"}
 DEADLINES |= {"membership": "10min", "resources": "15min"}
 # The boot sector never flushes, so with a snapshot's qcow2 a power cut would lose its counts.
-_WRITE_THROUGH = {"target": {"dev": "hda"}, "driver": {"cache": "directsync"}}
+WRITE_THROUGH = {"target": {"dev": "hda"}, "driver": {"cache": "directsync"}}
 # Installs version 1 of a package, and offers a version 2 with the script {script}.
 OFFER = r"""
 set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
@@ -79,7 +79,7 @@ def lived_in(
         document["libvirt"] = demo["libvirt"]
         document["vms"][0] = demo["vms"][0] | PATIENT_VM
         document["vms"][0]["disks"].append({"device": f"{DISK}raw", "size": "64MiB"})
-        document["vms"][1]["domain"] = {"devices": {"disks": [_WRITE_THROUGH]}}
+        document["vms"][1]["domain"] = {"devices": {"disks": [WRITE_THROUGH]}}
     document["storage"]["filesystems"][0]["max_nodes"] = slots or hosts
     fast = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}
     document["storage"]["filesystems"].append(fast | {"max_nodes": slots or hosts})
