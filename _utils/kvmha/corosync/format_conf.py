@@ -125,6 +125,8 @@ def _refused(line: str, depth: int) -> str:
     """Return why corosync cannot read ``line``, or nothing. Order as in coroparse.c."""
     if any("\ud800" <= char <= "\udfff" for char in line):
         return "is not valid UTF-8"
+    if "\0" in line:
+        return "contains a NUL byte"
     if "{" in line:
         name, _, rest = line.partition("{")
         if rest:

@@ -23,7 +23,7 @@ MAPS = """\
 vmstore: 0 2097152 multipath 2 0 0 0 2 1 A 0 1 2 8:16 A 0 0 1 E 0 1 2 8:32 F 1 0 1
 sbd: 0 16384 multipath 2 0 0 0 1 1 A 0 2 2 8:48 A 0 0 1 8:64 A 3 0 1
 """
-SETTINGS = {"node": "ha-host1", "sbd_config": "/none", "fencing_agent": "external/sbd"}
+SETTINGS = MetricsSettings("ha-host1", {}, "", "", fencing_agent="external/sbd", sbd_config="/none")
 
 
 class Host(Runner):
