@@ -14,6 +14,7 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.health import gates, system, system_gather
 from kvmha.health.status import status
 from kvmha.monitoring import system as monitoring
+from kvmha.monitoring.desired import MetricsSettings
 from kvmha.storage import system_answers, system_health
 from kvmha.storage.format_health import Paths
 from tests.unit.health.seen import SBD, lines
