@@ -22,11 +22,11 @@ from tests.long.base import LINK, deployed
 DISK = "/dev/disk/by-id/scsi-lab-"
 LUN = "/dev/mapper/data"
 # Beside other labs, QEMU takes minutes to start. A start that times out ends in a fenced host.
-PATIENT_VM = {"start_timeout": "10min", "monitor_timeout": "5min", "monitor_interval": "60s"}
-DEADLINES = {"answer": "2min", "check": "30s", "heartbeat": "3min"}
-DEADLINES |= {"membership": "10min", "resources": "15min"}
+_PATIENT_VM = {"start_timeout": "10min", "monitor_timeout": "5min", "monitor_interval": "60s"}
+_DEADLINES = {"answer": "2min", "check": "30s", "heartbeat": "3min"}
+_DEADLINES |= {"membership": "10min", "resources": "15min"}
 # The boot sector never flushes, so with a snapshot's qcow2 a power cut would lose its counts.
-WRITE_THROUGH = {"target": {"dev": "hda"}, "driver": {"cache": "directsync"}}
+_WRITE_THROUGH = {"target": {"dev": "hda"}, "driver": {"cache": "directsync"}}
 # Installs version 1 of a package, and offers a version 2 with the script {script}.
 OFFER = r"""
 set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
@@ -71,15 +71,15 @@ def lived_in(
         yield Story(Lab(given))
         return
     document = yaml.safe_load((CHECKOUT / "pillar/examples/lab.sls").read_text())["kvmha"]
-    document["vms"][0] |= PATIENT_VM
-    document["deadlines"] = DEADLINES
+    document["vms"][0] |= _PATIENT_VM
+    document["deadlines"] = _DEADLINES
     document["vms"].append(document["vms"][0] | {"name": "db1", "migrate": True})
     if linux:
         demo = yaml.safe_load((CHECKOUT / "pillar/examples/demo.sls").read_text())["kvmha"]
         document["libvirt"] = demo["libvirt"]
-        document["vms"][0] = demo["vms"][0] | PATIENT_VM
+        document["vms"][0] = demo["vms"][0] | _PATIENT_VM
         document["vms"][0]["disks"].append({"device": f"{DISK}raw", "size": "64MiB"})
-        document["vms"][1]["domain"] = {"devices": {"disks": [WRITE_THROUGH]}}
+        document["vms"][1]["domain"] = {"devices": {"disks": [_WRITE_THROUGH]}}
     document["storage"]["filesystems"][0]["max_nodes"] = slots or hosts
     fast = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}
     document["storage"]["filesystems"].append(fast | {"max_nodes": slots or hosts})

@@ -1,7 +1,7 @@
 """Kills a job on a VM after one of its steps: a call that changes a file, or what QEMU does.
 
-On a node of the lab, ``python -m`` this runs several at once. It reads JSON: the ``pillar``, the
-``node``, and as ``jobs`` the words and the last step for each VM. It prints the steps by VM.
+On a node of the lab, ``python -m`` this reads JSON: ``pillar``, ``node``, ``vm``, the ``jobs`` to
+run, and the ``step`` after which the last one is killed. It prints the name of that step.
 """
 
 from __future__ import annotations
@@ -43,11 +43,8 @@ _JOBS = {
 }
 
 
-def start(job: Callable[[], object], number: int) -> Callable[[], str]:
-    """Run ``job`` in a child that is killed after its step ``number``.
-
-    The result waits for the child, and returns that step; nothing if the job ended before it.
-    """
+def killed(job: Callable[[], object], number: int) -> str:
+    """Kill ``job`` after its step ``number``; return that step, or nothing if it ended before."""
     told, tell = os.pipe()
     if not (child := os.fork()):
         try:
@@ -58,13 +55,9 @@ def start(job: Callable[[], object], number: int) -> Callable[[], str]:
             traceback.print_exc()
             os._exit(1)
     os.close(tell)
-
-    def wait() -> str:
-        assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) in (0, -signal.SIGKILL)
-        with os.fdopen(told) as pipe:
-            return pipe.read()
-
-    return wait
+    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) in (0, -signal.SIGKILL)
+    with os.fdopen(told) as pipe:
+        return pipe.read()
 
 
 def _die_after(number: int, tell: int) -> None:
@@ -97,8 +90,10 @@ def _written(path: str | Path) -> str:
 if __name__ == "__main__":
     asked = json.load(sys.stdin)
     here = Here(Runner(), load(asked["pillar"]), asked["node"])
-    running = {
-        vm: start(partial(_JOBS[command], here, vm, *words), number)
-        for vm, ((command, *words), number) in asked["jobs"].items()
-    }
-    print(json.dumps({vm: wait() for vm, wait in running.items()}))
+    *first, last = (
+        partial(_JOBS[name], here, asked["vm"], *words)
+        for name, *words in map(str.split, asked["jobs"])
+    )
+    for job in first:
+        job()
+    print(killed(last, asked["step"]))

@@ -81,7 +81,7 @@ def at_each_step(
     ends = set()
     for number in itertools.count(1):
         writes_on(site)
-        if step := job_steps.start(job, number)():
+        if step := job_steps.killed(job, number):
             if not (is_paused := site.guest.is_suspended()):
                 writes_on(site)  # a write that a stale XML would lose
             if cut == "job":
@@ -157,7 +157,7 @@ def test_reverting(site, tmp_path, monkeypatch):
         shutil.rmtree(site.home)
         shutil.copytree(tmp_path / "before", site.home)
         start_paused()
-        if not (step := job_steps.start(revert, number)()):
+        if not (step := job_steps.killed(revert, number)):
             break
         if site.guest.root() is not None:
             site.kill_qemu()
