@@ -259,8 +259,8 @@ def snapshot(_story: Story, chance: Random) -> Task:
 def revert(story: Story, _chance: Random) -> Task:
     """The VM is off since its snapshot, so that even a revert may lose no write."""
     run(story, "stop_vm db1 confirm=db1")
-    run(story, "snapshot_vm db1 off")
-    commands = (f"{verb} db1 off confirm=db1" for verb in ("revert_vm", "delete_snapshot"))
+    run(story, "snapshot_vm db1 stopped")
+    commands = (f"{verb} db1 stopped confirm=db1" for verb in ("revert_vm", "delete_snapshot"))
     return Task((*commands, "start_vm db1"), ("db1",), 25)
 
 
