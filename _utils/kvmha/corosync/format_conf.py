@@ -5,6 +5,7 @@ Source: corosync.conf(5) and coroparse.c of corosync 3.1.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
@@ -123,10 +124,8 @@ def refuse_encoding(text: str, name: str) -> None:
 
 def _refused(line: str, depth: int) -> str:
     """Return why corosync cannot read ``line``, or nothing. Order as in coroparse.c."""
-    if any("\ud800" <= char <= "\udfff" for char in line):
-        return "is not valid UTF-8"
-    if "\0" in line:
-        return "contains a NUL byte"
+    if odd := re.search(r"[\0\ud800-\udfff]", line):
+        return "contains a NUL byte" if odd[0] == "\0" else "is not valid UTF-8"
     if "{" in line:
         name, _, rest = line.partition("{")
         if rest:
