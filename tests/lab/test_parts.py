@@ -159,8 +159,6 @@ def test_a_build_is_shown_while_it_lasts_with_its_usual_time(cached: Path) -> No
     lines: list[str] = []
     assert not cache.is_being_made("kernel")
     with shown(lines.append, interval=0.01):
-        cache.made(
-            "kernel", "key", lambda _: eventually(lambda: "" if lines else "nothing is said")
-        )
+        cache.made("kernel", "key", lambda _: eventually(lambda: bool(lines), "nothing is said"))
     assert not cache.is_being_made("kernel")
     assert re.fullmatch(r"    building the kernel: \d+ s of about 10 min on two cores", lines[0])

@@ -68,7 +68,7 @@ def beyond_python(error: Exception, text: str) -> Finding:
         return Finding(1, 1, limits.problem("file", limits.PILLAR_DEPTH))
     endless = _ENDLESS.search(text)
     if endless is None:
-        message = "is not valid YAML: a value is no valid number, date or boolean"
+        message = "is not valid YAML: a value is not a valid number, date or boolean"
         return Finding(1, 1, Problem("file", message, "put the value in quotes", "NOT_YAML"))
     problem = Problem(
         "file", "contains a number that is too long", "shorten the number", "TOO_LONG"
