@@ -60,7 +60,7 @@ def test_a_drill_that_nobody_kept_is_told_with_those_there_are(report, kept, dri
 def test_no_record_and_a_torn_one_are_told(report, kept, tmp_path):
     folder = tmp_path / "cache" / "kvmha" / "drills"
     (folder / "torn.json").write_text('{"id": "to')
-    assert "not a valid drill record" in report()["problems"][0]
+    assert "torn.json is damaged" in report()["problems"][0]
     for path in folder.iterdir():
         path.unlink()
     assert "no drill is recorded" in report()["problems"][0]
