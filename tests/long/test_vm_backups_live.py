@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
+from contextlib import contextmanager
 
 import pytest
 import yaml
 
 from tests.cluster.story import background
-from tests.long.day_two import edited, lived_in, log, run, starts
+from tests.long.day_two import OFFER, boots, edited, lived_in, log, run, starts
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 
@@ -21,15 +22,15 @@ exec /usr/bin/qemu-img "$@"
 @pytest.fixture(scope="module")
 def story(tmp_path_factory):
     with lived_in("vm-backups", tmp_path_factory.mktemp("lab"), linux=True) as made:
+        with edited(made) as pillar:
+            pillar["vm_backups"] = {"directory": "/srv/fast"}  # GFS2 stands in for a NAS
+        made.deploy()
         yield made
 
 
 @pytest.fixture(scope="module")
 def saved(story):
-    """Back up web1; return what its guest said before and after. GFS2 stands in for a NAS."""
-    with edited(story) as pillar:
-        pillar["vm_backups"] = {"directory": "/srv/fast"}
-    story.deploy()
+    """Back up web1; return what its guest said before and after."""
     before = story.guest("web1").wait()
     run(story, "backup_vm web1")
     return before, story.guest("web1").status()
@@ -64,19 +65,36 @@ def test_a_restore_in_place_needs_consent_and_brings_the_journal_back(story, sav
     assert ", full," in run(story, "backup_vm web1")
 
 
-def test_maintenance_ends_a_backup_and_jobs_work_without_the_first_node(story, saved):
-    first = story.nodes[0]
+@contextmanager
+def ended_backup(story):
+    """Within the block, db1 is being backed up on the first node. The block has to end that."""
+    first, before = story.nodes[0], starts(story, "db1")
     run(story, f"move_vm db1 to={first.name}")
     first.run("cat >/usr/local/bin/qemu-img; chmod 755 /usr/local/bin/qemu-img", text=_SLOW_COPY)
-    maintenance = f"maintenance {first.name} confirm={first.name}"
-    before = starts(story, "db1")
     with background(story.start("kvmha.backup_vm", "db1")) as backup:
         story.until(lambda: story.succeeds(first.name, "pgrep -f '[c]onvert -r'"), during=backup)
-        run(story, f"{maintenance} allow='{{resource_restart: [web1]}}'")
+        yield first
         assert backup.wait(60) == 1 and "maintenance" in log(story), log(story)
     first.run("rm /usr/local/bin/qemu-img")
+    assert starts(story, "db1") == before
+
+
+def test_a_patch_ends_a_backup_and_leaves_a_stopped_vm_stopped(story):
+    run(story, "stop_vm web1 confirm=web1")
+    story.nodes[0].run(OFFER.format(script="touch /run/reboot-required"), timeout=300)
+    before = boots(story)
+    with ended_backup(story):
+        run(story, "patch confirm=alpha allow=resource_restart")
+    assert boots(story) == [before[0] + 1, *before[1:]]
+    assert story.host_of("web1") is None
+    run(story, "backup_vm db1")
+
+
+def test_maintenance_ends_a_backup_and_jobs_work_without_the_first_node(story):
+    with ended_backup(story) as first:
+        maintenance = f"maintenance {first.name} confirm={first.name}"
+        run(story, f"{maintenance} allow=resource_restart")
     for job in ("backup_vm db1", "snapshot_vm db1 one", "delete_snapshot db1 one confirm=db1"):
         run(story, job)
     assert "db1" in run(story, "vm_backups")
     run(story, f"{maintenance} end=True")
-    assert starts(story, "db1") == before

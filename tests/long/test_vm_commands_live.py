@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from tests.long.day_two import OFFER, edited, lived_in, run, starts, undisturbed
+from tests.long.day_two import edited, lived_in, run, starts, undisturbed
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 
@@ -59,8 +59,6 @@ def test_a_slow_guest_is_waited_for(story):
 
 def test_a_stopped_vm_stays_stopped_until_it_is_started(story):
     run(story, "stop_vm web1 confirm=web1")
-    story.nodes[0].run(OFFER.format(script="touch /run/reboot-required"), timeout=300)
-    run(story, "patch confirm=alpha")
     assert listed(story, "web1")["state"] == "stopped"
     with edited(story) as pillar:
         pillar["vms"][0]["stopped"] = True
