@@ -6,7 +6,6 @@ which that folder provides /etc/corosync. All is on the loopback.
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import re
@@ -67,11 +66,18 @@ class Host:
             )
 
     def stop(self) -> None:
+        """End all its processes: Salt does not start while the one in its PID file is left."""
         if self._daemon:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(self._daemon.pid, signal.SIGKILL)
-            self._daemon.wait()
+            eventually(self._kill, timeout=60, interval=0.1)
             self._daemon = None
+
+    def _kill(self) -> str:
+        self._daemon.poll()
+        try:
+            os.killpg(self._daemon.pid, signal.SIGKILL)
+        except ProcessLookupError:
+            return ""
+        return f"salt-{self.role} still has processes"
 
     def run(self, command: str, status: int | None = 0) -> str:
         """Return all that a line for the shell prints; it must end with ``status``, if given."""
@@ -107,7 +113,7 @@ class Site:
     def new_master(self, name: str, **settings: Any) -> Host:
         """Return a master that is not started yet."""
         usual = self._ports | {
-            "id": f"{name}_master",
+            "id": f"salt-{name}_master",  # Salt 3008 names the key after it
             "interface": "127.0.0.1",
             "auto_accept": True,
             "worker_threads": 3,

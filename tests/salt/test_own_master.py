@@ -76,7 +76,7 @@ def backup(site):
 
 def cib_in(site, backup):
     site.on_master(f"salt-run kvmha.unpack {backup} /root/unpacked")
-    return (site.master.root / "root/unpacked/cib").read_text()
+    return (site.master.root / "root/unpacked/cib").read_text().strip()
 
 
 def test_a_restored_master_has_its_minion_and_its_backups(site, backup):
