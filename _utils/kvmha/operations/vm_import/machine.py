@@ -66,7 +66,7 @@ def mac_address(text: str) -> str:
 
 def number(text: str) -> int:
     """Return the whole number in ``text``; 0 if it is none."""
-    return int(text) if re.fullmatch(r"\s*[0-9]{1,18}\s*", text) else 0
+    return int(text) if re.fullmatch(r"\s*[0-9]{1,18}\s*", text, re.ASCII) else 0
 
 
 def outside(who: str, name: str) -> list[str]:
