@@ -45,7 +45,7 @@ class Site:
         if command == "systemctl restart salt-master":
             self.lab.master.kill()
             return ""
-        pattern = f"(?<= )({'|'.join(map(re.escape, self.places))})"
+        pattern = f"(?<=[ =])({'|'.join(map(re.escape, self.places))})"
         line = re.sub(pattern, lambda match: str(self.places[match[1]]), command)
         return self.lab.master.run(line, timeout=900).stdout
 

@@ -21,7 +21,7 @@ from kvmha.core.wait import eventually
 from tests.salt.live import BIN, ROOT
 
 NODE = "ha-host1"
-_PLACES = re.compile(r"(?<= )(?=/etc/salt|/srv/pillar|/var/cache/salt|/root/)")
+_PLACES = re.compile(r"(?<=[ =])(?=/etc/salt|/srv/pillar|/var/cache/salt|/root/)")
 _ENDS_WITH_US = ("setpriv", "--pdeathsig=TERM")
 _MINION = 'mount --bind "$0/etc/corosync" /etc/corosync && exec salt-minion'
 
