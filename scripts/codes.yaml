@@ -104,6 +104,9 @@ TOO_LONG:
 TYPE_NOT_ON_PLATFORM:
   - "The node's platform does not support this filesystem: OCFS2 on SLES 16, or GFS2 on SLES 15 before SP7."
   - "Set the `type` that the hint names. For existing data, first read [Choosing a filesystem](../explanation/filesystems.md)."
+TYPOGRAPHIC_QUOTES:
+  - "A value is in the curved quotes of a word processor or web page. YAML keeps them as a part of the value."
+  - "Replace them with straight quotes."
 UNKNOWN_KEY:
   - "The key does not exist at this place."
   - "Check its spelling and indentation against the [pillar reference](pillar.md)."

@@ -195,6 +195,40 @@ def test_a_pillar_file_past_a_limit_is_refused(validated, text, limit):
     assert limit.excess in validated(text)[0]
 
 
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        (PILLAR.replace("kvmha:", "kvmah:"), "rename kvmah to kvmha"),
+        (f"{PILLAR}---\nother: 1\n", "remove the line with ---"),
+    ],
+)
+def test_a_slip_around_the_document_is_named(validated, text, expected):
+    assert expected in validated(text)[0]
+
+
+@pytest.mark.parametrize("quotes", ["\u201c\u201d", "\u2018\u2019", "\u201e\u201c", "\u00ab\u00bb"])
+@pytest.mark.parametrize("key", ["disks: [{file: %sa.raw%s, size: 1GiB}]", "vcpus: %s2%s"])
+def test_typographic_quotes_are_named_in_valid_and_invalid_values(saved, key, quotes):
+    path = saved(f"{PILLAR}      {key % tuple(quotes)}\n")
+    warnings = findings([str(path)], SaltYamlSafeLoader, lambda _ids: {})["warnings"]
+    (warning,) = (line for line in warnings if "typographic quotes" in line)
+    assert warning.startswith(f"{path}:12:") and " vms[0]." in warning
+
+
+def test_no_break_spaces_in_corosync_conf_are_named():
+    with pytest.raises(KvmhaError, match="replace all no-break spaces"):
+        format_conf.parse("totem {\n\xa0\xa0token: 5000\n\xa0}\n")
+
+
+def test_a_compressed_cib_needs_no_suffix_and_a_damaged_one_is_named(saved):
+    plain = CASES / "cib/same/observed.xml"
+    packed = bz2.compress(plain.read_bytes())
+    assert export_cib(saved(packed)) == export_cib(plain)
+    for damaged, cause in ((packed[:100], "file ended before"), (b"<cib>\xe4</cib>", "UTF-8")):
+        with pytest.raises(KvmhaError, match=f"{saved(damaged)}.*{cause}"):
+            export_cib(saved(damaged))
+
+
 def test_a_mistake_is_found_behind_nested_merges_that_add_nothing(validated):
     text = nested("{}", "{<<: [%s]}") + PILLAR + "      vcpus: many\n      <<: *a9\n"
     assert ":22:7: vms[0].vcpus: expected an integer" in validated(text)[0]

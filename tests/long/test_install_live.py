@@ -32,6 +32,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.timeout(1200)]
 HOST = os.uname().nodename
 ADDRESS = subprocess.check_output(["hostname", "-I"], text=True).split()[0]
 MINION = "ha-host1"
+SBD = "/dev/disk/by-id/scsi-sbd"
 IPMI = {"name": "ipmi", "agent": "fence_ipmilan", "nodes": [HOST], "params": {"ip": "192.0.2.1"}}
 CLUSTER = {
     "cluster": {"name": "alpha"},
@@ -150,11 +151,14 @@ def test_the_rpm_needs_no_sync_on_a_managed_server(folder):
     managed.lay_out(root, folder / "etc", build_rpm(ROOT, folder))
     managed.take_over(folder / "etc/master")
     fields = {key: CLUSTER[key] for key in ("cluster", "nodes")}
+    fields["fencing"] = {"sbd": {"devices": [SBD]}}  # a form always has SBD
     more = yaml.safe_dump({"kvmha": {"fencing": CLUSTER["fencing"]}})
     managed.save_form(root, [MINION], fields | {"yaml": more})
     with running(folder):
-        preview = run(folder, f"salt-run kvmha.deploy test=True details=True minion={MINION}")
-    assert "corosync.conf" in preview
+        command = f"salt-run kvmha.plan --out=json minion={MINION}"
+        answer = json.loads(start(folder, command, stdout=subprocess.PIPE).communicate()[0])
+    assert any(change["address"].startswith("corosync.conf") for change in answer["plan"])
+    assert any(SBD in problem for problem in answer["problems"]), "this machine has no such disk"
 
 
 def test_the_plan_names_a_node_with_the_library_of_an_earlier_release(folder):

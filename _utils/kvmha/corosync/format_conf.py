@@ -93,7 +93,8 @@ def parse(text: str) -> Section:
         if line.startswith("#"):
             open_sections[-1].items.append(Entry("#", line[1:].strip(), number))
         elif reason := _refused(line, len(open_sections)):
-            problems.append(Problem(f"{FILE}:{number}", reason))
+            hint = "replace all no-break spaces (U+00A0) in the file" if "\xa0" in line else ""
+            problems.append(Problem(f"{FILE}:{number}", reason, hint))
         elif "{" in line:
             section = Section(line[:-1].strip(" \t\r"))
             open_sections[-1].items.append(section)

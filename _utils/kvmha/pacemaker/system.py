@@ -81,11 +81,12 @@ def query(runner: Runner, cib_file: str | None = None) -> str | None:
 
 def _read(path: Path) -> str:
     try:
-        with bz2.BZ2File(path) if path.suffix == ".bz2" else path.open("rb") as stream:
+        with path.open("rb") as file:
+            stream = bz2.BZ2File(file) if file.peek().startswith(b"BZh") else file
             data = files.content(stream, path, limits.CIB)
     except (OSError, EOFError, ValueError) as error:
         raise KvmhaError(f"{path} cannot be read: {error}", hint="specify a CIB file") from None
-    return xml_text.text_of(cib.parse(data)) + "\n"
+    return xml_text.text_of(cib.parse(data, str(path))) + "\n"
 
 
 def export(

@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from kvmha.core import limits
+from kvmha.core import limits, values
 from kvmha.core.errors import Problem
 from kvmha.core.saved_text import NotText
 
@@ -100,7 +100,9 @@ def without_key(root: Any) -> Finding | None:
     """Return the finding for a file that does not hold the key ``kvmha``, or None."""
     if root is not None and root.id == "mapping" and any(key.value == KEY for key, _ in root.value):
         return None
-    hint = f"put the document below a line '{KEY}:'"
+    keys = [key.value for key, _ in _pairs(root)] if root is not None else []
+    misspelt = next((key for key in keys if values.nearest(key, [KEY], cutoff=0.8)), "")
+    hint = f"rename {misspelt} to {KEY}" if misspelt else f"put the document below a line '{KEY}:'"
     problem = Problem("file", f"has no top-level key {KEY}", hint, "MISSING")
     return Finding(*position(root), problem) if root is not None else Finding(1, 1, problem)
 
@@ -236,6 +238,8 @@ def _advice(message: str, above: str, start: str) -> str:
         return "remove the lines with ```: they are Markdown"
     if "\xa0" in above + start:
         return "replace the no-break spaces (U+00A0) on this line and above with ordinary spaces"
+    if "a single document" in message:
+        return "remove the line with ---: a pillar file has one document"
     if re.search("alias|anchor|tag", message):
         return "put a value that begins with *, & or ! in quotes"
     if "character #x" in message:

@@ -11,6 +11,7 @@ from kvmha.core.memo import once_per_look
 from kvmha.corosync.keys import unwritable
 from kvmha.pillar import validate
 from kvmha.pillar.document import LOCKING, own_document, with_locking
+from kvmha.pillar.quotes import typographic_quotes
 from kvmha.schema import extent, kinds
 from kvmha.schema.form_yaml import merge
 from kvmha.spec.cluster import ClusterSpec
@@ -110,16 +111,16 @@ def load_storage(data: Mapping[str, Any]) -> HasStorage:
     return part
 
 
-def left_empty(data: Mapping[str, Any]) -> list[Problem]:
-    """Return a warning for each list and mapping of ``data`` that has a key and no content.
+def doubts(data: Mapping[str, Any]) -> list[Problem]:
+    """Return a warning for each value of ``data`` that YAML reads in an unexpected way.
 
-    It has its default, which may not be meant: of ``devices:`` with nothing below it, or with its
-    items not indented, YAML makes null.
+    One is a list or mapping that has a key and no content, and so its default: of ``devices:`` with
+    nothing below it, or with its items not indented, YAML makes null.
     """
     extent.check(data)
     reader = Reader(ClusterSpec)
     reader.object(ClusterSpec, data, "")
-    return reader.empty
+    return [*reader.empty, *typographic_quotes(data)]
 
 
 def _absent(data: Any) -> Problem:

@@ -14,8 +14,8 @@ from kvmha.core import files, limits, saved_text
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.health.pillar_warnings import warnings
 from kvmha.host import desired_packages, platforms
+from kvmha.pillar import doubts, inline_secrets, load, load_part
 from kvmha.pillar import format_file as pillar_file
-from kvmha.pillar import inline_secrets, left_empty, load, load_part
 from kvmha.pillar.format_file import Finding
 from kvmha.pillar.numbers import reread
 from kvmha.schema import extent
@@ -131,7 +131,7 @@ def _check_document(
     misplaced += doubtful
     problems, remarks = [*repeated, *unquoted], []
     try:
-        remarks = left_empty(data)
+        remarks = doubts(data)
         spec = load_part(data) if is_part(data) else load(data)
     except InvalidInput as error:
         problems += pillar_file.located(root, error.problems)

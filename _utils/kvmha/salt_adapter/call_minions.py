@@ -9,8 +9,8 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.health import answers
+from kvmha.pillar import doubts, load
 from kvmha.pillar import format_file as pillar_file
-from kvmha.pillar import left_empty, load
 from kvmha.pillar.document import DIFFERS, digest, own_document
 from kvmha.salt_adapter import former_names
 from kvmha.schema.fields import fields_of
@@ -49,7 +49,7 @@ def own_pillar(
 def doubtful(pillar: Mapping[str, Any], spec: Mapping[str, Any] | None = None) -> list[Problem]:
     """Return what the master's pillar says in a way that nothing comes of it, and why."""
     beside = pillar_file.beside(pillar, dict(fields_of(ClusterSpec)))
-    return [*beside, *left_empty(own_document(pillar, spec))]
+    return [*beside, *doubts(own_document(pillar, spec))]
 
 
 def call_minions(

@@ -11,7 +11,7 @@ import re
 import pytest
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import left_empty, load
+from kvmha.pillar import doubts, load
 from kvmha.schema.places import places
 from kvmha.spec.cluster import ClusterSpec
 from tests.check_all import check_all
@@ -91,14 +91,14 @@ def test_allow_for_one_vm_is_not_widened_to_the_cluster(example, changed):
 def test_an_empty_key_is_told_with_what_it_means(example, changed):
     data = example("three_node")
     data["fencing"]["sbd"]["devices"] = data["corosync"] = None
-    disks, corosync = sorted(left_empty(data), key=lambda problem: problem.place, reverse=True)
+    disks, corosync = sorted(doubts(data), key=lambda problem: problem.place, reverse=True)
     assert str(disks) == (
         "fencing.sbd.devices: is empty, which means none: SBD uses only the watchdog (hint:"
         " write devices: [] if that is intended, otherwise add items,"
         " for example /dev/disk/by-id/scsi-sbd) [LEFT_EMPTY]"
     )
     assert str(corosync).startswith("corosync: is empty, and is ignored")
-    assert not left_empty(changed(data, {"fencing.sbd.devices": [], "corosync": None}))
+    assert not doubts(changed(data, {"fencing.sbd.devices": [], "corosync": None}))
 
 
 # What somebody types who reads the hint of a case of SHAPES.

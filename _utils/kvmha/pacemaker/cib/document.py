@@ -82,9 +82,9 @@ def anything_started(text: str) -> bool:
     )
 
 
-def parse(text: str | bytes) -> Any:
+def parse(text: str | bytes, name: str = "the CIB") -> Any:
     """Return the root element of the CIB in ``text``; raise KvmhaError when it is none."""
-    root = xml_text.parse(text, "the CIB")
+    root = xml_text.parse(text, name)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(
             "the CIB has a DOCTYPE", hint="remove the DOCTYPE: Pacemaker never writes one"
