@@ -17,6 +17,12 @@ from kvmha.core.errors import Problem
 from kvmha.core.saved_text import NotText
 
 KEY = "kvmha"
+# The next step, by the words of PyYAML's message.
+_HINTS = {
+    "a single document": "remove the line with ---: a pillar file has one document",
+    "alias|anchor|tag": "put a value that begins with *, & or ! in quotes",
+    "character #x": "remove the character",
+}
 _MERGE = "tag:yaml.org,2002:merge"
 _JINJA = re.compile(r"\{[{%#]")
 _SHEBANG = re.compile(r"\A#!\s*(\S+)")
@@ -238,10 +244,5 @@ def _advice(message: str, above: str, start: str) -> str:
         return "remove the lines with ```: they are Markdown"
     if "\xa0" in above + start:
         return "replace the no-break spaces (U+00A0) on this line and above with ordinary spaces"
-    if "a single document" in message:
-        return "remove the line with ---: a pillar file has one document"
-    if re.search("alias|anchor|tag", message):
-        return "put a value that begins with *, & or ! in quotes"
-    if "character #x" in message:
-        return "remove the character"
-    return "check the indentation, colons, quotes and brackets on this line and above"
+    hints = (hint for words, hint in _HINTS.items() if re.search(words, message))
+    return next(hints, "check the indentation, colons, quotes and brackets on this line and above")
