@@ -38,6 +38,7 @@ CLUSTER = {
     "cluster": {"name": "alpha"},
     "nodes": [{"name": HOST, "id": 1, "links": [ADDRESS], "minion": MINION}],
     "fencing": {"devices": [IPMI]},
+    "deadlines": {"answer": "2min"},  # for the first sync, on a busy machine
 }
 
 
@@ -152,12 +153,12 @@ def test_the_rpm_needs_no_sync_on_a_managed_server(folder):
     managed.take_over(folder / "etc/master")
     fields = {key: CLUSTER[key] for key in ("cluster", "nodes")}
     fields["fencing"] = {"sbd": {"devices": [SBD]}}  # a form always has SBD
-    more = yaml.safe_dump({"kvmha": {"fencing": CLUSTER["fencing"]}})
+    more = yaml.safe_dump({"kvmha": {key: CLUSTER[key] for key in ("fencing", "deadlines")}})
     managed.save_form(root, [MINION], fields | {"yaml": more})
     with running(folder):
         command = f"salt-run kvmha.plan --out=json minion={MINION}"
         answer = json.loads(start(folder, command, stdout=subprocess.PIPE).communicate()[0])
-    assert any(change["address"].startswith("corosync.conf") for change in answer["plan"])
+    assert any(change["address"].startswith("corosync.conf") for change in answer["plan"]), answer
     assert any(SBD in problem for problem in answer["problems"]), "this machine has no such disk"
 
 
