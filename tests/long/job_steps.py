@@ -1,7 +1,7 @@
 """Kills a job on a VM after one of its steps: a call that changes a file, or what QEMU does.
 
 On a node of the lab, ``python -m`` this reads JSON: ``pillar``, ``node``, ``vm``, the ``jobs`` to
-run, and the ``step`` after which the last one is killed. It prints the name of that step.
+run, and the ``step`` after which the last one is killed. It prints the steps that this has taken.
 """
 
 from __future__ import annotations
@@ -36,15 +36,20 @@ _FILES = {
     r"/\d{8}T\d{6}Z": "backup named",
 }
 _JOBS = {
-    "snapshot_vm": snapshots.create,
-    "delete_snapshot": snapshots.delete,
-    "revert_vm": snapshots.revert,
-    "backup_vm": system_backup.back_up,
+    "snapshot_vm": (snapshots.plan_create, snapshots.create),
+    "delete_snapshot": (snapshots.plan_delete, snapshots.delete),
+    "revert_vm": (snapshots.plan_revert, snapshots.revert),
+    "backup_vm": (system_backup.plan, system_backup.back_up),
 }
 
 
 def killed(job: Callable[[], object], number: int) -> str:
     """Kill ``job`` after its step ``number``; return that step, or nothing if it ended before."""
+    return "".join(steps_taken(job, number)[number - 1 :])
+
+
+def steps_taken(job: Callable[[], object], number: int) -> list[str]:
+    """Kill ``job`` after its step ``number``, if it has one; return its steps up to there."""
     told, tell = os.pipe()
     if not (child := os.fork()):
         try:
@@ -57,7 +62,7 @@ def killed(job: Callable[[], object], number: int) -> str:
     os.close(tell)
     assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) in (0, -signal.SIGKILL)
     with os.fdopen(told) as pipe:
-        return pipe.read()
+        return pipe.read().splitlines()
 
 
 def _die_after(number: int, tell: int) -> None:
@@ -69,9 +74,10 @@ def _die_after(number: int, tell: int) -> None:
         def call(*args, **kwargs):
             step = step_of(*args)
             result = real(*args, **kwargs)
-            if step and next(count) == number:
-                os.write(tell, step.encode())
-                os.kill(os.getpid(), signal.SIGKILL)
+            if step:
+                os.write(tell, f"{step}\n".encode())
+                if next(count) == number:
+                    os.kill(os.getpid(), signal.SIGKILL)
             return result
 
         setattr(owner, name, call)
@@ -87,13 +93,17 @@ def _written(path: str | Path) -> str:
     return next((step for end, step in _FILES.items() if re.search(f"{end}$", str(path))), "")
 
 
+def _preview_and_run(here: Here, vm: str, command: str) -> None:
+    name, *words = command.split()
+    preview, run = _JOBS[name]
+    if preview(here, vm, *words):
+        run(here, vm, *words)
+
+
 if __name__ == "__main__":
     asked = json.load(sys.stdin)
-    here = Here(Runner(), load(asked["pillar"]), asked["node"])
-    *first, last = (
-        partial(_JOBS[name], here, asked["vm"], *words)
-        for name, *words in map(str.split, asked["jobs"])
-    )
+    node = Here(Runner(), load(asked["pillar"]), asked["node"])
+    *first, last = (partial(_preview_and_run, node, asked["vm"], job) for job in asked["jobs"])
     for job in first:
         job()
-    print(killed(last, asked["step"]))
+    print(json.dumps(steps_taken(last, asked["step"])))

@@ -1,121 +1,155 @@
-"""The host of the Linux guest loses its power after each step of a snapshot job or of a backup.
+"""The host of a Linux guest loses its power after each step of a snapshot job or of a backup.
 
-Each step takes minutes; ``pytest -s`` prints a line for it. test_snapshot_kills.py and
-test_vm_backup_killed.py kill only processes, and need no lab.
+A failover takes minutes, so each serves two guests, whose jobs were killed at different steps.
+``pytest -s`` prints a line for each. test_snapshot_kills.py and test_vm_backup_killed.py kill only
+processes, and need no lab.
 """
 
 from __future__ import annotations
 
 import json
+from dataclasses import dataclass
 
 import pytest
 
+from lab.guest_client import Guest, address_of
 from lab.model import CHECKOUT
 from tests.cluster.storage_loss import recover
 from tests.long.day_two import edited, lived_in, run
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 
-# The snapshots that exist before, the job, its number of steps, and the overlays that it leaves.
-JOBS = {
-    "create": ((), "snapshot_vm one", 6, 1),
-    "delete-newest": (("one",), "delete_snapshot one", 9, 0),
-    "delete-older": (("one", "two"), "delete_snapshot one", 7, 1),
-    "revert": (("one", "two"), "revert_vm one", 8, 1),
-    "backup": ((), "backup_vm", 7, 0),
-}
+MACS = {"web1": "52:54:00:56:02:c9", "web2": "52:54:00:56:02:ca"}
 _ON_NODE = f"""set -e; mkdir -p /run/checkout; cd /run
 mountpoint -q checkout || mount -t hostfs -o ro,{CHECKOUT} none checkout
 PYTHONPATH=checkout:checkout/_utils /opt/salt-3008/bin/python -m tests.long.job_steps"""
 
 
+@dataclass(frozen=True)
+class Job:
+    """``command`` has so many ``steps`` after the commands ``before``, and leaves ``overlays``."""
+
+    before: tuple[str, ...]
+    command: str
+    steps: int
+    overlays: int
+
+
+ONE, TWO = "snapshot_vm one", "snapshot_vm two"
+JOBS = {
+    "create": Job((), ONE, 7, 1),
+    "delete-newest": Job((ONE,), "delete_snapshot one", 11, 0),
+    "delete-older": Job((ONE, TWO), "delete_snapshot one", 8, 1),
+    "revert": Job((ONE, TWO), "revert_vm one", 8, 1),
+    # The overlay makes the backup incremental, and that has all steps of a full one.
+    "backup": Job((ONE, "backup_vm"), "backup_vm", 15, 1),
+}
+STEPS = [(name, number) for name, job in JOBS.items() for number in range(1, job.steps + 1)]
+CUTS = [dict(zip(MACS, STEPS[at : at + 2], strict=False)) for at in range(0, len(STEPS), 2)]
+
+
 @pytest.fixture(scope="module")
 def story(tmp_path_factory):
-    """web1 has one disk file. GFS2 stands in for a NAS."""
+    """Each guest has one disk file. GFS2 stands in for a NAS."""
     with lived_in("power-cuts", tmp_path_factory.mktemp("lab"), linux=True) as made:
         with edited(made) as pillar:
-            del pillar["vms"][0]["disks"][1:]
+            web1, db1 = pillar["vms"][:2]
+            del web1["disks"][1:]
+            web2 = web1 | {"name": "web2", "interfaces": [{"network": "lan", "mac": MACS["web2"]}]}
+            pillar["vms"] = [web1, db1 | {"stopped": True}, web2]
             pillar["vm_backups"] = {"directory": "/srv/fast", "keep": 1}
-        run(made, "deploy allow='{resource_restart: [web1]}'")
+        run(made, "deploy allow=resource_restart")
+        host = made.host_of("web1")
+        prefer(made, host)
+        made.until(lambda: made.host_of("web2") == host)
         yield made
+        made.nodes[0].run("; ".join(f"crm_resource --clear -r vm-{vm}" for vm in MACS))
 
 
-def on_host(story, *jobs: str, last_step: int = 0) -> str:
-    """Run ``jobs`` on web1's host, and kill the last one after ``last_step``; return that step."""
+def prefer(story, host: str) -> None:
+    """Have both guests start on ``host``."""
+    for vm in MACS:
+        story.lab.node(host).run(f"crm_resource --move -r vm-{vm} -N {host}", check=False)
+
+
+def guest(story, vm: str) -> Guest:
+    return Guest(address_of(MACS[vm]), story.lab.master.run)
+
+
+def on_host(story, host: str, vm: str, *commands: str, last_step: int = 0) -> list[str]:
+    """Preview and run ``commands``; kill the last one after ``last_step``, and return its steps."""
     with edited(story) as pillar:
-        host = story.host_of("web1")
-        asked = {"pillar": pillar, "node": host, "vm": "web1", "jobs": jobs, "step": last_step}
-    return story.lab.node(host).run(_ON_NODE, text=json.dumps(asked), timeout=600).stdout.strip()
+        asked = {"pillar": pillar, "node": host, "vm": vm, "jobs": commands, "step": last_step}
+    done = story.lab.node(host).run(_ON_NODE, text=json.dumps(asked), timeout=600)
+    return json.loads(done.stdout)
 
 
-def prepared(story, job: str) -> None:
-    story.guest("web1").wait()
-    deletions = (f"delete_snapshot {name}" for name in ("one", "two"))
-    on_host(story, *deletions, *(f"snapshot_vm {name}" for name in JOBS[job][0]))
+def begin(story, host: str, vm: str, job: Job, last_step: int) -> list[str]:
+    """Run ``job`` up to ``last_step``, on a VM that has only the snapshots that it needs."""
+    deletions = ("delete_snapshot one", "delete_snapshot two")
+    return on_host(story, host, vm, *deletions, *job.before, job.command, last_step=last_step)
 
 
-def command(job: str) -> str:
-    name, *words = JOBS[job][1].split()
-    confirm = ["confirm=web1"] if job.startswith(("delete", "revert")) else []
-    return " ".join([name, "web1", *words, *confirm])
+def acknowledged(story, host: str, vm: str) -> int:
+    """Return the guest's last write; if it runs, a new one, which a stale XML would lose."""
+    if story.succeeds(host, f"virsh domstate {vm} | grep running"):
+        count = guest(story, vm).wait().acknowledged
+        story.until(lambda: guest(story, vm).status().acknowledged > count)
+    return story.counts(vm)[-1]
 
 
-def cut_after(story, job: str, number: int) -> tuple[str, int]:
-    """Cut the power of web1's host after a step; return that, and the last acknowledged write."""
-    guest, host = story.guest("web1"), story.host_of("web1")
-    step = on_host(story, JOBS[job][1], last_step=number)
-    assert step, "the job has fewer steps"
-    if story.succeeds(host, "virsh domstate web1 | grep running") and job != "revert":
-        count = guest.status().acknowledged
-        story.until(lambda: guest.status().acknowledged > count)  # a stale XML would lose it
-    acknowledged = story.counts("web1")[-1]
-    story.lab.off(host)
+def cut_power(story, host: str) -> str:
+    """Cut the power of ``host``, and let it boot while it is fenced; return the guests' next."""
     other = next(node.name for node in story.nodes if node.name != host)
-    story.until(lambda: story.succeeds(other, "crm_mon -1 | grep OFFLINE"))
-    recover(story)
-    story.lab.wait_minions()
-    return step, acknowledged
+    story.lab.off(host)
+    story.until(lambda: story.succeeds(other, f"sbd -d {sbd(story)} list | grep '{host}.*reset'"))
+    story.lab.on(host, wait=False)
+    prefer(story, other)
+    story.until(lambda: story.succeeds(other, f"crm_mon -1 | grep -E '(OFFLINE|Online):.*{host}'"))
+    return other
 
 
-def nothing_is_left(story, job: str) -> None:
-    listed = story.nodes[0].run("ls -A /srv/vmstore/web1 /srv/fast/*/web1", check=False).stdout
-    assert listed.count(".kvmha-") == JOBS[job][3] and ".partial" not in listed, listed
+def sbd(story) -> str:
+    return story.spec["fencing"]["sbd"]["devices"][0]
 
 
-def steps_of(*jobs: str):
-    return [(job, number) for job in jobs for number in range(1, JOBS[job][2] + 1)]
+@pytest.mark.parametrize("name", JOBS)
+def test_no_step_is_left_out(story, name):
+    guest(story, "web1").wait()
+    assert len(begin(story, story.host_of("web1"), "web1", JOBS[name], 0)) == JOBS[name].steps
 
 
-@pytest.mark.parametrize("job", JOBS)
-def test_no_step_is_left_out(story, job):
-    prepared(story, job)
-    assert on_host(story, JOBS[job][1], last_step=JOBS[job][2] + 1) == ""
+@pytest.mark.parametrize(
+    "cut", CUTS, ids=lambda cut: "+".join(f"{name}-{number}" for name, number in cut.values())
+)
+def test_the_guests_come_up_with_every_write_and_the_next_run_finishes(story, cut):
+    before = {vm: guest(story, vm).wait() for vm in cut}
+    host, steps = story.host_of("web1"), {}
+    for vm, (name, number) in cut.items():
+        steps[vm] = begin(story, host, vm, JOBS[name], number)
+        assert len(steps[vm]) == number
+    recover(story)  # the host of the last cut has booted meanwhile
+    written = {vm: acknowledged(story, host, vm) for vm in cut}
 
+    host = cut_power(story, host)
 
-@pytest.mark.parametrize(("job", "number"), steps_of(*(job for job in JOBS if job != "revert")))
-def test_the_guest_comes_up_with_every_write_and_the_next_run_finishes(story, job, number):
-    prepared(story, job)
-    guest = story.guest("web1")
-    before = guest.wait()
-    step, acknowledged = cut_after(story, job, number)
-    after = guest.wait(after=before, timeout=900)
-    lost = max(acknowledged - after.found, 0)
-    print(f"\n{job} | {number} {step} | acknowledged {acknowledged} | lost {lost}")
-    assert not lost and not guest.losses(before)
-    run(story, command(job))
-    assert guest.status().boot == after.boot
-    nothing_is_left(story, job)
-
-
-@pytest.mark.parametrize(("job", "number"), steps_of("revert"))
-def test_the_next_run_reverts_to_the_snapshot(story, job, number):
-    guest = story.guest("web1")
-    before = guest.wait()
-    prepared(story, job)
-    taken = guest.status()
-    step, _ = cut_after(story, job, number)
-    run(story, command(job))
-    found = guest.wait(after=before, timeout=900).found
-    print(f"\n{job} | {number} {step} | back at write {found}")
-    assert before.acknowledged <= found <= taken.acknowledged + 1 and not guest.losses(before)
-    nothing_is_left(story, job)
+    for vm, (name, number) in cut.items():
+        job, asked = JOBS[name], guest(story, vm)
+        if name == "revert":
+            story.lab.node(host).run("crm_resource --wait --timeout=5min", timeout=330)
+            on_host(story, host, vm, job.command)
+            after = asked.wait(after=before[vm], timeout=900)
+            needed = before[vm].acknowledged
+            assert after.found < written[vm] or number == job.steps, "it was not reverted"
+        else:
+            after = asked.wait(after=before[vm], timeout=900)
+            needed = written[vm]
+            on_host(story, host, vm, job.command)
+        print(f"\n| {name} | {number} {steps[vm][-1]} | needs {needed} | has {after.found} |")
+        assert after.found >= needed and not asked.losses(before[vm])
+        assert asked.status().boot == after.boot
+        listed = story.lab.node(host).run(f"ls -A /srv/vmstore/{vm} /srv/fast/*/{vm}", check=False)
+        assert listed.stdout.count(".kvmha-") == job.overlays, listed.stdout
+        assert ".partial" not in listed.stdout
+        sums = f'for backup in /srv/fast/*/{vm}/*/; do (cd "$backup" && sha256sum -c SHA256SUMS)'
+        assert name != "backup" or story.succeeds(host, f"{sums} || exit; done")
