@@ -8,13 +8,15 @@ from contextlib import contextmanager
 import pytest
 import yaml
 
+from tests.cluster.storage_loss import fail_over, recover
 from tests.cluster.story import background
 from tests.long.day_two import OFFER, boots, edited, lived_in, log, run, starts
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 
+# A stand-in for a large disk: the copy lasts as long as libvirt exports it.
 _SLOW_COPY = """#!/bin/sh
-[ "$1" != convert ] || { shift; set -- convert -r 100 "$@"; }
+while [ "$1" = convert ] && grep -q kvmha.nbd /proc/net/unix; do sleep 1; done
 exec /usr/bin/qemu-img "$@"
 """
 
@@ -66,16 +68,37 @@ def test_a_restore_in_place_needs_consent_and_brings_the_journal_back(story, sav
 
 
 @contextmanager
+def slow_backup(story, vm):
+    """Yield the run of a backup of ``vm``, whose host is copying and will not finish."""
+    host = story.lab.node(story.host_of(vm))
+    host.run("cat >/usr/local/bin/qemu-img; chmod 755 /usr/local/bin/qemu-img", text=_SLOW_COPY)
+    with background(story.start("kvmha.backup_vm", vm)) as backup:
+        story.until(lambda: story.succeeds(host.name, "pgrep -f '[i]mg convert'"), during=backup)
+        yield backup
+    host.run("rm -f /usr/local/bin/qemu-img")
+
+
+def test_disks_that_hang_during_a_backup_lose_no_write_and_harm_no_backup(story, saved):
+    with slow_backup(story, "web1") as backup:
+        result = fail_over(story, "web1", lambda host: story.lab.disk_hang(host, "vmstore"))
+        assert backup.wait(600) == 1 and result.host in log(story), log(story)
+        print(log(story))
+        recover(story)
+        story.lab.wait_minions()
+    assert ", full," in run(story, "backup_vm web1")
+    sums = "for it in /srv/fast/alpha/web1/*/; do cd $it && sha256sum -c SHA256SUMS || exit; done"
+    assert story.nodes[0].run(sums).stdout.count("domain.xml: OK") > 1
+    assert not story.succeeds("ha-host1", "test -e /srv/fast/alpha/web1/.partial")
+
+
+@contextmanager
 def ended_backup(story):
     """Within the block, db1 is being backed up on the first node. The block has to end that."""
     first, before = story.nodes[0], starts(story, "db1")
     run(story, f"move_vm db1 to={first.name}")
-    first.run("cat >/usr/local/bin/qemu-img; chmod 755 /usr/local/bin/qemu-img", text=_SLOW_COPY)
-    with background(story.start("kvmha.backup_vm", "db1")) as backup:
-        story.until(lambda: story.succeeds(first.name, "pgrep -f '[c]onvert -r'"), during=backup)
+    with slow_backup(story, "db1") as backup:
         yield first
         assert backup.wait(60) == 1 and "maintenance" in log(story), log(story)
-    first.run("rm /usr/local/bin/qemu-img")
     assert starts(story, "db1") == before
 
 
