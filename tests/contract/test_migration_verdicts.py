@@ -10,6 +10,7 @@ import copy
 import functools
 import subprocess
 from contextlib import ExitStack
+from dataclasses import replace
 
 import pytest
 
@@ -203,6 +204,8 @@ def test_snapshots_and_block_jobs_are_found_and_their_hints_work(cluster):
     reasons = cluster.reasons()
     assert "a block job is running on vda" in reasons
     assert "virsh snapshot-delete web1 'monday' --metadata" in reasons
+    later = cluster.reasons(replace(TO_SECOND, after_jobs=True))
+    assert "block job" not in later and "the snapshot monday" in later
     cluster.virsh("blockjob", "web1", "vda", "--abort")
     cluster.virsh("snapshot-delete", "web1", "monday", "--metadata")
     assert cluster.reasons() == ""

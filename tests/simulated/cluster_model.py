@@ -57,6 +57,7 @@ class Host:
     updates: list[str] = field(default_factory=list)
     needs_reboot: bool = False
     update_fails: bool = False
+    pauses_backups: bool = False
 
 
 @dataclass

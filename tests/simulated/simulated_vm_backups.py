@@ -4,23 +4,35 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Any
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock
 from kvmha.vm_backup.system_node import Outcome
 from tests.simulated.cluster_model import Violation
-from tests.simulated.simulated_node import Node
+from tests.simulated.simulated_node import Answer, Node
 
 
 class NodeWithVmBackups(Node):
     """A node that backs up only the VMs that run on it. With a schedule, it is always at it."""
 
+    def _busy(self) -> list[str]:
+        is_at_it = self.spec.vm_backups.every and not self.host.pauses_backups
+        return sorted(self.host.domains) if is_at_it else []
+
     def _observed(self) -> ObservedNode:
-        busy = self.host.domains if self.spec.vm_backups.every else ()
-        return replace(super()._observed(), jobs=dict.fromkeys(sorted(busy), "a backup"))
+        return replace(super()._observed(), jobs=dict.fromkeys(self._busy(), "a backup"))
+
+    def libvirt_migration__running(self, vms: list[str], **more: Any) -> Answer:
+        domains = super().libvirt_migration__running(vms, **more)["domains"]
+        for vm in domains.keys() & self._busy():
+            jobs = ["a job is running: Backup"]
+            domains[vm] = domains[vm] | {"blockers": jobs, "jobs": jobs}
+        return {"domains": domains}
 
     def vm_backup__make_way(self) -> Plan:
+        self.host.pauses_backups = True
         return Plan()
 
     def _own(self, hosts: Mapping[str, str]) -> list[str]:

@@ -29,13 +29,17 @@ _NO_TPM = "(hint: update the hosts, or set migrate: false)"
 
 @dataclass(frozen=True)
 class Move:
-    """Pacemaker moves ``resource``, which runs the domain ``vm``: live, or by a restart."""
+    """Pacemaker moves ``resource``, which runs the domain ``vm``: live, or by a restart.
+
+    A move that comes ``after_jobs`` begins when the jobs on the VM have ended.
+    """
 
     vm: str
     resource: str
     source: str
     target: str
     is_live: bool
+    after_jobs: bool = False
 
 
 def moves(plan: Plan, snapshot: Snapshot) -> list[Move]:
@@ -76,7 +80,7 @@ def check_moves(
             continue
         if move.is_live and judge.host_of(move.vm):
             view = judge.facts[move.target]["running"][move.vm]
-            reasons = [*judge.live(move.vm, move.resource, move.target)]
+            reasons = [*judge.live(move.vm, move.resource, move.target, after_jobs=move.after_jobs)]
             reasons += judge.unreachable([move.source], move.target)
         elif move.vm in vms:
             view = judge.facts[move.target]["vms"][move.vm]
@@ -190,7 +194,7 @@ class _Judge:
         if not _runs(vm.name, self.facts[node]):
             yield from arrival.huge_pages(view, self.facts[node], self.taken[node])
 
-    def live(self, name: str, resource: str, node: str) -> Iterator[str]:
+    def live(self, name: str, resource: str, node: str, after_jobs: bool = False) -> Iterator[str]:
         """Yield why the running domain ``name`` could not migrate to ``node``."""
         host, target = self.host_of(name), self.facts[node]
         source, view = self.facts[host], target["running"][name]
@@ -201,7 +205,7 @@ class _Judge:
         yield from arrival.memory(view, node, target)
         yield from arrival.huge_pages(view, target, self.taken[node])
         reasons = [
-            *_kept_on_host(source["domains"][name], options),
+            *_kept_on_host(source["domains"][name], options, after_jobs),
             *_tpm(source["running"][name], view),
             *_tpm_owner(source["running"][name], view),
             *arrival.cpu_of_running(view, source, target),
@@ -239,8 +243,9 @@ class _Judge:
         return (self._objects.parameter(placed.resource, name) or "") if placed else ""
 
 
-def _kept_on_host(domain: Facts, options: str) -> Iterator[str]:
-    yield from domain["blockers"]
+def _kept_on_host(domain: Facts, options: str, after_jobs: bool) -> Iterator[str]:
+    ended = domain.get("jobs", ()) if after_jobs else ()
+    yield from (reason for reason in domain["blockers"] if reason not in ended)
     if "--unsafe" not in options and "--copy-storage" not in options:
         for disk in domain["local_disks"]:
             yield f"disk {disk} is not on shared storage (hint: move it, or set migrate: false)"

@@ -5,6 +5,8 @@ Each step is read from the cluster, so the same command continues a run that was
 
 from __future__ import annotations
 
+from collections.abc import Collection
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core.allowance import Allowance, AllowanceLike
@@ -110,7 +112,7 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     try:
         todo = job.plan(job.leader(without=[node]), "standby", hosts=[node], reason=reason)
         if is_member and not job.snapshot.is_parked(node):
-            reasons += failing_moves(job, todo)
+            reasons += failing_moves(job, todo, waited_for=observed.jobs)
     except KvmhaError as error:
         reasons.append(str(error))
     refuse(reasons)
@@ -126,7 +128,8 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     text = "stop and mask Pacemaker and corosync; SBD releases the watchdog"
     stop = Plan(() if observed.held else (Change(Action.RUN, f"cluster:{node}.stop", None, text),))
     title = f"{node}: stopping the cluster services"
-    return [*_ending_jobs(job, node), empty, Step(stop, hold, title, "vms" if is_member else "")]
+    leave = Step(stop, hold, title, "vms" if is_member else "")
+    return [*_ending_jobs(job, node, todo), empty, leave]
 
 
 def busy_vms(job: Job, node: str) -> tuple[str, ...]:
@@ -137,10 +140,17 @@ def busy_vms(job: Job, node: str) -> tuple[str, ...]:
     )
 
 
-def _ending_jobs(job: Job, node: str) -> list[Step]:
+def _ending_jobs(job: Job, node: str, standby: Plan) -> list[Step]:
     """libvirt refuses to migrate a VM while it is backed up, or while its disks are merged."""
+
+    def end_jobs() -> None:
+        job.ask(node, make_way)
+        if reasons := failing_moves(job, standby):
+            text = f"{node} stays in service, because its VMs cannot leave:"
+            raise Refused("\n".join([text, *reasons]), hint=f"fix that, then: {job.command}")
+
     todo, title = Plan(impact=busy_vms(job, node)), f"{node}: ending or waiting for its VMs' jobs"
-    return [Step(todo, lambda: job.ask(node, make_way), title)] if todo.impact else []
+    return [Step(todo, end_jobs, title)] if todo.impact else []
 
 
 def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
@@ -155,8 +165,8 @@ def behind(job: Job, node: str) -> list[str]:
     return [f"{other.name}: a DRBD disk is not up to date (hint: {hint})" for other in others]
 
 
-def failing_moves(job: Job, todo: Plan) -> list[str]:
-    """Return why VMs that ``todo`` moves would not arrive.
+def failing_moves(job: Job, todo: Plan, waited_for: Collection[str] = ()) -> list[str]:
+    """Return why VMs that ``todo`` moves would not arrive, once those ``waited_for`` have no job.
 
     Pacemaker answers a live migration that fails by a restart, so it is checked before. Without
     a change, the moves are those of an earlier run, and under way.
@@ -164,7 +174,8 @@ def failing_moves(job: Job, todo: Plan) -> list[str]:
     own = {f"vm-{vm.name}" for vm in job.cluster.vms}
     if job.is_light and todo.placement.keys() - own:
         job.look()  # for the names of adopted VMs
-    return migration.check_moves(job.master, moves(todo, job.snapshot)) if todo else []
+    planned = [replace(it, after_jobs=it.vm in waited_for) for it in moves(todo, job.snapshot)]
+    return migration.check_moves(job.master, planned) if todo else []
 
 
 def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:

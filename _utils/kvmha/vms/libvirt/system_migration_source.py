@@ -25,18 +25,22 @@ _REMOVE = "remove it and restart the VM, or set migrate: false"
 
 
 def running(host: Host, names: Collection[str]) -> dict[str, dict[str, Any]]:
-    """Return ``needs``, ``blockers`` and ``local_disks`` of those of ``names`` that run here."""
+    """Return ``needs``, ``blockers`` and ``local_disks`` of those of ``names`` that run here.
+
+    ``jobs`` are those of the blockers that end with a backup, a merge or the like.
+    """
     domains = {}
     for name, found in host.libvirt.domains().items():
         if name in names and found.active:
             root = domain.parse(host.libvirt.xml(name))
             try:
-                reasons = list(_blockers(host, name, root))
+                reasons, jobs = list(_blockers(host, name, root)), list(_jobs(host, name, root))
             except KvmhaError as error:  # the other VMs are still judged
-                reasons = [f"cannot check the running domain: {error}"]
+                reasons, jobs = [f"cannot check the running domain: {error}"], []
             domains[name] = {
                 "needs": to_dict(needs(root)),
-                "blockers": reasons,
+                "blockers": reasons + jobs,
+                "jobs": jobs,
                 "local_disks": list(_local_disks(root)),
             }
     return domains
@@ -53,6 +57,9 @@ def _blockers(host: Host, name: str, root: Any) -> Iterator[str]:
     for snapshot in filter(None, host.virsh("snapshot-list", name, "--name").splitlines()):
         hint = f"virsh snapshot-delete {name} '{snapshot}' --metadata keeps its data"
         yield f"libvirt has the snapshot {snapshot} (hint: {hint})"
+
+
+def _jobs(host: Host, name: str, root: Any) -> Iterator[str]:
     job = values.pairs(host.virsh("domjobinfo", name), ":")
     if job.get("Job type", "None") != "None":
         hint = f"wait for its end; see: virsh domjobinfo {name}"

@@ -1,4 +1,4 @@
 changed: {vm_backups: {directory: /mnt/nas, every: 1d}}
 steps:
   - {run: "backup_vm db1,web1", repeats: true}
-  - given: maintenance ha-host2 confirm=ha-host2 allow=resource_restart
+  - given: maintenance ha-host3 confirm=ha-host3
