@@ -8,7 +8,15 @@ from contextlib import contextmanager
 
 from kvmha.core.errors import KvmhaError
 
-_UNEXPECTED = (LookupError, ValueError, TypeError, AttributeError, RecursionError, struct.error)
+_UNEXPECTED = (
+    LookupError,
+    ValueError,
+    ArithmeticError,
+    TypeError,
+    AttributeError,
+    RecursionError,
+    struct.error,
+)
 
 
 @contextmanager

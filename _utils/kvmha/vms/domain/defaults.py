@@ -213,7 +213,7 @@ def _prune(element: Element) -> None:
 @functools.lru_cache(maxsize=1024)
 def normalized(value: str) -> str:
     """Return a number or MAC address in the one way that libvirt may write in several."""
-    if re.fullmatch("0x[0-9a-fA-F]+", value):
+    if re.fullmatch("0x0*[0-9a-fA-F]{1,16}", value):
         return str(int(value, 16))
     if re.fullmatch("[0-9a-fA-F]{2}(:[0-9a-fA-F]{2}){5}", value):
         return value.lower()

@@ -193,7 +193,7 @@ def _address(device: Element) -> Address | None:
 @functools.lru_cache(maxsize=256)
 def _number(text: str) -> int:
     """Return a decimal or hexadecimal number; libvirt reports what is neither."""
-    return int(number) if (number := normalized(text)).isdecimal() else 0
+    return int(number) if (number := normalized(text)).isdecimal() and len(number) <= 20 else 0
 
 
 def _set_address(device: Element, address: Address, **more: str) -> None:
