@@ -97,6 +97,7 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
         *dict.fromkeys(marks),
         *vms.past_failures(status),
         *vms.restarts_pending(status),
+        *vms.busy(status.snapshot),
         *vms.snapshots(status.snapshot),
         *_unproven(status),
         *_locks_on_one_link(status),

@@ -168,6 +168,12 @@ def restarts_pending(status: Status) -> Iterator[Problem]:
             yield Problem("", text, hint, "RESTART_PENDING")
 
 
+def busy(snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield the jobs on VMs. A node finishes them also when their command was interrupted."""
+    for vm, job in {vm: job for node in snapshot.nodes for vm, job in node.jobs.items()}.items():
+        yield Problem("", f"{vm} is busy with {job}", code="VM_BUSY")
+
+
 def snapshots(snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the snapshots that are unfinished, old or large."""
     usages = {vm: it for node in snapshot.nodes for vm, it in node.vm_snapshots.items()}

@@ -28,6 +28,12 @@ def test_old_large_and_unfinished_snapshots_get_a_note_with_the_command():
     assert command.format("two") in notes(2, 0, Begun(DELETE, "two", 2))["SNAPSHOT_UNFINISHED"]
 
 
+def test_a_job_that_two_nodes_see_gets_one_note():
+    nodes = tuple(ObservedNode(name, jobs={"web1": "a restore on a"}) for name in "ab")
+    (note,) = problems_vms.busy(Snapshot(0, nodes))
+    assert str(note) == "web1 is busy with a restore on a [VM_BUSY]"
+
+
 def test_the_list_has_a_line_for_each_snapshot():
     usage = Usage(Catalogue(SAVED, Begun(DELETE, "two", 2)), {"one": MIB, "two": 2 * MIB})
     lines = text({"time": 2 * DAY, "snapshots": {"web1": listing.rows(usage)}}).splitlines()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from kvmha.core import printable, values
@@ -30,7 +31,8 @@ def create(
     def work(job: Job) -> Work:
         node = _node(job, vm)
         todo = job.ask(node, snapshot_node.plan_create, vm, name)
-        return _work(todo, lambda: job.ask(node, snapshot_node.create, vm, name, description))
+        act = partial(job.ask, node, snapshot_node.create, vm, name, description)
+        return _work(todo, act, f"taking the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
     return run(master, f"a snapshot of {vm}", work, confirm="", test=test)
@@ -44,7 +46,8 @@ def delete(
     def work(job: Job) -> Work:
         node = _node(job, vm)
         todo = job.ask(node, snapshot_node.plan_delete, vm, name)
-        steps = _work(todo, lambda: job.ask(node, snapshot_node.delete, vm, name))
+        act = partial(job.ask, node, snapshot_node.delete, vm, name)
+        steps = _work(todo, act, f"deleting the snapshot {name} of {vm}")
         return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
@@ -59,7 +62,8 @@ def revert(
     def work(job: Job) -> Work:
         node = _node(job, vm)
         todo = job.ask(node, snapshot_node.plan_revert, vm, name)
-        steps = _work(todo, lambda: job.ask(node, snapshot_node.revert, vm, name))
+        act = partial(job.ask, node, snapshot_node.revert, vm, name)
+        steps = _work(todo, act, f"reverting {vm} to {name}")
         effect = f"discards all that {vm} has written since {name}, and later snapshots"
         return replace(steps, confirm=vm, effect=effect)
 
@@ -106,7 +110,7 @@ def _reader(job: Job) -> str:
     return job.leader(without=[name for name in counts if counts[name] < max(counts.values())])
 
 
-def _work(todo: Plan, act: Callable[[], Plan]) -> Work:
+def _work(todo: Plan, act: Callable[[], Plan], title: str) -> Work:
     if not todo:
         return Work(notes=todo.notes)
-    return Work([Step(todo, lambda: Plan(todo.changes, notes=(*todo.notes, *act().notes)))])
+    return Work([Step(todo, lambda: Plan(todo.changes, notes=(*todo.notes, *act().notes)), title)])

@@ -34,7 +34,7 @@ def rows(usage: Usage) -> list[dict[str, Any]]:
 def notes(vm: str, usage: Usage, now: float) -> Iterator[Problem]:
     """Yield what is unfinished, and the oldest snapshot if it is old or all together are large."""
     if begun := usage.catalogue.begun:
-        text = f"{begun.command} of {begun.name} of {vm} is running, or was interrupted"
+        text = f"{begun.command} {vm} {begun.name} is running, or was interrupted"
         yield Problem("", text, f"to finish it: {begun.command_line(vm)}", "SNAPSHOT_UNFINISHED")
     if not usage.catalogue.snapshots:
         return
