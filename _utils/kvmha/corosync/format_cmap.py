@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from kvmha.core import limits
 from kvmha.corosync.format_conf import Entry, Section
 
 # What corosync.conf says of the membership and of the daemon itself.
@@ -29,8 +30,9 @@ def parse(text: str) -> Section:
 
 def _section_at(known: dict[str, Section], prefix: str) -> Section:
     """Return the section at ``prefix``; ``known`` are all sections by their prefixes."""
-    section, place = known[""], ""
-    for name, number in _SECTION.findall(prefix):
+    section, place, steps = known[""], "", _SECTION.findall(prefix)
+    limits.DEPTH.check(len(steps), "corosync's map")
+    for name, number in steps:
         place += f"{name}.{number}."
         if place not in known:
             known[place] = Section(name)
