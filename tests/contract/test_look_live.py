@@ -23,6 +23,7 @@ from kvmha.health import system as look
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar import load
+from kvmha.vm_backup.format_records import History
 from tests.contract import cluster_of_one
 from tests.contract.cluster_of_one import Inside
 
@@ -95,6 +96,17 @@ def test_without_a_cluster_the_host_is_seen_all_the_same(spec):
     assert observed.answered and observed.uptime > 0
     (disk,) = spec.fencing.disks
     assert f"slots of {disk}" in observed.errors
+
+
+@pytest.mark.parametrize(
+    ("active", "told"), [((), True), (("ha-host1",), True), (("ha-host2",), False)]
+)
+def test_backups_are_told_by_the_host_of_a_vm_that_libvirt_does_not_have_yet(
+    spec, monkeypatch, active, told
+):
+    monkeypatch.setattr(look, "_pacemaker", lambda *_, **__: {"resources": {"vm-web1": active}})
+    monkeypatch.setattr(look.backups, "histories", lambda _: {"web1": History()})
+    assert ("web1" in look.observe(Runner(), spec, "ha-host1").backups) is told
 
 
 def test_a_look_that_hangs_holds_up_nobody():

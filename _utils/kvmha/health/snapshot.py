@@ -79,8 +79,8 @@ class ObservedNode:
     share of each filesystem by mount point. ``adopted`` ({resource: VM}) are the VMs whose
     resource is not ``vm-NAME``. A host ``is_behind`` while one of its DRBD disks lacks data.
     ``mislabelled`` ({mount point: text}) has the labels for which SELinux denies libvirt access.
-    ``backups`` has the history of each VM that runs here or nowhere, and ``backups_since`` is when
-    their schedule was deployed. ``jobs`` ({VM: job}) work on a VM's files here.
+    ``backups`` has the history of each VM that is active here or nowhere, and ``backups_since`` is
+    when their schedule was deployed. ``jobs`` ({VM: job}) work on a VM's files here.
 
     A thorough look has also ``files`` and ``test_files`` ({filesystem: {node: SHA-256 of what it
     wrote}}) with what is read here, and ``faults`` that programs found ({program: lines}).

@@ -163,7 +163,7 @@ def observe(
         backups={
             vm: history
             for vm, history in results.get("backups", {}).items()
-            if vm in domains or not active.get(f"vm-{vm}")
+            if vm in domains or name in (active.get(f"vm-{vm}") or (name,))
         },
         backups_since=backups.scheduled_since(),
         jobs=results.get("jobs", {}),
