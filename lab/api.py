@@ -6,6 +6,7 @@ Each verb returns when what it promises holds, or raises LabError that says what
 from __future__ import annotations
 
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -205,7 +206,11 @@ class Lab:
         self, kind: type[BaseException] | None, error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:  # fmt: skip
-        self.down()
+        try:
+            if isinstance(error, Exception) and self.is_up():
+                print(f"evidence: {self.evidence()}", file=sys.stderr)
+        finally:
+            self.down()
 
     # -- power -----------------------------------------------------------------------------------
 

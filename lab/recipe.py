@@ -197,6 +197,6 @@ SUSE_PROGRAMS = {"rpmbuild": "rpm", "createrepo_c": "createrepo-c"}
 # The builds that take long: what they are called, and their usual minutes on two cores.
 SLOW_BUILDS = {
     "kernel": ("the kernel", 10),
-    "wheels": ("Salt's wheels", 2),
-    "roots": ("the nodes' root filesystem", 3),
+    "wheels": ("Salt's wheels", 1),
+    "roots": ("the nodes' root filesystem", 2),
 }

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from contextlib import nullcontext
 
 import pytest
 
@@ -25,15 +26,12 @@ def breadth() -> Iterator[Story]:
     given = os.environ.get("KVMHA_LAB")
     lab = Lab(given or "breadth")
     story = Story(lab)
-    try:
+    with nullcontext() if given else lab:
         if not given:
             lab.up(nodes=3, image="prepared", salt="3008", pillar=PILLAR, bmc=True)
             story.deploy()
         with story.watched():
             yield story
-    finally:
-        if not given:
-            lab.down()
 
 
 @pytest.fixture(scope="module")
