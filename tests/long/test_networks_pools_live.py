@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -43,14 +44,21 @@ def spec_with(libvirt: dict[str, Any], **more: Any) -> dict[str, Any]:
 
 
 def states(breadth, words, spec):
-    """Return the returns of the state ``function name`` on all nodes at once."""
+    """Return the returns of the state ``function name`` on all nodes at once.
+
+    Only a local call may bring a spec that names a folder which the pillar lacks.
+    """
     function, name = words.split()
-    argv = ["salt", "--out=json", "--static", "-t", "120", "*", "state.single"]
+    argv = ["salt-call", "--out=json", "-l", "quiet", "state.single"]
     argv += [f"libvirt_domain.{function}", name, f"spec={json.dumps(spec)}"]
-    said = breadth.lab.master.run(argv, timeout=300, check=False)
-    found = [next(iter(each.values())) for each in json.loads(said.stdout).values()]
-    assert len(found) == len(breadth.nodes), said.stdout
-    return found
+
+    def state(node):
+        said = node.run(argv, timeout=300, check=False)
+        (ret,) = json.loads(said.stdout)["local"].values()
+        return ret
+
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(state, breadth.nodes))
 
 
 def test_networks_and_pools_are_alike_on_all_nodes(breadth):
