@@ -43,8 +43,8 @@ def test_a_full_disk_and_a_read_only_one_are_refused_before_anything_is_done(sto
 
 
 def test_damaged_caches_are_made_anew(story):
-    damage = "find {} -type f -name '*.json' -exec truncate -s 9 {{}} +"
-    story.nodes[0].run(damage.format("/var/cache/kvmha"))
+    damage = "find /var/cache/kvmha -type f -print -exec truncate -s 9 {} +"
+    assert story.nodes[0].run(damage).stdout
     story.nodes[1].run("truncate -s 99 /var/cache/salt/minion/extmods/utils/kvmha/core/plan.py")
     assert "Nothing to change" in run(story, "plan")
 

@@ -11,6 +11,8 @@ from tests.long.day_two import edited, lived_in, log, run, starts
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 
+PLANNED = "to be made"  # a backup follows, and only then the first change
+
 
 @pytest.fixture(scope="module")
 def story(tmp_path_factory) -> Iterator[Story]:
@@ -26,7 +28,7 @@ def set_token(story: Story, token: str) -> None:
 def test_an_edit_of_the_pillar_stops_the_run(story: Story) -> None:
     set_token(story, "11s")
     with background(story.start("kvmha.deploy")) as process:
-        story.until(lambda: "packages:" in log(story), during=process)
+        story.until(lambda: PLANNED in log(story), during=process)
         set_token(story, "12s")
         assert process.wait(600) == 1
     assert "edited after this deployment was planned" in log(story)
@@ -35,7 +37,7 @@ def test_an_edit_of_the_pillar_stops_the_run(story: Story) -> None:
 
 def test_a_change_by_hand_is_told_and_a_second_run_is_refused(story: Story) -> None:
     with background(story.start("kvmha.deploy")) as process:
-        story.until(lambda: "packages:" in log(story), during=process)
+        story.until(lambda: PLANNED in log(story), during=process)
         story.nodes[1].run("crm_attribute --name no-quorum-policy --update stop")
         assert "is busy with a deployment since" in run(story, "deploy", 1)
         assert process.wait(600) == 0, log(story)

@@ -65,7 +65,7 @@ def test_a_dead_node_is_removed_once_it_is_fenced(story: Story) -> None:
 def test_two_of_four_leave_with_their_vms_though_the_run_is_killed(story: Story) -> None:
     set_nodes(story, 3, 4)
     assert "cluster_stop: [ha-host1, ha-host2]" in run(story, "plan", 1)
-    kill_at(story, "ha-host2 leaves", "kvmha.deploy", "allow=cluster_stop")
+    kill_at(story, "removal: ha-host2 leaves", "kvmha.deploy", "allow=cluster_stop")
     deploy(story, 3, 4, allow="cluster_stop")
     for name in ("ha-host1", "ha-host2"):
         assert not story.succeeds(name, "test -e /etc/corosync/authkey")

@@ -82,7 +82,7 @@ def test_volume_and_lun_grow(story):
 
 def test_a_vm_leaves_and_then_its_disks(story):
     delete = "delete_disks big1 confirm=big1 allow='{data_loss: [big1]}'"
-    assert "is still in the pillar" in run(story, delete, 1)
+    assert "big1 is in the pillar" in run(story, delete, 1)
     with edited(story) as pillar:
         big1 = pillar["vms"].pop(2)
     assert "big1 runs on" in run(story, "status drift=False")
