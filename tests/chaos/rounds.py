@@ -34,6 +34,7 @@ def play(story: Story, seed: int) -> None:
             run(story, command)
         else:
             excused |= _disturbed(story, chance, task, command)
+    task.afterwards()
     linux.wait()
     assert not (lost := linux.losses(written)), lost
     counts = {vm: story.counts(vm)[-1] for vm in VMS}

@@ -48,7 +48,7 @@ class Task:
     """``commands`` follow ``salt-run kvmha.``; they may restart ``vms``, and take ``seconds``.
 
     They may reboot ``hosts``. With ``migrates``, they move VMs live. A drill heals by itself, and
-    is not continued.
+    is not continued. ``afterwards`` is what the administrator does when the commands have ended.
     """
 
     commands: tuple[str, ...] = ("deploy",)
@@ -57,6 +57,7 @@ class Task:
     hosts: Collection[str] = ()
     migrates: bool = False
     is_drill: bool = False
+    afterwards: Callable[[], None] = lambda: None
 
     @property
     def losses(self) -> Losses:
@@ -183,14 +184,19 @@ def rename(story: Story, _chance: Random) -> Task:
 def third_vm(story: Story, _chance: Random) -> Task:
     """Add a VM, or take it away with its disks."""
     with edited(story) as pillar:
-        leaves = len(pillar["vms"]) == 3 and "state" not in pillar["vms"][2]
+        leaves = len(pillar["vms"]) == 3
         pillar["vms"][2:] = [
             pillar["vms"][1] | {"name": "tmp1"} | ({"state": "absent"} if leaves else {})
         ]
     if not leaves:
         return Task()
+
+    def unlist() -> None:
+        with edited(story) as pillar:
+            del pillar["vms"][2]
+
     delete = "delete_disks tmp1 confirm=tmp1 allow='{data_loss: [tmp1]}'"
-    return Task(("deploy allow='{resource_restart: [tmp1]}'", delete))
+    return Task(("deploy allow='{resource_restart: [tmp1]}'", delete), afterwards=unlist)
 
 
 def migration_key(story: Story, chance: Random) -> Task:
