@@ -81,10 +81,10 @@ def pillar(story: Story, **migration: str) -> Iterator[None]:
 
 
 def configure(story: Story) -> None:
-    """Configure all nodes; another transport is a parameter, whose change restarts the VM."""
+    """Configure all nodes; another transport is a parameter that changes without a restart."""
     run = story.lab.master.run
     run("salt -t 600 '*' state.apply kvmha.node.configured", timeout=900)
-    state = "pacemaker.configured name=vms part=vms allow=resource_restart"
+    state = "pacemaker.configured name=vms part=vms"
     run(f"salt -t 600 ha-host1 state.single {state}", timeout=900)
     story.nodes[0].run("crm_resource --wait", timeout=900)
     names = [node.name for node in story.nodes]
