@@ -13,6 +13,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.fencing.system_start_delay import start_delay
+from kvmha.fencing.system_watchdog import nowayout
 from kvmha.health.gates import gate
 from kvmha.health.system import power_cuts
 from kvmha.host import system_packages as packages
@@ -281,13 +282,15 @@ def activity() -> dict[str, Any]:
 def leave_plan(cluster: str) -> dict[str, Any]:
     """Return the plan to remove this host from ``cluster``. Changes nothing; needs no pillar.
 
+    ``nowayout`` is the driver of SBD's watchdog if that would reset the host when SBD stops.
+
     CLI Example:
 
     .. code-block:: bash
 
         salt ha-host1 kvmha_maintenance.leave_plan alpha
     """
-    return removal.plan_leave(cluster, platform.node()).to_dict()
+    return removal.plan_leave(cluster, platform.node()).to_dict() | {"nowayout": nowayout()}
 
 
 @user_errors

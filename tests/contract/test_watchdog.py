@@ -41,6 +41,18 @@ def test_who_else_feeds_the_watchdog_is_found(root):
     assert watchdog.users("/dev/watchdog1", root) == []
 
 
+@pytest.mark.parametrize(("setting", "driver"), [("1\n", "softdog"), ("0\n", ""), (None, "")])
+def test_the_driver_of_a_watchdog_that_cannot_be_stopped_is_named(root, setting, driver):
+    write(root, "sys/class/watchdog/watchdog0/identity", "Software Watchdog\n")
+    write(root, "sys/class/watchdog/watchdog1/nowayout", "1\n")
+    if setting:
+        write(root, "sys/class/watchdog/watchdog0/nowayout", setting)
+    assert not watchdog.nowayout(root), "SBD does not run"
+    process(root, 7, "pacemakerd")
+    write(root, "proc/7/environ", "SBD_WATCHDOG_DEV=/dev/watchdog\0")
+    assert watchdog.nowayout(root) == driver
+
+
 def test_a_real_process_is_seen_with_what_it_has_open(tmp_path):
     path = tmp_path / "watchdog"
     with path.open("w"):

@@ -111,6 +111,18 @@ def test_no_host_starts_with_a_key_that_the_others_do_not_use(story: Story) -> N
     run(story, "status")
 
 
+def test_a_host_whose_watchdog_cannot_be_stopped_stays_in_service(story: Story) -> None:
+    node = story.lab.node("ha-host2")
+    command = "maintenance ha-host2 confirm=ha-host2 allow=resource_restart"
+    run(story, command)
+    node.run("rmmod softdog && modprobe softdog nowayout=1")
+    run(story, f"{command} end=True")
+    booted = boots(story)
+    for refused in (command, "stop confirm=alpha"):
+        assert "options softdog nowayout=0" in run(story, refused, 1)
+    assert ": healthy " in run(story, "status") and boots(story) == booted
+
+
 def test_a_host_comes_back_when_another_has_died_and_quorum_is_lost(story: Story) -> None:
     run(story, "maintenance ha-host1 confirm=ha-host1 allow=resource_restart")
     story.lab.off("ha-host2")

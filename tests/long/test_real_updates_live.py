@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from tests.long.day_two import edited, lived_in, run
+from tests.long.day_two import boots, edited, lived_in, run
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 
@@ -50,7 +50,7 @@ def test_the_guest_ends_in_the_new_qemu_with_every_write_and_without_a_restart(s
     story.deploy()
     guest = story.guest("web1")
     run(story, "restart_vm web1 confirm=web1")
-    before = guest.wait()
+    before, booted = guest.wait(), boots(story)
     assert old in running_qemu(story)
 
     run(story, "patch confirm=alpha")
@@ -58,4 +58,5 @@ def test_the_guest_ends_in_the_new_qemu_with_every_write_and_without_a_restart(s
     assert set(story.everywhere(_INSTALLED).values()) == {new}
     assert new in running_qemu(story)
     assert guest.status().boot == before.boot and not guest.losses(before)
+    assert boots(story) == booted, "no host needs a reboot for QEMU"
     assert "up to date" in run(story, "patch confirm=alpha")

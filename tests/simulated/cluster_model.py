@@ -58,6 +58,7 @@ class Host:
     needs_reboot: bool = False
     update_fails: bool = False
     pauses_backups: bool = False
+    nowayout: str = ""
 
 
 @dataclass
@@ -145,6 +146,8 @@ class Cluster:
         """Stop Pacemaker, then corosync."""
         self.stop_pacemaker(name)
         host, was_quorate = self.hosts[name], self.is_quorate
+        if host.running and host.nowayout:
+            raise Violation(f"stopping SBD resets {name}")
         host.running, host.switching = None, False
         self._membership_changed(self.cib)
         if was_quorate and not self.is_quorate and any(map(self.active_on, self.hosts)):

@@ -135,6 +135,8 @@ class Site:
                 cluster.hosts[host].updates += packages
             case (("update_fails" | "update_works"), (host,)):
                 cluster.hosts[host].update_fails = kind == "update_fails"
+            case "nowayout", (host,):
+                cluster.hosts[host].nowayout = "softdog"
             case "uninstall", (host, *packages):
                 cluster.hosts[host].lacks += packages
             case "foreign_vm", (host,):

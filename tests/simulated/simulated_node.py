@@ -110,7 +110,7 @@ class Node:
             members = [other.name for other in cluster.members]
             seen |= {"corosync": True, "sbd": True, "members": members, "votes": len(members)}
             seen |= {"quorate": cluster.is_quorate, "needed": cluster.needed_votes}
-            seen |= {"expected_votes": cluster.expected_votes}
+            seen |= {"expected_votes": cluster.expected_votes, "nowayout": host.nowayout}
         if host.pacemaker:
             seen |= _pacemaker_view(cluster.cib, is_dc=status_of(cluster.cib)["dc"] == host.name)
         if self.has_storage:
@@ -346,7 +346,8 @@ class Node:
     def kvmha_maintenance__leave_plan(self, **_: Any) -> Answer:
         name = self.host.name
         change = Change(Action.RUN, f"cluster:{name}.leave", None, "leave", _STOP, (name,))
-        return Plan((change,) if self.host.written else (), name).to_dict()
+        todo = Plan((change,) if self.host.written else (), name)
+        return todo.to_dict() | {"nowayout": self.host.nowayout if self.host.running else ""}
 
     def kvmha_maintenance__leave_apply(self, **_: Any) -> Answer:
         done = self.kvmha_maintenance__leave_plan()

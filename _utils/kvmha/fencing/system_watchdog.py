@@ -8,7 +8,9 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.corosync import system_started_with as started_with
 from kvmha.fencing import desired_watchdog
+from kvmha.fencing.desired_sbd import WATCHDOG
 from kvmha.fencing.desired_watchdog import module_name
 from kvmha.fencing.schema import Sbd
 from kvmha.host import system_kernel as kernel
@@ -92,6 +94,16 @@ def attribute(path: str, name: str, root: Path = _ROOT) -> str:
     """Return what the kernel tells of a watchdog, such as ``identity``; empty where it does not."""
     folder = Path(desired_watchdog.numbered(kernel_name(path, root))).name
     return (files.read(root / _CLASS / folder / name) or "").strip()
+
+
+def nowayout(root: Path = _ROOT) -> str:
+    """Return the driver of the watchdog that SBD feeds, if that cannot be stopped; else nothing."""
+    for path, driver in drivers(root).items():
+        if attribute(path, "nowayout", root) == "1":
+            fed = started_with.variables(root / "proc").get(WATCHDOG, "")
+            if is_same(path, fed, root):
+                return driver or "DRIVER"
+    return ""
 
 
 def provide(runner: Runner, sbd: Sbd, path: str, root: Path = _ROOT) -> None:

@@ -81,6 +81,7 @@ class ObservedNode:
     ``mislabelled`` ({mount point: text}) has the labels for which SELinux denies libvirt access.
     ``backups`` has the history of each VM that is active here or nowhere, and ``backups_since`` is
     when their schedule was deployed. ``jobs`` ({VM: job}) work on a VM's files here.
+    ``nowayout`` is the driver of SBD's watchdog if that cannot be stopped.
 
     A thorough look has also ``files`` and ``test_files`` ({filesystem: {node: SHA-256 of what it
     wrote}}) with what is read here, and ``faults`` that programs found ({program: lines}).
@@ -145,6 +146,7 @@ class ObservedNode:
     backups: Mapping[str, History] = field(default_factory=dict)
     backups_since: float = 0.0
     jobs: Mapping[str, str] = field(default_factory=dict)
+    nowayout: str = ""
 
     @property
     def failing_mounts(self) -> Mapping[str, str]:

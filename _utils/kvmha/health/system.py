@@ -29,6 +29,7 @@ from kvmha.disks import system_identity as identity
 from kvmha.fencing import format_log as fencing_log
 from kvmha.fencing import system_fencer as fencer
 from kvmha.fencing import system_sbd as sbd
+from kvmha.fencing import system_watchdog as watchdog
 from kvmha.health import system_backups as backups
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ADOPTED, SCHEDULED, Disk, Link, ObservedNode, slots_of, storage_at
@@ -103,6 +104,7 @@ def observe(
     }
     if spec.fencing.sbd:
         readers["sbd"] = lambda: sbd.runs(runner)
+        readers["watchdog"] = watchdog.nowayout
     for item in spec.storage.filesystems:
         read = partial(storage.require, light=True) if light else storage_health.used
         readers[storage_at(item.mount)] = partial(read, item, seconds)
@@ -150,6 +152,7 @@ def observe(
         moving=results.get("moves", ()),
         vm_snapshots=results.get("snapshots", {}),
         sbd=results.get("sbd"),
+        nowayout=results.get("watchdog", ""),
         held=services.is_masked("pacemaker"),
         switching=results.get("key", False),
         monitored=tuple(vm for vm in results.get("monitors", ()) if vm in domains),

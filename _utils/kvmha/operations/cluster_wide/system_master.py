@@ -13,6 +13,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.restarts import STOP
+from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import perform
 from kvmha.jobs.system_states import require_states
@@ -50,6 +51,8 @@ def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
         return todo, []
     reasons = [*_away(job), *_obstacles(job, todo)]
     kind = _Stop(addresses=tuple(change.address for change in changes)).kind
+    if kind == "services":
+        reasons += resets(job.snapshot, [node.name for node in job.cluster.nodes])
     last = _times(job).get(kind)
     length = f"{last} s, as last time" if last else f"{_USUAL[kind]} s, plus the guest's shutdown"
     what = "cluster services" if kind == "services" else "shared storage"

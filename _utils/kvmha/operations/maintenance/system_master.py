@@ -18,6 +18,7 @@ from kvmha.health.migration import moves
 from kvmha.health.problems import problems as problems_of
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
+from kvmha.health.stopping import resets
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.absence import needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
@@ -154,8 +155,9 @@ def _ending_jobs(job: Job, node: str, standby: Plan) -> list[Step]:
 
 
 def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
-    """Return why the cluster is not fit to empty ``node``; nothing where that is under way."""
-    return [] if job.snapshot.is_parked(node) else job.problems(gate) + behind(job, node)
+    """Return why the cluster is not fit to do without ``node``; less where that is under way."""
+    unfit = [] if job.snapshot.is_parked(node) else job.problems(gate) + behind(job, node)
+    return unfit + resets(job.snapshot, [node])
 
 
 def behind(job: Job, node: str) -> list[str]:

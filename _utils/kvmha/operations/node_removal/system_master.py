@@ -15,6 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
 from kvmha.health.snapshot import Snapshot
+from kvmha.health.stopping import reset
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_health import observe
 from kvmha.jobs.system_job import Job, plan_of
@@ -84,12 +85,15 @@ def _removal(job: Job) -> _Removal:
         dead = {*minions} if fenced == {*removal.ids} else {*minions} & fenced
         silent |= still_silent(job.master, dead - silent)
     asked = [minion for minion in minions if removal.ids and minion not in silent]
+    reasons = []
     for minion, answer in _call(job, asked, "leave_plan").items() if asked else ():
         if answer is None:
             silent.add(minion)
         elif "changes" in answer and str(answer.get("base")) in removal.ids:
             removal.leaves[minion] = plan_of(minion, answer)
-    reasons = [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
+            if driver := answer.get("nowayout"):
+                reasons.append(reset(answer["base"], driver))
+    reasons += [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
     reasons = reasons or [
         line for name in removal.running for line in obstacles(job, name, "fencing")
     ]

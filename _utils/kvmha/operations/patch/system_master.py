@@ -9,6 +9,7 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age
+from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job, plan_of, refuse
 from kvmha.jobs.system_runner import Step, Work, perform, run
 from kvmha.jobs.window import next_time
@@ -86,6 +87,7 @@ def _turns(job: Job) -> dict[str, Plan]:
             for name in hosts
             for vm in maintenance.foreign_vms(job, name)
         ]
+        + resets(job.snapshot, hosts)
     )
     maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
     leader = job.leader()

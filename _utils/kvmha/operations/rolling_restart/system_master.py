@@ -12,6 +12,7 @@ from kvmha.core.plan import Plan
 from kvmha.deployment import restarts
 from kvmha.health import gates
 from kvmha.health.migration import Move, moves
+from kvmha.health.stopping import resets
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, perform
@@ -74,9 +75,13 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
         text = f"the restart of its cluster services waits until {', '.join(out)} is back"
         return Plan(notes=tuple(f"{node}: {text}" for node, plan in nodes.items() if plan))
     plan = restarts.of_cluster(cluster, nodes, allowance(master.pillar))
-    if plan and any(vm.migrate for vm in cluster.vms):
+    if plan:
         job = Job(master, pillar, cluster, latest(master, pillar))
-        for node in map(restarts.node_of, plan.changes):
+        turns = [restarts.node_of(change) for change in plan.changes]
+        if reasons := resets(job.snapshot, turns):
+            text = f"no cluster services restart; correct this, then: {restarts.COMMAND}"
+            return Plan(notes=(text, *reasons))
+        for node in turns:
             if reasons := _failing_migrations(job, node):  # a later stage may be their cure
                 text = f"no cluster services restart, because VMs could not leave {node}"
                 return Plan(notes=(f"{text}; correct this, then: {restarts.COMMAND}", *reasons))

@@ -12,6 +12,7 @@ from typing import Any
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
 from kvmha.health import guests
+from kvmha.health.stopping import resets
 from kvmha.jobs.absence import needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
@@ -38,6 +39,7 @@ def _stop(job: Job) -> Work:
     names = [node.name for node in nodes if not node.held]
     if not names:
         return Work(notes=["the cluster is already stopped", again])
+    refuse(resets(job.snapshot, names))
 
     def closing() -> list[str]:
         job.look()  # for power cuts
