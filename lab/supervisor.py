@@ -159,7 +159,7 @@ class Supervisor:
             f"umid={self.name}", f"uml_dir={paths.root}/u",
             "seccomp=on", "noreboot", "panic=1", "cgroup_disable=cpu", "lsm=apparmor",
             "initcall_blacklist=harddog_miscdev_init",  # else /dev/watchdog is not softdog's
-            "softdog.nowayout=0",  # as on real hosts; else the packaged kernel resets when SBD stops
+            "softdog.nowayout=0",  # else the packaged kernel resets when SBD stops
             f"systemd.machine_id={self.number:032x}",
             f"lab.id={self.number}", f"lab.salt={self._spec.salt}", f"lab.disks={wrapped}",
         ]  # fmt: skip
