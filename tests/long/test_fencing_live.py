@@ -76,9 +76,9 @@ def test_nothing_is_fenced_without_the_clusters_name(breadth):
     before = boots(breadth)
     code, said = asked(breadth, "fencing.test", VICTIM)
     assert code == 0 and any(f"{VICTIM} is fenced" in line for line in said["would"]), said
-    code, said = asked(breadth, "fencing.test", VICTIM, "confirm=yes")
+    code, said = asked(breadth, "fencing.test", VICTIM, "confirm=other")
     assert code != 0 and "not confirmed" in said
-    code, said = asked(breadth, "fencing.test", WATCHER, "confirm=yes")
+    code, said = asked(breadth, "fencing.test", WATCHER, "confirm=other")
     assert code != 0
     assert boots(breadth) == before
 
