@@ -168,7 +168,8 @@ def test_logging_out_forgets_target_and_disks(site):
         assert (ret["changes"] == {}) is expected
     assert site.call("iscsi.status")["sessions"] == {}
     assert site.node.run(f"test -e {DISK}", check=False).returncode == 1
-    assert site.node.run("find /etc/iscsi/nodes -type f").stdout == ""
+    records = "find /etc /var/lib -path '*/iscsi/nodes/*' -type f"  # where, depends on its version
+    assert site.node.run(records).stdout == ""
 
 
 def test_no_password_was_seen_anywhere(site):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import asdict
 from typing import Any, ParamSpec, TypeVar
 
@@ -144,7 +144,7 @@ def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Cal
         try:
             given = by_name(signature, args, kwargs)
             hidden = hidden if changes or not given else frozenset()
-            _refuse_options(given[key] for key in given if not key.startswith("__"))
+            _refuse_options(given)
             spec = given.get("spec")
             if isinstance(spec, Mapping) and not isinstance(spec, OwnDocument):
                 named = _refuse_foreign(spec, pillar, salt.get("__opts__", {}))
@@ -197,9 +197,11 @@ def _refuse_foreign(
     return named
 
 
-def _refuse_options(given: Iterable[Any]) -> None:
+def _refuse_options(given: Mapping[str, Any]) -> None:
     """Raise KvmhaError for a text that a program would take for an option of its own."""
-    for value in given:
+    for key, value in given.items():
+        if key.startswith("__") or key == "seconds":  # Salt's own; and a time, such as -90s
+            continue
         for text in value if isinstance(value, list | tuple) else (value,):
             if isinstance(text, str) and text.startswith("-"):
                 hint = "names begin with a letter or a number, paths with /"

@@ -105,3 +105,14 @@ def test_preview_shows_the_plan_and_changes_nothing(arguments, applied):
     assert applied == []
     assert shown["digest"] == plan()["digest"]
     assert shown["notes"][-1] == "test mode: nothing was changed"
+
+
+def test_a_time_may_begin_with_a_hyphen_but_no_name_may():
+    @user_errors
+    def shift(**arguments):
+        return arguments
+
+    assert shift(seconds="-90s") == {"seconds": "-90s"}
+    for name in ("--force", "-1", "-90s", ["web1", "-f"]):
+        with pytest.raises(CommandExecutionError, match="could be read as an option"):
+            shift(vm=name)
