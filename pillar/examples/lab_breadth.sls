@@ -50,7 +50,7 @@ kvmha:
   libvirt:
     migration: {transport: ssh, link: 0, limit: 1}
     locking: virtlockd
-  deadlines: {answer: 2min, resources: 15min}
+  deadlines: {answer: 2min, check: 30s, heartbeat: 3min, resources: 15min}
   placement: {strategy: balanced}
   tiers:
     - {name: db}
