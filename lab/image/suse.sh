@@ -27,6 +27,18 @@ enabled=1
 autorefresh=0
 gpgcheck=0
 END
+# The nodes' virtqemud is libvirtd, which serves networks and pools itself: nobody asks these.
+for daemon in virtnetworkd virtstoraged; do
+    cat >"$root/usr/lib/systemd/system/$daemon.socket" <<END
+[Unit]
+Description=Stand-in for the socket of $daemon
+[Socket]
+ListenStream=/run/$daemon-stand-in
+[Install]
+WantedBy=sockets.target
+END
+    printf '[Service]\nExecStart=/bin/false\n' >"$root/usr/lib/systemd/system/$daemon.service"
+done
 cat >"$OUT/tmp/release.spec" <<END
 Name: sles-release
 Version: $SLES
