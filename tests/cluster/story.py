@@ -190,7 +190,7 @@ class Story:
 
     def counts(self, vm: str) -> list[int]:
         """Return every count of the guest in order; it goes on from its disk after a start."""
-        return [int(line) for line in re.findall(r"^(\d{10}) [a-p]{8}\r?$", self.serial(vm), re.M)]
+        return counts_in(self.serial(vm))
 
     def traces_of_the_authkey(self) -> list[str]:
         """Return the files of the master that hold the authkey, and should not.
@@ -275,3 +275,15 @@ def background(process: subprocess.Popen[bytes]) -> Iterator[subprocess.Popen[by
     finally:
         process.kill()
         process.wait()
+
+
+def counts_in(serial: str) -> list[int]:
+    """Return the counts in a serial log, but for one that a live migration has misplaced.
+
+    The target opens the log when the migration begins. OCFS2 puts its first write where the file
+    ended then, despite O_APPEND: a later count replaces one in the middle of an unbroken row.
+    """
+    counts = [int(line) for line in re.findall(r"^(\d{10}) [a-p]{8}\r?$", serial, re.M)]
+    rows = enumerate(zip(counts, counts[1:], counts[2:], strict=False), 1)
+    misplaced = {at for at, (before, it, after) in rows if before + 2 == after < it}
+    return [count for at, count in enumerate(counts) if at not in misplaced]
