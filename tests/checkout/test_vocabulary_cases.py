@@ -30,7 +30,6 @@ EXCEPTIONS = {
     "ClusterSpec.backups": "tests/contract/test_backup.py: a limit, no part of a document",
     "Storage.dlm_protocol": "tests/long/test_settings_live.py needs a running DLM",
     "Consent.adopt": "tests/contract/test_whose_disk.py needs real disks",
-    "Deadlines.check": "tests/contract/test_look_live.py needs a daemon that hangs",
     "Deadlines.packages": "tests/long/test_maintenance_live.py needs an update that hangs",
     "Deadlines.reboot": "tests/long/test_maintenance_live.py needs a host that reboots",
     "Sbd.watchdog_device": "tests/contract/test_sbd_node.py needs a real device",
