@@ -29,7 +29,7 @@ def rounds(story: Story, first: int, minutes: float) -> None:
         try:
             play(story, seed)
         except Exception:
-            print(f"=== FINDING with --seed {seed}; logs are in {story.lab.evidence()}")
+            print(f"=== FINDING with --seed {seed}")
             raise
         finally:
             spent = (time.monotonic() - began) / 60

@@ -119,8 +119,16 @@ def test_a_host_whose_watchdog_cannot_be_stopped_stays_in_service(story: Story) 
     run(story, f"{command} end=True")
     booted = boots(story)
     for refused in (command, "stop confirm=alpha"):
-        assert "options softdog nowayout=0" in run(story, refused, 1)
+        assert "(softdog) is set to nowayout" in run(story, refused, 1)
+    held = node.run("salt-call kvmha_maintenance.hold confirm=alpha 2>&1", check=False)
+    assert held.returncode and "(softdog) is set to nowayout" in held.stdout
     assert ": healthy " in run(story, "status") and boots(story) == booted
+    node.run("grep softdog.nowayout=0 /proc/cmdline")  # the manual's remedy lacks only the reboot
+    node.run("systemctl reboot", check=False)
+    story.until(lambda: boots(story) != booted, timeout=600)
+    story.lab.wait_minions()
+    story.until(lambda: story.succeeds("ha-host2", "mountpoint /srv/fast"), timeout=600)
+    run(story, f"{command} test=True")
 
 
 def test_a_host_comes_back_when_another_has_died_and_quorum_is_lost(story: Story) -> None:

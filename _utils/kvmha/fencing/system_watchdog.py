@@ -97,12 +97,15 @@ def attribute(path: str, name: str, root: Path = _ROOT) -> str:
 
 
 def nowayout(root: Path = _ROOT) -> str:
-    """Return the driver of the watchdog that SBD feeds, if that cannot be stopped; else nothing."""
+    """Return the driver of the watchdog that SBD feeds, if that cannot be stopped; else nothing.
+
+    Where the kernel names no driver, return the device.
+    """
     for path, driver in drivers(root).items():
         if attribute(path, "nowayout", root) == "1":
             fed = started_with.variables(root / "proc").get(WATCHDOG, "")
             if is_same(path, fed, root):
-                return driver or "DRIVER"
+                return driver or path
     return ""
 
 

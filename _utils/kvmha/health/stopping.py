@@ -8,15 +8,22 @@ from kvmha.health.snapshot import Snapshot
 
 
 def resets(snapshot: Snapshot, names: Collection[str]) -> list[str]:
-    """Return a sentence for each of the hosts ``names`` that would reset once SBD has stopped."""
-    nodes = (node for node in snapshot.nodes if node.name in names and node.nowayout)
-    return [reset(node.name, node.nowayout) for node in nodes]
+    """Return a sentence for each of the hosts ``names`` that might reset once SBD has stopped."""
+    reasons = []
+    for node in (node for node in snapshot.nodes if node.name in names):
+        if node.nowayout:
+            reasons.append(reset(node.name, node.nowayout))
+        elif error := node.errors.get("watchdog"):
+            reasons.append(
+                f"{node.name}: cannot check whether its watchdog can be stopped: {error} "
+                "(hint: salt-run kvmha.status)"
+            )
+    return reasons
 
 
 def reset(name: str, driver: str) -> str:
     """Return that sentence for a host whose watchdog has this ``driver``."""
     return (
-        f"{name} would be reset when SBD stops, because its watchdog is set to nowayout "
-        f"(hint: on that host: echo 'options {driver} nowayout=0' "
-        ">/etc/modprobe.d/nowayout.conf; then reboot it, which moves or restarts its VMs)"
+        f"{name} would be reset when SBD stops, because its watchdog ({driver}) is set to nowayout "
+        "(hint: turn that off, and reboot the host: see docs/how-to/fencing.md)"
     )

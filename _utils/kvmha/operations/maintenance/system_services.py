@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
+from kvmha.fencing.system_watchdog import nowayout
+from kvmha.health.stopping import reset
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
 
@@ -22,8 +24,15 @@ def stop_pacemaker(runner: Runner, name: str) -> None:
     runner.run(["systemctl", "stop", "pacemaker"], timeout=_STOP_SECONDS)
 
 
+def refuse_reset(name: str) -> None:
+    """Raise Refused if the watchdog would reset this node, ``name``, once SBD has stopped."""
+    if driver := nowayout():
+        raise Refused(reset(name, driver))
+
+
 def stop(runner: Runner, name: str) -> None:
     """Stop Pacemaker, then corosync and with it sbd, which disarms the watchdog."""
+    refuse_reset(name)
     stop_pacemaker(runner, name)
     runner.run(["systemctl", "stop", "corosync"], timeout=_STOP_SECONDS)
 

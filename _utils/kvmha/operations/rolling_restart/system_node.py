@@ -17,6 +17,7 @@ from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import restarts
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.desired_sbd import WATCHDOG
+from kvmha.operations.maintenance.system_services import refuse_reset
 from kvmha.pacemaker import system as pacemaker
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
@@ -61,6 +62,7 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
     """
     if any(map(restarts.takes_all, todo.changes)):
         raise KvmhaError(f"{todo.base} would be unable to rejoin the cluster", hint=restarts.ALL)
+    refuse_reset(todo.base)
     runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
     start()
     wait_online(runner, spec, todo.base)

@@ -1,0 +1,31 @@
+"""SBD is not stopped where the watchdog might then reset the host."""
+
+import pytest
+
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Plan
+from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
+from kvmha.health.stopping import resets
+from kvmha.operations.maintenance import system_services
+from kvmha.operations.rolling_restart import system_node as rolling_restart
+
+
+def test_a_watchdog_that_could_not_be_read_is_an_obstacle_but_a_dead_host_is_none():
+    unread = ObservedNode("ha-host1", answered=True, errors={"watchdog": "no response within 4 s"})
+    dead = ObservedNode("ha-host2", errors={EVERYTHING: "its minion does not respond"})
+    [reason] = resets(Snapshot(0.0, (unread, dead)), ["ha-host1", "ha-host2"])
+    assert reason.startswith("ha-host1: cannot check whether its watchdog can be stopped: no resp")
+
+
+@pytest.mark.parametrize(
+    "stop",
+    [
+        lambda runner: system_services.hold(runner, "ha-host1"),
+        lambda runner: rolling_restart.apply(runner, None, Plan(base="ha-host1"), None),
+    ],
+    ids=["hold", "rolling restart"],
+)
+def test_the_node_itself_refuses_before_it_runs_any_program(monkeypatch, stop):
+    monkeypatch.setattr(system_services, "nowayout", lambda: "iTCO_wdt")
+    with pytest.raises(Refused, match=r"ha-host1 would be reset .* \(iTCO_wdt\)"):
+        stop(runner=None)
