@@ -71,5 +71,4 @@ def changed_together(name: str, allow: str = "reload") -> dict[str, Any]:
         Cluster-wide settings are changed on all nodes at once:
           kvmha_maintenance.changed_together: []
     """
-    master = Master(__opts__, __pillar__, __context__)
-    return master.converged(name, cluster_wide.plan, cluster_wide.apply, allow=allow)
+    return cluster_wide.as_state(Master(__opts__, __pillar__, __context__), name, allow)

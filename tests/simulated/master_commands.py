@@ -62,7 +62,7 @@ def _deploy(
         "__context__": {},
         "Master": functools.partial(Master, simulation=world),
     }
-    table = sls.orchestration(load(world.document), allow)
+    table, results = sls.orchestration(load(world.document), allow), {}
     for name, high in {"planned": {"kvmha.planned": []}, **table}.items():
         ((state, arguments),) = high.items()
         module_name, _, function = state.partition(".")
@@ -70,6 +70,7 @@ def _deploy(
         vars(module).update(salt)
         given = {key: item[key] for item in arguments for key in item if key != "require"}
         result = getattr(module, function)(**{"name": name} | given)
+        results[f"{module_name}_|-{name}_|-{name}_|-{function}"] = result
         if result["result"] is False:
             return Outcome(
                 1,
@@ -80,4 +81,5 @@ def _deploy(
             )
         if name == "planned" and (test or not result["changes"]):
             break
-    return Outcome(0, [], {"text": result["comment"]})
+    changed = report.of_run(results, seconds=0)["changed"]
+    return Outcome(0, [], {"text": result["comment"], "changed": changed})

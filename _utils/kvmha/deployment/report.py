@@ -144,11 +144,26 @@ def _parts(
 
     ``nodes`` are the names by minion ID; ``once`` has the addresses planned for the whole cluster.
     """
+    for minion, change in _made(state):
+        by_master = minion is None and change.at.system != "master"
+        is_once = by_master or change.address in once or change.at.system == "cib"
+        name = "master" if minion is None else nodes.get(minion, minion)
+        yield Part({CLUSTER if is_once else name: Plan((change,))})
+
+
+def _made(state: Mapping[str, Any]) -> Iterator[tuple[str | None, Change]]:
+    """Yield each change in ``state`` after the minion that made it; None stands for the master."""
+    of_nodes = [
+        (minion, change)
+        for minion, plan in state.get("of_nodes", {}).items()
+        for change in Plan.from_dict(plan).changes
+    ]
+    theirs = {change.address for _, change in of_nodes}
     for minion, result in _results(state):
         for change in _changes(result):
-            by_master = result is state and change.at.system != "master"
-            is_once = by_master or change.address in once or change.at.system == "cib"
-            yield Part({CLUSTER if is_once else nodes.get(minion, minion): Plan((change,))})
+            if change.address not in theirs:
+                yield None if result is state else minion, change
+    yield from of_nodes
 
 
 def _changes(result: Mapping[str, Any]) -> Iterator[Change]:

@@ -6,7 +6,7 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Change, Plan
+from kvmha.core.plan import Plan
 from kvmha.deployment import report
 from kvmha.deployment.cluster_plan import ClusterPlan
 from kvmha.health.leader import seen_by
@@ -77,12 +77,12 @@ def leader_of_run(master: Master, pillar: str, cluster: ClusterSpec) -> str:
 
 def require_states(
     master: Master, minions: list[str] | None, sls: str, pillar: dict[str, Any] | None = None
-) -> tuple[Change, ...]:
-    """Do the same within a job; return the changes, or raise KvmhaError with the failures."""
+) -> dict[str, Plan]:
+    """Do the same within a job; return each minion's changes, or raise KvmhaError with failures."""
     result = run_states(master, minions, sls, pillar)
     if not result["result"]:
         raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))
-    return Plan.joined(node_states.plans(result).values()).changes
+    return node_states.plans(result)
 
 
 def _unplanned(master: Master, node: str, done: Plan) -> list[str]:

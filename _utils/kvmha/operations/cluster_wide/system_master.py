@@ -22,6 +22,7 @@ from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.salt_adapter.system_salt_master import Master
 
 PENDING = "kvmha_cluster_wide"  # in the context: what the plan of this run has found, and permitted
+_OF_NODES = "kvmha_cluster_wide_nodes"  # in the context: minion -> what else it has changed
 _TIMES = "outages.json"
 # Seconds as measured in the lab, until a cluster has its own figure.
 _USUAL = {"resources": 60, "services": 150}
@@ -127,12 +128,19 @@ def _running(job: Job) -> list[str]:
     return [vm for vm in snapshot.places if snapshot.active_on(snapshot.resource_of(vm))]
 
 
+def as_state(master: Master, name: str, allow: str) -> dict[str, Any]:
+    """Return the state's result; ``of_nodes`` has those of its changes that single minions made."""
+    result = master.converged(name, plan, _apply, allow=allow)
+    plans: dict[str, Plan] = master.context.pop(_OF_NODES, {})
+    return result | {"of_nodes": {minion: own.to_dict() for minion, own in plans.items()}}
+
+
 def plan(master: Master) -> dict[str, Any]:
     """Return what is left of such changes in this deployment."""
     return dict(master.context.get(PENDING, Plan()).to_dict())
 
 
-def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
+def _apply(master: Master, expect: str | None = None) -> dict[str, Any]:
     """Make them; notes tell how long the VMs were away."""
     job, todo = Job.of(master), master.context[PENDING]
     todo.refuse_stale(expect)
@@ -165,15 +173,15 @@ def _stop(job: Job, todo: Plan) -> Plan:
         if is_fresh
         else _record(job)
     )
-    changes: list[Change] = []
+    made: list[tuple[str, Plan]] = []
     if stop.written != job.pillar:
         master.keep(cluster, shutdown.CHANGING, replace(stop, written=""))
-        changes += _write(job, stop)
+        made += _write(job, stop).items()
         master.keep(cluster, shutdown.CHANGING, replace(stop, written=job.pillar))
         job.look()
     if stop.kind == "services":
         perform(job, [shutdown.start_services(job)])
-        changes += require_states(master, None, "kvmha.node.fencing")  # before anything runs
+        made += require_states(master, None, "kvmha.node.fencing").items()  # before anything runs
     perform(job, [shutdown.start_resources(job)])
     seconds = round(job.master.world.now() - stop.began)
     files.remove(master.folder_of(cluster) / shutdown.CHANGING)
@@ -185,10 +193,14 @@ def _stop(job: Job, todo: Plan) -> Plan:
         for vm in stop.vms
     )
     shown = {change.address for change in todo.changes}
-    return Plan(tuple(change for change in changes if change.address not in shown), notes=notes)
+    of_nodes = master.context[_OF_NODES] = {}
+    for minion, done in made:
+        more = tuple(change for change in done.changes if change.address not in shown)
+        of_nodes[minion] = Plan(of_nodes.get(minion, Plan()).changes + more)
+    return Plan.joined([*of_nodes.values(), Plan(notes=notes)])
 
 
-def _write(job: Job, stop: _Stop) -> tuple[Change, ...]:
+def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
     """Stop as much as needed, and make the changes. Each step may have been taken before."""
     names, addresses = [node.name for node in job.cluster.nodes], list(stop.addresses)
     if any(node.pacemaker and node.quorate for node in job.snapshot.nodes):
@@ -200,7 +212,7 @@ def _write(job: Job, stop: _Stop) -> tuple[Change, ...]:
         job.order(names[:1], "kvmha_cluster_wide.disks", addresses=addresses)
         minions = [node.minion_id for node in job.cluster.nodes]
         return require_states(job.master, minions, "kvmha.node.configured")
-    return ()
+    return {}
 
 
 def _record(job: Job) -> _Stop:
