@@ -13,28 +13,20 @@ from typing import Any
 
 from kvmha.compat.arguments import confirm_may_be_second
 from kvmha.core.allowance import Allowance
-from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.core.values import milliseconds
+from kvmha.deployment import system_desired_cib as desired_cib
 from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
-from kvmha.host import platforms
-from kvmha.host import system_kernel as kernel
-from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.agents import system_switch
-from kvmha.pacemaker.cib import masking
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.system_agent_types import Typed
-from kvmha.pacemaker.system_agents import Catalogue
-from kvmha.pillar import load, load_own, load_part
+from kvmha.pillar import load, load_own
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
 from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import allowance, disruptive, own_path, user_errors
 from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import is_part
 
 __grains__: dict[str, Any]
@@ -75,7 +67,7 @@ def plan(
     """
     runner, cib_file = Runner(), own_path(__opts__, cib_file)
     document = own_document(__pillar__, spec)
-    desired = _desired_cib(document, part)
+    desired = desired_cib.of_document(__pillar__, __grains__, document, part)
     desired = replace(desired, shorten_wait=True) if shorten_wait else desired
     losses = losses and part == "vms" and _counts(document)
     changes = pacemaker.plan(runner, desired, cib_file, losses=losses)
@@ -97,7 +89,8 @@ def unmanaged(spec: dict[str, Any] | None = None) -> list[str]:
 
         salt ha-host1 pacemaker.unmanaged
     """
-    return list(pacemaker.unmanaged(Runner(), _desired_cib(spec, "vms")))
+    desired = desired_cib.of_document(__pillar__, __grains__, spec, "vms")
+    return list(pacemaker.unmanaged(Runner(), desired))
 
 
 @user_errors
@@ -156,11 +149,11 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     runner, seconds = Runner(), milliseconds(settle, unit="s") / 1000
     cib_file = own_path(__opts__, cib_file)
     allowed = Allowance.from_pillar("data_loss" if allow is None else allow) | allowance(__pillar__)
-    desired = _desired_cib(spec, part)
-    waiting: tuple[str, ...] = ()
     if part == "vms" and not cib_file:
-        desired, waiting = _startable(runner, spec, desired)
+        desired, waiting = desired_cib.startable(__pillar__, __grains__, spec)
         desired = system_waiting.staying(runner, desired, __pillar__.get(PLANNED, {}).get("moves"))
+    else:
+        desired, waiting = desired_cib.of_document(__pillar__, __grains__, spec, part), ()
     desired = replace(desired, shorten_wait=shorten_wait)
     switch = None if cib_file else partial(system_switch.apply, runner, desired, _progress)
     done, left = pacemaker.apply(runner, desired, expect, cib_file, allowed, switch_agents=switch)
@@ -277,7 +270,7 @@ def marks(spec: dict[str, Any] | None = None, cib_file: str | None = None) -> li
     """
     document = own_document(__pillar__, spec)
     runner, cib_file = Runner(), own_path(__opts__, cib_file)
-    desired = _desired_cib(document, "vms") if document else None
+    desired = desired_cib.of_document(__pillar__, __grains__, document, "vms") if document else None
     return pacemaker.marks(runner, desired, cib_file)
 
 
@@ -342,31 +335,6 @@ def _progress(line: str) -> None:
     progress_events.tell(__salt__, __opts__, line)
 
 
-def _desired_cib(spec: Mapping[str, Any] | None, part: str) -> DesiredCib:
-    """Return what ``spec`` wants; a document without a cluster says all of it in ``cib``."""
-    document = own_document(__pillar__, spec)
-    if is_part(document):
-        export = load_part(document)
-        types = _types(export.agents)
-        return pacemaker_desired.of_words(
-            export.cib, unmanaged=export.unmanaged, secrets=_secrets(), types=types
-        )
-    return _build_cib(load_own(__pillar__, document), part)
-
-
-@once_per_look
-def _build_cib(cluster: ClusterSpec, part: str) -> DesiredCib:
-    agent = platforms.for_grains(__grains__).fencing_agent
-    types = _types(cluster.agents)
-    several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
-    sctp = several and kernel.speaks_sctp()
-    return pacemaker_desired.build(cluster, agent, part, _secrets(), types, sctp=sctp)
-
-
-def _secrets() -> dict[str, str]:
-    return masking.values(secrets_of(__pillar__))
-
-
 def _removal(spec: dict[str, Any] | None, vm: str) -> removal.Removal:
     """A deployment has shown the removal of all absent VMs, so its first step takes them all."""
     cluster = load_own(__pillar__, spec)
@@ -374,32 +342,11 @@ def _removal(spec: dict[str, Any] | None, vm: str) -> removal.Removal:
         removal.former(cluster, vm),
         allowance(__pillar__) if PLANNED in __pillar__ else None,
     )
-    return removal.plan_vm(Runner(), cluster, former, _build_cib(cluster, "vms"), others)
-
-
-def _startable(
-    runner: Runner, spec: dict[str, Any] | None, desired: DesiredCib
-) -> tuple[DesiredCib, tuple[str, ...]]:
-    """Return ``desired`` without the new VMs that could not start, and the names of these.
-
-    Disks and XML of a VM can be refused, or fail: the others get their resources all the same.
-    """
-    document = own_document(__pillar__, spec)
-    if is_part(document):
-        return desired, ()
-    cluster = load_own(__pillar__, document)
-    waiting = system_waiting.without_xml(runner, cluster)
-    if not waiting:
-        return desired, ()
-    startable = tuple(vm for vm in cluster.vms if vm.name not in waiting)
-    return _build_cib(replace(cluster, vms=startable), "vms"), waiting
+    desired = desired_cib.of_cluster(__pillar__, __grains__, cluster, "vms")
+    return removal.plan_vm(Runner(), cluster, former, desired, others)
 
 
 def _counts(spec: Mapping[str, Any] | None) -> bool:
     """Tell whether the pillar has the cluster count what hosts have."""
     document = own_document(__pillar__, spec)
     return not is_part(document) and load(document).placement.counts
-
-
-def _types(mistakes: str) -> Typed:
-    return Typed(Catalogue(Runner()), refuse=mistakes == "refuse")

@@ -13,6 +13,7 @@ from unittest.mock import patch
 
 from kvmha.core import files
 from kvmha.core.plan import Plan
+from kvmha.deployment import system_desired_cib
 from kvmha.host import system as host
 
 if TYPE_CHECKING:
@@ -76,6 +77,6 @@ def shared_storage(node: Node) -> Iterator[None]:
         patch.object(files, "read", read_shared),
         patch.object(Path, "is_dir", is_shared_dir),
         patch.object(host, "mounts", lambda: mounts),
-        patch.object(salt_module("_modules/pacemaker"), "_types", lambda _: None),
+        patch.object(system_desired_cib, "_types", lambda _: None),
     ):
         yield

@@ -1,0 +1,64 @@
+"""The CIB that a document asks for, with the agents and the kernel of this node."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from kvmha.core.memo import once_per_look
+from kvmha.core.runner import Runner
+from kvmha.deployment import system_waiting
+from kvmha.host import platforms
+from kvmha.host import system_kernel as kernel
+from kvmha.pacemaker import desired
+from kvmha.pacemaker.cib import masking
+from kvmha.pacemaker.cib.document import DesiredCib
+from kvmha.pacemaker.system_agent_types import Typed
+from kvmha.pacemaker.system_agents import Catalogue
+from kvmha.pillar import load_own, load_part
+from kvmha.pillar.document import own_document, secrets_of
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import is_part
+
+_Data = Mapping[str, Any]
+
+
+def of_document(pillar: _Data, grains: _Data, spec: _Data | None, part: str) -> DesiredCib:
+    """Return what ``spec`` wants; a document without a cluster says all of it in ``cib``."""
+    document = own_document(pillar, spec)
+    if not is_part(document):
+        return of_cluster(pillar, grains, load_own(pillar, document), part)
+    export = load_part(document)
+    secrets, types = masking.values(secrets_of(pillar)), _types(export.agents)
+    return desired.of_words(export.cib, unmanaged=export.unmanaged, secrets=secrets, types=types)
+
+
+@once_per_look
+def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) -> DesiredCib:
+    """Return the CIB of ``cluster`` up to the stage ``part``."""
+    agent = platforms.for_grains(grains).fencing_agent
+    secrets, types = masking.values(secrets_of(pillar)), _types(cluster.agents)
+    several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
+    sctp = several and kernel.speaks_sctp()
+    return desired.build(cluster, agent, part, secrets, types, sctp=sctp)
+
+
+def startable(
+    pillar: _Data, grains: _Data, spec: _Data | None
+) -> tuple[DesiredCib, tuple[str, ...]]:
+    """Return the whole CIB without the new VMs that could not start, and the names of these.
+
+    Disks and XML of a VM can be refused, or fail: the others get their resources all the same.
+    """
+    document = own_document(pillar, spec)
+    if is_part(document):
+        return of_document(pillar, grains, document, "vms"), ()
+    cluster = load_own(pillar, document)
+    if waiting := system_waiting.without_xml(Runner(), cluster):
+        cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name not in waiting))
+    return of_cluster(pillar, grains, cluster, "vms"), waiting
+
+
+def _types(mistakes: str) -> Typed:
+    return Typed(Catalogue(Runner()), refuse=mistakes == "refuse")
