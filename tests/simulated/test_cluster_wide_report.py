@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from kvmha.core.plan import Action, Change, Plan
+from tests.simulated.simulated_node import Node, state_result
+
 
 def test_a_change_of_the_nodes_is_reported_under_their_names(site_with, changed) -> None:
     site = site_with()
@@ -11,3 +14,18 @@ def test_a_change_of_the_nodes_is_reported_under_their_names(site_with, changed)
     places = {line.partition(": ")[0] for line in lines if "system.priority" in line}
     assert places == {"ha-host1, ha-host2, ha-host3"}, lines
     assert sum(line.startswith("cluster: ~ corosync.conf:totem.crypto") for line in lines) == 1
+
+
+def test_a_file_that_differs_by_node_has_a_line_for_each(site_with, changed, monkeypatch) -> None:
+    configure = Node.sls_configured
+
+    def with_a_file(node: Node):
+        own = Change(Action.UPDATE, "file:/etc/own", "old", f"of {node.host.name}")
+        return configure(node) | state_result("own", Plan((own,)).to_dict())
+
+    site = site_with()
+    site.document = changed(site.document, {"corosync.crypto_cipher": "aes128"})
+    monkeypatch.setattr(Node, "sls_configured", with_a_file)
+    lines = site.type("deploy allow=cluster_stop").answer["changed"]
+    found = {(line.partition(": ")[0], line.split()[-1]) for line in lines if "/etc/own" in line}
+    assert found == {(name, name) for name in ("ha-host1", "ha-host2", "ha-host3")}, lines

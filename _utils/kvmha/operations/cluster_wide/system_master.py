@@ -22,7 +22,6 @@ from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.salt_adapter.system_salt_master import Master
 
 PENDING = "kvmha_cluster_wide"  # in the context: what the plan of this run has found, and permitted
-_OF_NODES = "kvmha_cluster_wide_nodes"  # in the context: minion -> what else it has changed
 _TIMES = "outages.json"
 # Seconds as measured in the lab, until a cluster has its own figure.
 _USUAL = {"resources": 60, "services": 150}
@@ -130,9 +129,15 @@ def _running(job: Job) -> list[str]:
 
 def as_state(master: Master, name: str, allow: str) -> dict[str, Any]:
     """Return the state's result; ``of_nodes`` has those of its changes that single minions made."""
-    result = master.converged(name, plan, _apply, allow=allow)
-    plans: dict[str, Plan] = master.context.pop(_OF_NODES, {})
-    return result | {"of_nodes": {minion: own.to_dict() for minion, own in plans.items()}}
+    of_nodes: dict[str, Plan] = {}
+
+    def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
+        whole, by_minion = _apply(master, expect)
+        of_nodes.update(by_minion)
+        return Plan.joined([whole, *by_minion.values()]).to_dict()
+
+    result = master.converged(name, plan, apply, allow=allow)
+    return result | {"of_nodes": {minion: own.to_dict() for minion, own in of_nodes.items()}}
 
 
 def plan(master: Master) -> dict[str, Any]:
@@ -140,20 +145,20 @@ def plan(master: Master) -> dict[str, Any]:
     return dict(master.context.get(PENDING, Plan()).to_dict())
 
 
-def _apply(master: Master, expect: str | None = None) -> dict[str, Any]:
-    """Make them; notes tell how long the VMs were away."""
+def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
+    """Make them; return them with the outages as notes, and what else each minion has changed."""
     job, todo = Job.of(master), master.context[PENDING]
     todo.refuse_stale(expect)
     try:
         _add_journals(job, todo)
-        done = _stop(job, todo) if todo.disruption is STOP else Plan()
+        outages, of_nodes = _stop(job, todo) if todo.disruption is STOP else ((), {})
     except KvmhaError as error:
         command = restarts.COMMAND if todo.disruption is STOP else "salt-run kvmha.deploy"
         raise KvmhaError(
             f"{error}\nThe change is half done. Fix the cause, then: {command}"
         ) from None
     del master.context[PENDING]
-    return Plan.joined([Plan(todo.changes), done]).to_dict()
+    return Plan(todo.changes, notes=outages), of_nodes
 
 
 def _add_journals(job: Job, todo: Plan) -> None:
@@ -164,8 +169,8 @@ def _add_journals(job: Job, todo: Plan) -> None:
             job.call(hosts[:1] or [job.leader()], "gfs2.apply", filesystem=item.name)
 
 
-def _stop(job: Job, todo: Plan) -> Plan:
-    """Return what the nodes' states have changed meanwhile, with the outages as notes."""
+def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
+    """Return a sentence on the outage of each VM, and what each minion has changed meanwhile."""
     master, cluster, is_fresh = job.master, job.cluster, not shutdown.is_changing(job)
     addresses = tuple(change.address for change in todo.changes[:-1])
     stop = (
@@ -193,11 +198,11 @@ def _stop(job: Job, todo: Plan) -> Plan:
         for vm in stop.vms
     )
     shown = {change.address for change in todo.changes}
-    of_nodes = master.context[_OF_NODES] = {}
+    of_nodes: dict[str, Plan] = {}
     for minion, done in made:
         more = tuple(change for change in done.changes if change.address not in shown)
         of_nodes[minion] = Plan(of_nodes.get(minion, Plan()).changes + more)
-    return Plan.joined([*of_nodes.values(), Plan(notes=notes)])
+    return notes, of_nodes
 
 
 def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
