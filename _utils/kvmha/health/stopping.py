@@ -22,8 +22,9 @@ def resets(snapshot: Snapshot, names: Collection[str]) -> list[str]:
 
 
 def reset(name: str, driver: str) -> str:
-    """Return that sentence for a host whose watchdog has this ``driver``."""
+    """Return that sentence for a host whose watchdog has this ``driver``, or only a device."""
+    option = f"{'DRIVER' if driver.startswith('/') else driver}.nowayout=0"
     return (
         f"{name} would be reset when SBD stops, because its watchdog ({driver}) is set to nowayout "
-        "(hint: turn that off, and reboot the host: see docs/how-to/fencing.md)"
+        f"(hint: boot it with {option}: docs/how-to/fencing.md#turn-off-nowayout)"
     )

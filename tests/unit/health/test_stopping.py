@@ -5,8 +5,9 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
-from kvmha.health.stopping import resets
+from kvmha.health.stopping import reset, resets
 from kvmha.operations.maintenance import system_services
+from kvmha.operations.node_removal import system_node as removal
 from kvmha.operations.rolling_restart import system_node as rolling_restart
 
 
@@ -22,10 +23,18 @@ def test_a_watchdog_that_could_not_be_read_is_an_obstacle_but_a_dead_host_is_non
     [
         lambda runner: system_services.hold(runner, "ha-host1"),
         lambda runner: rolling_restart.apply(runner, None, Plan(base="ha-host1"), None),
+        lambda runner: removal.leave(runner, "ha-host1"),
     ],
-    ids=["hold", "rolling restart"],
+    ids=["hold", "rolling restart", "removal"],
 )
 def test_the_node_itself_refuses_before_it_runs_any_program(monkeypatch, stop):
     monkeypatch.setattr(system_services, "nowayout", lambda: "iTCO_wdt")
     with pytest.raises(Refused, match=r"ha-host1 would be reset .* \(iTCO_wdt\)"):
         stop(runner=None)
+
+
+@pytest.mark.parametrize(
+    ("driver", "word"), [("iTCO_wdt", "iTCO_wdt"), ("/dev/watchdog0", "DRIVER")]
+)
+def test_the_hint_names_the_option_for_the_kernel(driver, word):
+    assert f"(hint: boot it with {word}.nowayout=0" in reset("ha-host1", driver)

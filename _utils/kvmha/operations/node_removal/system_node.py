@@ -52,6 +52,7 @@ def plan_leave(cluster: str, name: str) -> Plan:
 
 def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     """Stop the cluster here for good. corosync.conf goes last: by it the next run continues."""
+    system_services.refuse_reset(name)  # before the expected votes change
     _keep_quorum(runner, name)
     system_services.stop(runner, name)
     system_services.release(runner)
