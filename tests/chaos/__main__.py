@@ -8,6 +8,7 @@ web1 is the Linux guest: after each round, its journal must have every acknowled
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 import tempfile
 import time
@@ -30,6 +31,8 @@ def rounds(story: Story, first: int, minutes: float) -> None:
             play(story, seed)
         except Exception:
             print(f"=== FINDING with --seed {seed}")
+            if os.environ.get("KVMHA_LAB"):  # a lab of our own collects it when it ends
+                print(f"evidence: {story.lab.evidence()}")
             raise
         finally:
             spent = (time.monotonic() - began) / 60
