@@ -63,7 +63,7 @@ kvmha:
       memory: 32MiB
       heartbeat: serial
       priority: 10
-      start_timeout: 5min
+      start_timeout: 5min            # eight guests start at once, on two cores
       stop_timeout: 40s
       monitor: {serial: {max_age: 60s}, timeout: 15s}
       disks:
@@ -85,6 +85,7 @@ kvmha:
       type: qemu
       memory: 32MiB
       heartbeat: serial
+      start_timeout: 5min
       disks:
         - device: /dev/disk/by-id/scsi-lab-raw
           size: 64MiB
@@ -95,6 +96,7 @@ kvmha:
       type: qemu
       memory: 32MiB
       heartbeat: serial
+      start_timeout: 5min
       disks:
         - {volume: vg-vms/lv1, size: 64MiB, source: "salt://kvmha-lab/heartbeat.img", bus: ide}
     - name: live1                    # for CPU and disk hotplug
@@ -102,6 +104,7 @@ kvmha:
       memory: 32MiB
       vcpus: 2
       heartbeat: serial
+      start_timeout: 5min
       disks:
         - {file: disk0.raw, size: 1MiB, source: "salt://kvmha-lab/heartbeat.img", bus: ide}
       domain:
