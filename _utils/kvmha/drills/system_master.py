@@ -79,7 +79,7 @@ def run(
     if not test:
         lock.acquire(master, cluster, f"the drill {name}")
     setting = Setting.from_drill(cluster, drill)
-    snapshot = _observe(master, spec, silent, drift=True)
+    snapshot = _observe(master, spec, silent, drift=True, awaits_members=True)
     refused = preflight.refusals(
         setting,
         snapshot,

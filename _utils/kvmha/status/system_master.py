@@ -27,9 +27,14 @@ def observe(
     silent: float = system_gather.SILENT,
     light: bool = False,
     drift: bool | str = False,
+    *,
+    awaits_members: bool = False,
 ) -> dict[str, Any]:
     """Return the cluster as its nodes see it now: see ``kvmha_master.observe``."""
-    return dict(serialize.to_dict(_observe(master, spec, silent, light=light, drift=drift)))
+    snapshot = _observe(
+        master, spec, silent, light=light, drift=drift, awaits_members=awaits_members
+    )
+    return dict(serialize.to_dict(snapshot))
 
 
 def status(

@@ -25,9 +25,11 @@ class Nodes:
     def __init__(self):
         self.cluster = Cluster(NAMES, {"web1": "ha-host1"})
         self.asked = []
+        self.awaited = []
 
-    def observe(self, _master, spec, **options):
+    def observe(self, _master, spec, *, awaits_members=False, **options):
         assert spec["cluster"]["name"] == "alpha" and set(options) <= {"silent", "drift", "light"}
+        self.awaited.append(awaits_members)
         return to_dict(self.cluster.observe())
 
     def cmd(self, minions, function, kwarg, **_options):
@@ -92,6 +94,13 @@ def test_nothing_is_touched_without_the_clusters_name(options, run, nodes):
     assert bool(result["problems"]) == ("test" not in options)
     assert result["plan"][0].startswith("isolate on alpha")
     assert set(nodes.asked) == {"kvmha_observe.readiness"}
+
+
+def test_a_busy_member_is_awaited_only_before_the_first_fault(run, nodes):
+    """Later a silent member is what a fault makes, and waiting would blur the times."""
+    run("isolate", confirm="alpha")
+    first, *later = nodes.awaited
+    assert first and later and not any(later)
 
 
 def test_drill_leaves_its_record_in_a_file(run):
