@@ -103,8 +103,8 @@ class Step:
     )
     wait: int | None = field(
         "duration",
-        "Maximum time to wait for the cluster to settle, or the duration of `array_hang`. "
-        "Default: derived from the timeouts.",
+        "Maximum time to wait for the cluster to settle, the deadline of a storage failover, or "
+        "the duration of `array_hang`. Default: derived from the timeouts.",
         default=None,
         example="5min",
     )
