@@ -32,6 +32,13 @@ QUIET = {
 }
 
 
+@pytest.fixture(autouse=True)
+def _healthy(breadth: Story) -> None:
+    """Wait for VMs that still start after the previous test: a drill would refuse to begin."""
+    status = ["salt-run", "kvmha.status", SLOW]
+    breadth.until(lambda: breadth.lab.master.run(status, timeout=300, check=False).returncode == 0)
+
+
 def words(story: Story, name: str) -> list[str]:
     """Return what has to be said to run a shipped drill on this cluster."""
     (shipped,) = (each for each in scenarios.SHIPPED if each.name == name)
@@ -130,9 +137,7 @@ def test_reboot_of_a_node_in_the_middle_heals(breadth: Story) -> None:
 
 def test_a_vm_that_somebody_starts_twice_ends_the_drill_with_the_evidence(breadth: Story) -> None:
     """The second one has no disks: QEMU's locks would keep it from starting with them."""
-    breadth.until(breadth.is_whole)
     vm = breadth.spec["vms"][0]["name"]
-    breadth.until(lambda: breadth.host_of(vm) is not None)
     host = breadth.host_of(vm)
     other = next(node for node in breadth.nodes if node.name != host)
     said = breadth.lab.node(host).run(f"virsh -c qemu:///system dumpxml {vm}").stdout
