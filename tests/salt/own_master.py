@@ -132,8 +132,11 @@ class Site:
             files.write(self.master.root / f"srv/pillar/{name}.sls", json.dumps(content))
 
     def start(self) -> None:
+        """Start the master, then the others: a peer asks only once to join a master cluster."""
+        self._start_master()
         for host in self.hosts:
-            host.restart()
+            if host is not self.master:
+                host.restart()
         self.await_minion()
 
     def await_minion(self) -> None:
@@ -149,6 +152,9 @@ class Site:
         for name in ("etc", "var"):
             shutil.rmtree(self.master.root / name)
         self.master.settings |= {"id": f"new_{self.master.settings['id']}", "auto_accept": False}
+        self._start_master()
+
+    def _start_master(self) -> None:
         self.master.restart()
         eventually(self._master_missing, timeout=180)
 
