@@ -69,7 +69,7 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
         Only show the plan (boolean). Default: ``False``.
     silent
         Seconds without a response until a node counts as down. Increase it for slow hosts.
-        Default: 5.
+        Before the first fault, a node that is still a member gets longer. Default: 5.
     minion
         Minion whose pillar describes the cluster (string).
 

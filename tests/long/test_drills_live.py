@@ -10,11 +10,14 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+import yaml
 
+from kvmha.core.wait import eventually
 from kvmha.drills import scenarios
+from lab.model import CHECKOUT
 from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, holders, steps
 from tests.cluster.story import Story, background
-from tests.long.day_two import boots, edited
+from tests.long.day_two import boots, edited, run
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.timeout(5400)]
 
@@ -35,8 +38,26 @@ QUIET = {
 @pytest.fixture(autouse=True)
 def _healthy(breadth: Story) -> None:
     """Wait for VMs that still start after the previous test: a drill would refuse to begin."""
-    status = ["salt-run", "kvmha.status", SLOW]
-    breadth.until(lambda: breadth.lab.master.run(status, timeout=300, check=False).returncode == 0)
+
+    def problems() -> str:
+        done = breadth.lab.master.run(f"salt-run kvmha.status {SLOW}", timeout=300, check=False)
+        return done.stdout + done.stderr if done.returncode else ""
+
+    eventually(problems, timeout=900)
+
+
+def move(story: Story, vm: str, host: str) -> None:
+    if story.host_of(vm) != host:
+        run(story, f"move_vm {vm} to={host} confirm={vm}")
+
+
+def keep_tiers_apart(story: Story) -> None:
+    """Leave only one tier on db1's host: the default deadline has no time for a second one."""
+    lost = story.host_of("db1")
+    other = next(node.name for node in story.nodes if node.name != lost)
+    for vm in ("ap1", "ap2"):
+        if story.host_of(vm) == lost:
+            move(story, vm, other)
 
 
 def words(story: Story, name: str) -> list[str]:
@@ -48,6 +69,8 @@ def words(story: Story, name: str) -> list[str]:
 
 @pytest.mark.parametrize("name", [each.name for each in scenarios.SHIPPED])
 def test_shipped_drill(name: str, breadth: Story) -> None:
+    if name in ("lose_san", "hang_san"):
+        keep_tiers_apart(breadth)
     found = drill(breadth, name, *words(breadth, name))
     if name in LACKING:
         assert any(LACKING[name] in line for line in found["problems"])
@@ -63,6 +86,19 @@ def test_shipped_drill(name: str, breadth: Story) -> None:
     for absence in found["record"]["absences"]:
         print(f"{absence['name']}: away {absence['seconds']} s, at worst {absence['worst']} s")
         assert absence["seconds"] <= absence["worst"] + 120, "beyond what the timeouts imply"
+
+
+def test_the_manuals_longer_deadline_covers_two_tiers(breadth: Story) -> None:
+    page = (CHECKOUT / "docs/how-to/drills.md").read_text()
+    (example,) = re.findall(r"kvmha:\n  drills:\n    - name: lose_san\n[^`]+", page)
+    pillar = {"kvmha": breadth.spec | yaml.safe_load(example)["kvmha"]}
+    argv = [*words(breadth, "lose_san"), f"pillar={json.dumps(pillar)}"]
+    move(breadth, "ap1", breadth.host_of("db1"))
+    assert "600 s" in "\n".join(drill(breadth, "lose_san", *argv, "test=True")["plan"])
+    found = drill(breadth, "lose_san", *argv)
+    assert_passed(found)
+    assert "ap1 ran on" in steps(found)
+    assert_nothing_left(breadth)
 
 
 def test_lost_lun_costs_no_host(breadth: Story) -> None:
@@ -103,19 +139,19 @@ def is_cut(story: Story) -> bool:
 
 
 def test_ctrl_c_heals(breadth: Story) -> None:
-    with begun(breadth, "partition3") as run:
-        breadth.until(lambda: is_cut(breadth), timeout=900, during=run)
+    with begun(breadth, "partition3") as process:
+        breadth.until(lambda: is_cut(breadth), timeout=900, during=process)
         breadth.lab.master.run("pkill -INT -f '[k]vmha.drill'")
-        run.wait(timeout=1200)
+        process.wait(timeout=1200)
     assert_nothing_left(breadth)
     breadth.until(breadth.is_whole, timeout=900)
 
 
 def test_crash_of_runner_and_master_leaves_a_cluster_that_heals_itself(breadth: Story) -> None:
-    with begun(breadth, "partition3") as run:
-        breadth.until(lambda: is_cut(breadth), timeout=900, during=run)
+    with begun(breadth, "partition3") as process:
+        breadth.until(lambda: is_cut(breadth), timeout=900, during=process)
         breadth.crash_master()
-        run.wait(timeout=60)
+        process.wait(timeout=60)
     breadth.until(lambda: not is_cut(breadth), timeout=900)
     breadth.until(breadth.is_whole, timeout=900)
     breadth.lab.wait_minions()
@@ -126,10 +162,10 @@ def test_crash_of_runner_and_master_leaves_a_cluster_that_heals_itself(breadth: 
 
 
 def test_reboot_of_a_node_in_the_middle_heals(breadth: Story) -> None:
-    with begun(breadth, "partition3") as run:
-        breadth.until(lambda: is_cut(breadth), timeout=900, during=run)
+    with begun(breadth, "partition3") as process:
+        breadth.until(lambda: is_cut(breadth), timeout=900, during=process)
         breadth.lab.kill("ha-host1")
-        run.wait(timeout=2400)
+        process.wait(timeout=2400)
     breadth.lab.node("ha-host1").wait()
     breadth.until(breadth.is_whole, timeout=900)
     assert_nothing_left(breadth)
@@ -145,14 +181,14 @@ def test_a_vm_that_somebody_starts_twice_ends_the_drill_with_the_evidence(breadt
     pillar = {"kvmha": breadth.spec | {"drills": [QUIET]}}
     argv = [f"confirm={breadth.spec['cluster']['name']}", f"pillar={json.dumps(pillar)}"]
     with ThreadPoolExecutor(1) as pool:
-        run = pool.submit(drill, breadth, QUIET["name"], *argv)
-        breadth.until(lambda: run.done() or bool(holders(breadth, "fill")))
+        drilled = pool.submit(drill, breadth, QUIET["name"], *argv)
+        breadth.until(lambda: drilled.done() or bool(holders(breadth, "fill")))
         other.run(f"cat >/tmp/twice.xml <<'XML'\n{alone}\nXML\nvirsh create /tmp/twice.xml")
         try:  # it heals first, then waits for a cluster that is well again
-            breadth.until(lambda: run.done() or not holders(breadth))
+            breadth.until(lambda: drilled.done() or not holders(breadth))
         finally:
             other.run(f"virsh destroy {vm}")
-        found = run.result()
+        found = drilled.result()
     record = found["record"]
     assert (record["verdict"], record["healed"], found["retcode"]) == ("broken", True, 1)
     assert record["breaches"][0]["invariant"] == "no VM runs twice"
