@@ -23,6 +23,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.timeout(5400)]
 
 # This lab has one link: the refusal is what can be seen. With two: test_links_live.py.
 LACKING = {"lose_link": "requires two links"}
+AP = ("ap1", "ap2")  # the tier that starts after the database
 # A drill by which nothing happens for a minute or so.
 QUIET = {
     "name": "quiet",
@@ -46,18 +47,17 @@ def _healthy(breadth: Story) -> None:
     eventually(problems, timeout=900)
 
 
-def move(story: Story, vm: str, host: str) -> None:
-    if story.host_of(vm) != host:
-        run(story, f"move_vm {vm} to={host} confirm={vm}")
+def tier_beside_db1(story: Story) -> list[str]:
+    """Return the VMs that fail with db1's host, and must then wait for the database tier."""
+    return [vm for vm in AP if story.host_of(vm) == story.host_of("db1")]
 
 
 def keep_tiers_apart(story: Story) -> None:
     """Leave only one tier on db1's host: the default deadline has no time for a second one."""
-    lost = story.host_of("db1")
-    other = next(node.name for node in story.nodes if node.name != lost)
-    for vm in ("ap1", "ap2"):
-        if story.host_of(vm) == lost:
-            move(story, vm, other)
+    for vm in tier_beside_db1(story):
+        taken = {story.host_of(each) for each in AP}  # members of a tier avoid each other
+        free = next(node.name for node in story.nodes if node.name not in taken)
+        run(story, f"move_vm {vm} to={free} confirm={vm}")
 
 
 def words(story: Story, name: str) -> list[str]:
@@ -93,11 +93,13 @@ def test_the_manuals_longer_deadline_covers_two_tiers(breadth: Story) -> None:
     (example,) = re.findall(r"kvmha:\n  drills:\n    - name: lose_san\n[^`]+", page)
     pillar = {"kvmha": breadth.spec | yaml.safe_load(example)["kvmha"]}
     argv = [*words(breadth, "lose_san"), f"pillar={json.dumps(pillar)}"]
-    move(breadth, "ap1", breadth.host_of("db1"))
+    if not tier_beside_db1(breadth):
+        run(breadth, f"move_vm ap1 to={breadth.host_of('db1')} confirm=ap1")
+    vm = tier_beside_db1(breadth)[0]
     assert "600 s" in "\n".join(drill(breadth, "lose_san", *argv, "test=True")["plan"])
     found = drill(breadth, "lose_san", *argv)
     assert_passed(found)
-    assert "ap1 ran on" in steps(found)
+    assert f"{vm} ran on" in steps(found)
     assert_nothing_left(breadth)
 
 
