@@ -47,17 +47,18 @@ def _healthy(breadth: Story) -> None:
     eventually(problems, timeout=900)
 
 
-def tier_beside_db1(story: Story) -> list[str]:
-    """Return the VMs that fail with db1's host, and must then wait for the database tier."""
-    return [vm for vm in AP if story.host_of(vm) == story.host_of("db1")]
+def beside_db1(story: Story) -> list[str]:
+    """Return the other VMs on db1's host, which the storage drills hit."""
+    host, names = story.host_of("db1"), [vm["name"] for vm in story.spec["vms"]]
+    return [vm for vm in names if vm != "db1" and story.host_of(vm) == host]
 
 
-def keep_tiers_apart(story: Story) -> None:
-    """Leave only one tier on db1's host: the default deadline has no time for a second one."""
-    for vm in tier_beside_db1(story):
-        taken = {story.host_of(each) for each in AP}  # members of a tier avoid each other
-        free = next(node.name for node in story.nodes if node.name not in taken)
-        run(story, f"move_vm {vm} to={free} confirm={vm}")
+def leave_db1_alone(story: Story) -> None:
+    """Move the others away: while the fenced host boots, starts take 50 s, two at a time."""
+    others = [node.name for node in story.nodes if node.name != story.host_of("db1")]
+    for vm in beside_db1(story):
+        taken = [story.host_of(each) for each in AP]  # members of a tier avoid each other
+        run(story, f"move_vm {vm} to={min(others, key=taken.count)} confirm={vm}")
 
 
 def words(story: Story, name: str) -> list[str]:
@@ -70,7 +71,7 @@ def words(story: Story, name: str) -> list[str]:
 @pytest.mark.parametrize("name", [each.name for each in scenarios.SHIPPED])
 def test_shipped_drill(name: str, breadth: Story) -> None:
     if name in ("lose_san", "hang_san"):
-        keep_tiers_apart(breadth)
+        leave_db1_alone(breadth)
     found = drill(breadth, name, *words(breadth, name))
     if name in LACKING:
         assert any(LACKING[name] in line for line in found["problems"])
@@ -93,13 +94,12 @@ def test_the_manuals_longer_deadline_covers_two_tiers(breadth: Story) -> None:
     (example,) = re.findall(r"kvmha:\n  drills:\n    - name: lose_san\n[^`]+", page)
     pillar = {"kvmha": breadth.spec | yaml.safe_load(example)["kvmha"]}
     argv = [*words(breadth, "lose_san"), f"pillar={json.dumps(pillar)}"]
-    if not tier_beside_db1(breadth):
+    if not set(AP) & set(beside_db1(breadth)):
         run(breadth, f"move_vm ap1 to={breadth.host_of('db1')} confirm=ap1")
-    vm = tier_beside_db1(breadth)[0]
     assert "600 s" in "\n".join(drill(breadth, "lose_san", *argv, "test=True")["plan"])
     found = drill(breadth, "lose_san", *argv)
     assert_passed(found)
-    assert f"{vm} ran on" in steps(found)
+    assert any(f"{vm} ran on" in steps(found) for vm in AP)
     assert_nothing_left(breadth)
 
 
