@@ -50,6 +50,7 @@ def refusals(
     problems += [
         *_quorum_problems(setting, snapshot),
         *expectations.not_whole(setting, snapshot),
+        *_slow_members(snapshot),
         *health,
     ]
     problems += _drift_problems(snapshot)
@@ -146,6 +147,15 @@ def _quorum_problems(setting: Setting, snapshot: Snapshot) -> Iterator[str]:
                 f"{rules.expected}"
             )
             yield f"{difference}: the prediction of quorum may be wrong"
+
+
+def _slow_members(snapshot: Snapshot) -> Iterator[str]:
+    for node in snapshot.nodes:
+        if not node.answered and snapshot.is_member(node.name):
+            yield (
+                f"{node.name} is still a cluster member, so its minion is slow or stopped "
+                "(hint: allow more seconds, as in silent=30, or restart the minion)"
+            )
 
 
 def _drift_problems(snapshot: Snapshot) -> Iterator[str]:

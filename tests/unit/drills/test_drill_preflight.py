@@ -60,6 +60,18 @@ def test_unhealthy_cluster_is_refused_with_every_reason(spec):
     assert not any("confirm" in line for line in reasons)
 
 
+def test_refusal_tells_a_slow_host_from_a_lost_one(spec):
+    cluster = Cluster(NAMES, {"web1": "ha-host1"})
+    whole = cluster.observe()
+    slow = replace(whole, nodes=(*whole.nodes[:2], replace(whole.nodes[2], answered=False)))
+    silent, remedy = refused(spec, "isolate", slow)
+    assert silent == "ha-host3 does not respond"
+    assert remedy.startswith("ha-host3 is still a cluster member") and "silent=30" in remedy
+    cluster.hosts["ha-host3"].up = False
+    cluster.pause(60)
+    assert "silent=" not in "".join(refused(spec, "isolate", cluster.observe()))
+
+
 def test_fencing_is_only_off_when_asked_for(spec):
     (why,) = refused(spec, "partition3")
     assert "fencing=off" in why and "all storage first" in why
