@@ -14,10 +14,10 @@ import yaml
 
 from kvmha.core.wait import eventually
 from kvmha.drills import scenarios
-from lab.model import CHECKOUT
 from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, holders, steps
 from tests.cluster.story import Story, background
 from tests.long.day_two import boots, edited, run
+from tests.manual.test_manual_pillars import PILLARS
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.timeout(5400)]
 
@@ -90,8 +90,7 @@ def test_shipped_drill(name: str, breadth: Story) -> None:
 
 
 def test_the_manuals_longer_deadline_covers_two_tiers(breadth: Story) -> None:
-    page = (CHECKOUT / "docs/how-to/drills.md").read_text()
-    (example,) = re.findall(r"kvmha:\n  drills:\n    - name: lose_san\n[^`]+", page)
+    (example,) = (text for text in PILLARS.values() if "- name: lose_san" in text)
     pillar = {"kvmha": breadth.spec | yaml.safe_load(example)["kvmha"]}
     argv = [*words(breadth, "lose_san"), f"pillar={json.dumps(pillar)}"]
     if not set(AP) & set(beside_db1(breadth)):

@@ -68,6 +68,17 @@ def test_failover_that_is_late_or_half_done_fails(name, wrong, why, drill):
     assert f"after 120 s, {why}" in "; ".join(record.steps[1].why)
 
 
+def test_late_failover_passes_within_a_longer_deadline(drill):
+    steps = [
+        {"name": "lose", "fault": "san_loss", "node": "host-of:1", "wait": "10min"},
+        {"name": "heal", "heal": True},
+    ]
+    drills = [{"name": "lose_san", "proves": "x", "steps": steps}]
+    record, _ = drill("lose_san", "slow failover", changes={"drills": drills})
+    assert (record.verdict, record.healed) == ("passed", True)
+    assert 120 < record.steps[0].seconds < 600
+
+
 def test_process_that_libvirt_has_forgotten_breaks_the_invariant(drill):
     record, _ = drill("lose_vm_disk", "orphan")
     assert record.verdict == "broken"
