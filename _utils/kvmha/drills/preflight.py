@@ -31,13 +31,19 @@ class Planned:
 
 
 def refusals(
-    setting: Setting, snapshot: Snapshot, *, health: Sequence[str], confirm: str, fencing: str
+    setting: Setting,
+    snapshot: Snapshot,
+    *,
+    health: Sequence[str],
+    confirm: str,
+    fencing: str,
+    silent: float,
 ) -> list[str]:
     """Return all that speaks against beginning, in sentences; empty: it may.
 
     ``health`` is what is wrong with the cluster, as others judge it; ``confirm`` has to be the
     cluster's name; ``fencing`` has to be ``off`` for a drill that stops everything and fences
-    nobody.
+    nobody. ``silent`` is how many seconds the drill gives a node to respond.
     """
     name = setting.spec.cluster.name
     problems = [*scenarios.lacking(setting.spec, setting.drill)]
@@ -50,7 +56,7 @@ def refusals(
     problems += [
         *_quorum_problems(setting, snapshot),
         *expectations.not_whole(setting, snapshot),
-        *_slow_members(snapshot),
+        *_slow_members(snapshot, silent),
         *health,
     ]
     problems += _drift_problems(snapshot)
@@ -149,12 +155,12 @@ def _quorum_problems(setting: Setting, snapshot: Snapshot) -> Iterator[str]:
             yield f"{difference}: the prediction of quorum may be wrong"
 
 
-def _slow_members(snapshot: Snapshot) -> Iterator[str]:
+def _slow_members(snapshot: Snapshot, silent: float) -> Iterator[str]:
     for node in snapshot.nodes:
         if not node.answered and snapshot.is_member(node.name):
             yield (
-                f"{node.name} is still a cluster member, so its minion is slow or stopped "
-                "(hint: allow more seconds, as in silent=30, or restart the minion)"
+                f"{node.name} is still a cluster member: it has just failed, or its minion is slow "
+                f"or stopped (hint: try again with silent={3 * silent:g}, or restart the minion)"
             )
 
 

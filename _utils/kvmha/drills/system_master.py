@@ -86,6 +86,7 @@ def run(
         health=_health(master, cluster, spec, pillar),
         confirm=cluster.cluster.name if test else confirm,
         fencing="off" if fencing in ("off", False) else "",  # YAML takes a bare off for false
+        silent=silent,
     )
     refused = refused or _impossible(master, setting, snapshot, pillar)
     plan = [] if scenarios.lacking(cluster, drill) else _plan(setting, snapshot)

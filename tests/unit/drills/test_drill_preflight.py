@@ -36,7 +36,7 @@ def whole():
 
 
 def refused(spec, name, snapshot=None, **more):
-    options = {"health": [], "confirm": "alpha", "fencing": ""} | more
+    options = {"health": [], "confirm": "alpha", "fencing": "", "silent": 5} | more
     return preflight.refusals(setting(spec, name), snapshot or whole(), **options)
 
 
@@ -66,7 +66,8 @@ def test_refusal_tells_a_slow_host_from_a_lost_one(spec):
     slow = replace(whole, nodes=(*whole.nodes[:2], replace(whole.nodes[2], answered=False)))
     silent, remedy = refused(spec, "isolate", slow)
     assert silent == "ha-host3 does not respond"
-    assert remedy.startswith("ha-host3 is still a cluster member") and "silent=30" in remedy
+    assert remedy.startswith("ha-host3 is still a cluster member") and "silent=15," in remedy
+    assert "silent=120," in refused(spec, "isolate", slow, silent=40)[1]
     cluster.hosts["ha-host3"].up = False
     cluster.pause(60)
     assert "silent=" not in "".join(refused(spec, "isolate", cluster.observe()))
@@ -82,7 +83,7 @@ def test_fencing_is_only_off_when_asked_for(spec):
 def test_diskless_sbd_cannot_be_kept_from_resetting(example):
     spec = load(example("diskless"))
     snapshot = Cluster(NAMES, {vm.name: "ha-host1" for vm in spec.vms}).observe()
-    options = {"health": [], "confirm": spec.cluster.name, "fencing": "off"}
+    options = {"health": [], "confirm": spec.cluster.name, "fencing": "off", "silent": 5}
     reasons = preflight.refusals(setting(spec, "partition3"), snapshot, **options)
     assert any("diskless SBD resets" in line for line in reasons)
 
@@ -119,7 +120,7 @@ def test_wrong_votes_on_a_node_are_found(spec):
 def test_planted_two_node_is_found(spec):
     wrong = setting(spec, "isolate")
     wrong = replace(wrong, rules=replace(wrong.rules, two_node=True))
-    options = {"health": [], "confirm": "alpha", "fencing": ""}
+    options = {"health": [], "confirm": "alpha", "fencing": "", "silent": 5}
     (why,) = preflight.refusals(wrong, whole(), **options)
     assert "two partitions can have quorum at once" in why
 
@@ -129,7 +130,7 @@ def test_two_nodes_are_not_parted_while_nobody_is_fenced(example, changed):
     own = [{"name": "halves", "proves": "x", "fencing": "off", "steps": [cut]}]
     two = load(changed(example("two_node"), {"drills": own}))
     snapshot = Cluster(NAMES[:2], {vm.name: "ha-host1" for vm in two.vms}).observe()
-    options = {"health": [], "confirm": two.cluster.name, "fencing": "off"}
+    options = {"health": [], "confirm": two.cluster.name, "fencing": "off", "silent": 5}
     reasons = preflight.refusals(setting(two, "halves"), snapshot, **options)
     assert any("two partitions can have quorum" in line for line in reasons), reasons
 
