@@ -181,7 +181,7 @@ def test_the_archive_tells_who_changed_a_value(cluster):
     by_hand(node, "crm_resource -r vm-a --meta -p priority -v 4")
     known = archive.authors([address, "cib:property/batch"], folder)
     assert list(known) == [address]
-    assert known[address][1].startswith("root with crm_attribute on ha-host1")
+    assert known[address][1].startswith(("root with crm_attribute on ha-host1", "root on ha-host1"))
 
 
 def test_an_erased_cib_comes_back_and_without_sbd_nothing_restarts(cluster):

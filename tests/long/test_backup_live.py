@@ -65,7 +65,8 @@ def test_drift_is_named_with_its_author_and_stays_until_a_deployment(story):
     heard = story.lab.master.run(f"{listen} & salt-run kvmha.drift >/dev/null; wait").stdout
     assert len(json.loads(heard.splitlines()[0].partition("\t")[2])["drift"]) >= 4
     text = run(story, "drift", 1)
-    for expected in ("root with crm_attribute on ha-host2", "expected_votes: 5 -> 3", "12000 -> "):
+    assert "root with crm_attribute on ha-host2" in text or "by: root on ha-host2" in text
+    for expected in ("expected_votes: 5 -> 3", "12000 -> "):
         assert expected in text
     assert "someone who wrote /etc/hosts" in text
     metrics = story.lab.master.run("salt ha-host2 kvmha_metrics.show").stdout

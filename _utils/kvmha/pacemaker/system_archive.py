@@ -128,7 +128,8 @@ def _author(newer: _Version, older: _Version) -> str:
         newer.root.get(f"update-{key}", "?") for key in ("user", "client", "origin")
     )
     doubt = "" if newer.follows(older) else ", or whoever wrote just before"
-    return f"{user} with {client} on {node}{doubt}"
+    program = "" if client == user else f" with {client}"  # Pacemaker 3.0 can record the user twice
+    return f"{user}{program} on {node}{doubt}"
 
 
 def _since(newer: _Version, older: _Version) -> Since:
