@@ -234,10 +234,11 @@ def pending(runner: Runner) -> str:
     """Wait some seconds for the cluster to come to rest; return what it is still at."""
     done = runner.run(["crm_resource", "--wait", "--timeout=5s"], ok=None, timeout=60)
     at = [line.strip().lstrip("* ") for line in done.output.splitlines() if "\t" in line]
-    if done.returncode == 0:  # Pacemaker 2.1.5 does not wait for an action that has begun
+    # An action that has begun: Pacemaker 2.1.5 does not wait for it, and 3.0 does not name it.
+    if done.returncode == 0 or (done.returncode == _TIMED_OUT and not at):
         at = [f"{name} {item['state']}" for name, item in status(runner)["transitions"].items()]
-        if not at:
-            return ""
+    if done.returncode == 0 and not at:
+        return ""
     return f"the cluster still has pending actions: {'; '.join(at) or done.output.strip()}"
 
 
