@@ -111,6 +111,8 @@ def test_a_tpm_that_was_moved_under_the_guest_is_refused_until_the_next_start():
         spec, first = load(pair.pillar), pair.hosts[0]
         root = domain.build(spec, spec.vms[0])  # leaves the state where libvirt keeps it
         root.remove(root.find("metadata"))
+        # Unless it is asked for variables, libvirt selects Debian's firmware for AMD SEV.
+        documents.add(root.find("os"), "loader", stateless="no")
         (pair.site.folder / "tpm1.xml").write_text(documents.render(root))
         first.run(
             f"mkdir {pair.folder}; truncate -s 1M {pair.folder}/disk0.raw; "
