@@ -118,9 +118,24 @@ class Recorder:
         return (yield)
 
 
+class Teller:
+    """Prints a failure at once: pytest does at its end, which may be hours away, or never come."""
+
+    def __init__(self, config: pytest.Config) -> None:
+        self._plugins = config.pluginmanager
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """Print the traceback of a phase that failed. A worker of pytest-xdist has no terminal."""
+        if report.failed and (terminal := self._plugins.get_plugin("terminalreporter")):
+            terminal.write_line(f"{report.nodeid} failed:\n{report.longreprtext}")
+            terminal.flush()
+
+
 def pytest_configure(config: pytest.Config) -> None:
     """Add the plugin that the environment asks for."""
     if LIST_TO in os.environ:
         config.pluginmanager.register(Lister(os.environ[LIST_TO]))
     else:
         config.pluginmanager.register(Recorder(**json.loads(os.environ[RUN])))
+        config.pluginmanager.register(Teller(config))

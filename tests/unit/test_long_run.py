@@ -93,6 +93,13 @@ def test_only_files_that_have_not_passed_run_again(checkout):
 
 
 @pytest.mark.slow
+def test_failure_is_shown_though_pytest_dies_later(checkout, capsys):
+    checkout.long_tests(a="def test_it(): raise OSError(6 * 7)\ndef test_more(): os._exit(1)")
+    assert checkout.run() == (1, {"a": "failed"}, ["a", "a"])
+    assert "OSError: 42" in capsys.readouterr().out
+
+
+@pytest.mark.slow
 def test_killed_run_is_continued(checkout):
     kills = "def test_it():\n if not os.path.exists('../killed'):\n  open('../killed', 'w')\n"
     checkout.long_tests(a=PASSES, b=kills + "  os.kill(os.getppid(), 9); time.sleep(600)", c=PASSES)
