@@ -177,11 +177,12 @@ def test_the_archive_tells_who_changed_a_value(cluster):
     node, address = cluster[0], "cib:property/batch-limit"
     folder = Path(f"/proc/{node.pid}/root{archive.FOLDER}")
     by_hand(node, "crm_attribute -n batch-limit -v 7")
+    is_recorded = 'update-client="crm_attribute"' in node.run(["cibadmin", "--query"]).stdout
     eventually(lambda: "" if archive.authors([address], folder) else "not written", timeout=30)
     by_hand(node, "crm_resource -r vm-a --meta -p priority -v 4")
     known = archive.authors([address, "cib:property/batch"], folder)
     assert list(known) == [address]
-    assert known[address][1].startswith(("root with crm_attribute on ha-host1", "root on ha-host1"))
+    assert known[address][1].startswith(f"root{' with crm_attribute' * is_recorded} on ha-host1")
 
 
 def test_an_erased_cib_comes_back_and_without_sbd_nothing_restarts(cluster):

@@ -24,6 +24,9 @@ REJECTED = {
     "heartbeat_1_0": "attributes from before the schemas",
     "pacemaker_3_0": "of a release that is newer than the tools here",
 }
+# What Pacemaker says of a valid file, too: 3.0 converts a constraint's lifetime to a rule without
+# a score, and 3.0.3 does not find the meta attributes of another resource.
+PACEMAKERS_OWN = ("pcmk__3_10_upgrade", "invalid meta_attributes configuration: id-ref")
 # Without a fencing device, crm_verify accepts no configuration.
 FENCING = '<primitive id="device-of-all-cases" class="stonith" type="external/sbd"/>'
 
@@ -43,14 +46,21 @@ VALID = [path for path in FILES if names(path) not in REJECTED]
 
 @pytest.mark.parametrize("path", VALID, ids=names)
 def test_pacemaker_accepts_what_the_words_make(path, tmp_path):
-    root = cib.parse(made_again(path)[1])
+    given, made = made_again(path)
+    root = cib.parse(made)
     schema = etree.RelaxNG(file=str(SCHEMAS / f"{root.get('validate-with')}.rng"))
     schema.assertValid(root)
+    assert faults(root, tmp_path) == [
+        fault
+        for fault in faults(cib.parse(given), tmp_path)
+        if any(words in fault for words in PACEMAKERS_OWN)
+    ]
+
+
+def faults(root, folder: Path) -> list[str]:
     root.find("configuration/resources").append(etree.fromstring(FENCING))
-    (tmp_path / "cib.xml").write_bytes(etree.tostring(root))
-    faults = pacemaker.verify(Runner(), f"{tmp_path}/cib.xml")
-    # Pacemaker 3.0 converts a constraint's lifetime to a rule without a score, and says so.
-    assert [fault for fault in faults if "pcmk__3_10_upgrade" not in fault] == []
+    (folder / "cib.xml").write_bytes(etree.tostring(root))
+    return pacemaker.verify(Runner(), f"{folder}/cib.xml")
 
 
 @pytest.mark.parametrize("path", FILES, ids=names)
