@@ -178,17 +178,18 @@ def test_only_a_move_in_its_plan_stops_a_deployment(cluster):
     assert master_migration.check_deployment(moving) == []
 
 
-NVME = """<qemu:commandline><qemu:arg value='-device'/>
-<qemu:arg value='nvme,serial=1,bus=pcie.0,addr=9'/></qemu:commandline>"""
+WACOM = """<qemu:commandline><qemu:arg value='-device'/>
+<qemu:arg value='qemu-xhci,bus=pcie.0,addr=9'/><qemu:arg value='-device'/>
+<qemu:arg value='usb-wacom-tablet'/></qemu:commandline>"""
 
 
 @pytest.mark.parametrize(
     ("top", "devices", "words"),
     [
         ("", "vmdk", "neither raw nor qcow2"),
-        (NVME, "", "QEMU refuses: non-migratable device"),
+        (WACOM, "", "QEMU refuses: non-migratable device"),
     ],
-    ids=["vmdk", "nvme"],
+    ids=["vmdk", "wacom"],
 )
 def test_what_libvirt_refuses_is_found(cluster, top, devices, words):
     cluster.start(top, devices and cluster.image(devices))
