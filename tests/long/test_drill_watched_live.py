@@ -34,7 +34,8 @@ def screen(story: Story) -> Iterator[Terminal]:
             yield watch
         finally:
             story.lab.master.run("pkill -INT -f '[k]vmha.watch'")
-            watch.process.wait(timeout=60)
+            # It cannot end while its terminal is full.
+            story.until(lambda: watch.read() and watch.process.poll() is not None, timeout=60)
         assert "Traceback" not in watch.read()
 
 

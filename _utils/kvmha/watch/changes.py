@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from kvmha.corosync.quorum import Partition
 from kvmha.health import guests
 from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.timeline import BOTH, Event, Sample, events
+from kvmha.health.timeline import BOTH, Event, Sample, events, hosts_of
 from kvmha.spec.cluster import ClusterSpec
 
 
@@ -29,15 +30,44 @@ def sample(snapshot: Snapshot, vips: Mapping[str, str]) -> Sample:
     return Sample(snapshot.time, where, {node.name: node.answered for node in snapshot.nodes})
 
 
+def out_of_sight(
+    before: Snapshot | None, now: Snapshot, vips: Mapping[str, str], unseen: Mapping[str, str]
+) -> dict[str, str]:
+    """Return each VM and address, with its last place, whose host cannot tell if it is still there.
+
+    ``unseen`` is what this function returned for the look ``before``.
+    """
+    last = {**unseen, **(sample(before, vips).where if before else {})}
+    found = sample(now, vips).where
+
+    def is_hidden(name: str) -> bool:
+        aspect = "addresses" if name in vips else "libvirt"
+        hosts = map(now.node, hosts_of(last[name]))
+        return any(not node.answered or node.is_unobserved(aspect) for node in hosts)
+
+    return {name: last[name] for name in sorted(last.keys() - found.keys()) if is_hidden(name)}
+
+
 def between(
-    before: Snapshot | None, now: Snapshot, vips: Mapping[str, str] | None = None
+    before: Snapshot | None, now: Snapshot, vips: Mapping[str, str], unseen: Mapping[str, str]
 ) -> list[Event]:
     """Return what differs between two looks; of the first look, what there is.
 
-    A node that falls silent is one event: what it said last is not taken back.
+    ``unseen`` was ``out_of_sight`` at the look ``before``. Nothing is gone until its host says so.
     """
-    looks = [sample(snapshot, vips or {}) for snapshot in (before, now) if snapshot is not None]
+    hidden, new = out_of_sight(before, now, vips, unseen), sample(now, vips)
+    looks = [new]
+    if before is not None:
+        old = sample(before, vips)
+        last = {**{name: unseen[name] for name in unseen.keys() - new.where.keys()}, **old.where}
+        where = {name: place for name, place in last.items() if name not in hidden}
+        looks.insert(0, replace(old, where=where))
     changes = [event for event in events(looks) if before is None or event.time == now.time]
+    changes += [
+        Event(now.time, name, f"cannot be seen on {place}", bad=True)
+        for name, place in hidden.items()
+        if name not in unseen
+    ]
     silent = [node.name for node in now.nodes if not node.answered] if before is None else []
     changes += [Event(now.time, name, "does not respond", bad=True) for name in silent]
     changes += _partitions(before, now)

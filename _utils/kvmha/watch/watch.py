@@ -38,10 +38,12 @@ class Watch:
         self.drill: Record | None = None
         self._last_step: tuple[str, int] | None = None
         self._beats: dict[str, tuple[int, float]] = {}
+        self._unseen: dict[str, str] = {}
 
     def take(self, now: Snapshot) -> list[Event]:
         """Take a look; return what changed since the last one."""
-        events = changes.between(self.last, now, self.vips)
+        events = changes.between(self.last, now, self.vips, self._unseen)
+        self._unseen = changes.out_of_sight(self.last, now, self.vips, self._unseen)
         for vm in self.serial:
             if (count := now.heartbeat(vm)) and self._beats.get(vm, (0,))[0] != count:
                 self._beats[vm] = (count, now.time)

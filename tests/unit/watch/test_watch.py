@@ -59,7 +59,7 @@ def cut(time=5.0):
 
 
 def told(before, now):
-    return [f"{change.name}: {change.what}" for change in changes.between(before, now, VIPS)]
+    return [f"{change.name}: {change.what}" for change in changes.between(before, now, VIPS, {})]
 
 
 def test_the_first_look_tells_what_there_is():
@@ -88,9 +88,9 @@ def test_a_cut_is_told_as_it_was_seen():
 
 
 def test_what_somebody_has_to_see_is_marked():
-    bad = {event.name for event in changes.between(whole(), cut(), VIPS) if event.bad}
+    bad = {event.name for event in changes.between(whole(), cut(), VIPS, {}) if event.bad}
     assert bad == {*NAMES, "membership"}, "a VM that moved is no trouble"
-    healed = changes.between(cut(), whole(10.0), VIPS)
+    healed = changes.between(cut(), whole(10.0), VIPS, {})
     assert not any(event.bad for event in healed)
 
 
@@ -114,6 +114,36 @@ def test_a_boot_and_lost_daemons_are_told():
 def with_first(time, **fields):
     first, *rest = whole().nodes
     return Snapshot(time, (dataclasses.replace(first, **fields), *rest))
+
+
+def told_of(name, *looks):
+    """Return what a watch says of ``name`` after its first look, at the whole cluster."""
+    seeing = watch.Watch(VIPS)
+    seeing.take(whole())
+    return [event.what for look in looks for event in seeing.take(look) if event.name == name]
+
+
+@pytest.mark.parametrize(
+    "blind",
+    [{"answered": False}, {"errors": {"libvirt": "no answer"}}, {"errors": {"look": "it failed"}}],
+)
+def test_a_vm_is_gone_only_when_its_host_says_so(blind):
+    hidden = [with_first(time, domains={}, **blind) for time in (5.0, 10.0)]
+    lost, empty = "cannot be seen on ha-host1", with_first(15.0, domains={})
+    assert told_of("web1", *hidden) == [lost]
+    assert told_of("web1", *hidden, whole(15.0)) == [lost, "is on ha-host1"]
+    assert told_of("web1", *hidden, cut(15.0), cut(20.0)) == [lost, "is on ha-host2"]
+    assert told_of("web1", *hidden, empty, cut(20.0))[:2] == [lost, "is gone from ha-host1"]
+    assert told_of("web1", empty) == ["is gone from ha-host1"]
+
+
+@pytest.mark.parametrize(
+    ("aspect", "said"), [("addresses", "cannot be seen on"), ("libvirt", "is gone from")]
+)
+def test_an_address_is_gone_only_when_its_host_says_so(aspect, said):
+    first, _, third = whole().nodes
+    look = Snapshot(5.0, (first, seen(NAMES[1], errors={aspect: "no answer"}), third))
+    assert told_of("vip-ap", look) == [f"{said} ha-host2"]
 
 
 def test_a_stop_is_told_once_and_so_is_its_power_cut():
