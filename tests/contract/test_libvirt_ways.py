@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ import pytest
 from lxml import etree
 
 from kvmha.core.errors import CommandFailed
+from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.vms.domain.format import NAMESPACE
@@ -143,6 +145,29 @@ def test_a_domain_runs_gets_less_memory_and_is_stopped(libvirt):
         with contextlib.suppress(CommandFailed):
             libvirt.destroy(name)
     assert name not in libvirt.domains()
+
+
+def test_a_busy_domain_hides_no_domain(libvirt, uri):
+    """libvirt lets a query wait 30 s for a domain whose QEMU is starting, or does not answer."""
+    name, virsh = f"busy-{os.getpid()}", ["virsh", "-q", "-c", uri]
+    libvirt.create(DOMAIN.format(name=name))
+    qemu = int(subprocess.check_output(["pgrep", "--full", f"guest={name},"]))
+    os.kill(qemu, signal.SIGSTOP)
+
+    def is_free() -> str:
+        control = subprocess.check_output([*virsh, "domcontrol", name], text=True)
+        return "" if "occupied" in control else control
+
+    with subprocess.Popen([*virsh, "suspend", name]):
+        try:
+            eventually(is_free, timeout=60, interval=0.1)
+            seen, errors = at_once({"domains": libvirt.domains}, 25)
+        finally:
+            os.kill(qemu, signal.SIGCONT)
+    libvirt.destroy(name)
+    assert errors == {}
+    assert seen["domains"][name].state == "running"
+    assert seen["domains"][name].cpu_time > 0
 
 
 def test_a_running_domain_is_changed_and_its_definition_is_not(libvirt, tmp_path):

@@ -36,8 +36,9 @@ _FIND = {
     "pool": "storagePoolLookupByName",
 }
 _DEFINE = {"domain": "defineXML", "network": "networkDefineXML", "pool": "storagePoolDefineXML"}
-# Flags of include/libvirt: STATS_STATE | STATS_CPU_TOTAL; AFFECT_LIVE; XML_INACTIVE
+# Flags of include/libvirt: STATS_STATE | STATS_CPU_TOTAL; STATS_NOWAIT; AFFECT_LIVE; XML_INACTIVE
 _STATE_AND_CPU = 1 | 2
+_NO_WAIT = 1 << 29
 _LIVE = 1
 _INACTIVE = {"domain": 2, "network": 1, "pool": 1}
 _ELEMENT = 2  # VIR_DOMAIN_METADATA_ELEMENT
@@ -100,13 +101,16 @@ class Libvirt:
     # -- looking ---------------------------------------------------------------------------------
 
     def domains(self) -> dict[str, Domain]:
-        """Return every domain but proofs by name, with one call or program; safe at any time."""
+        """Return every domain but proofs by name, with one call or program; safe at any time.
+
+        It does not wait for a domain that libvirt is busy with, such as one that starts.
+        """
 
         def ask(connection: Any) -> dict[str, dict[str, int]]:
-            stats = connection.getAllDomainStats(_STATE_AND_CPU)
+            stats = connection.getAllDomainStats(_STATE_AND_CPU, _NO_WAIT)
             return {domain.name(): numbers for domain, numbers in stats}
 
-        command = ("domstats", "--state", "--cpu-total", "--raw")
+        command = ("domstats", "--state", "--cpu-total", "--nowait", "--raw")
         return domains_of(self._ask(command, ask, format_virsh.domstats))
 
     def is_active(self, name: str) -> bool:
