@@ -59,8 +59,8 @@ def between(
     looks = [new]
     if before is not None:
         old = sample(before, vips)
-        last = {**{name: unseen[name] for name in unseen.keys() - new.where.keys()}, **old.where}
-        where = {name: place for name, place in last.items() if name not in hidden}
+        known = {**{name: unseen[name] for name in unseen.keys() - new.where.keys()}, **old.where}
+        where = {name: place for name, place in known.items() if name not in hidden}
         looks.insert(0, replace(old, where=where))
     changes = [event for event in events(looks) if before is None or event.time == now.time]
     changes += [
