@@ -63,7 +63,7 @@ class Story:
             check=False,
         )
         assert done.returncode == 0, done.stdout + done.stderr
-        assert "unclosed" not in done.stderr
+        assert "unclosed" not in done.stderr, done.stderr
         report: dict[str, Any] = json.loads(done.stdout)
         return report
 

@@ -133,7 +133,7 @@ class Site:
 
     def start(self) -> None:
         """Start the master, then the others: a peer asks only once to join a master cluster."""
-        self._start_master()
+        self.start_master()
         for host in self.hosts:
             if host is not self.master:
                 host.restart()
@@ -152,9 +152,9 @@ class Site:
         for name in ("etc", "var"):
             shutil.rmtree(self.master.root / name)
         self.master.settings |= {"id": f"new_{self.master.settings['id']}", "auto_accept": False}
-        self._start_master()
+        self.start_master()
 
-    def _start_master(self) -> None:
+    def start_master(self) -> None:
         self.master.restart()
         eventually(self._master_missing, timeout=180)
 

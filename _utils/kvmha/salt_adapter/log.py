@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 import logging
+import sys
 from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core import printable
 
 
-def hide_unclosed_runner() -> None:
-    """Drop the warning of Salt 3008 that salt-run leaves its own runner open; no user can close it.
+def hide_unclosed() -> None:
+    """Keep from the screen the warnings of Salt 3008 about open objects; the log has them.
 
-    It warns of other objects when its log is closed already, which Python would print, too.
+    Salt itself leaves some open, in salt-run, ``state.orchestrate`` and ``salt.state``, and no user
+    can close them. It warns whenever Python collects one. That can be after the log is closed,
+    when Python would print what has no handler.
     """
-    logging.getLogger("salt.runner").addFilter(
-        lambda record: not str(record.msg).startswith("unclosed Runner ")
-    )
+    for handler in logging.root.handlers:
+        if getattr(handler, "stream", None) is sys.stderr:
+            handler.addFilter(lambda record: not str(record.msg).startswith("unclosed "))
     logging.getLogger("salt").addHandler(logging.NullHandler())
 
 
@@ -40,12 +43,6 @@ def _is_readable(record: logging.LogRecord) -> bool:
 
 
 def _is_news(record: logging.LogRecord) -> bool:
-    """Tell whether a line is about no failed state, no pillar file, and not Salt's own events.
-
-    Salt 3008 leaves an event open at each ``salt.state`` (``fire_args`` in its utils/event.py) and
-    warns of it: neither we nor a user could close it.
-    """
-    if record.name == "salt.utils.event":
-        return not record.getMessage().startswith("unclosed MasterEvent")
+    """Tell whether a line is about neither a failed state nor a pillar file."""
     repeated = ("salt.state", "format_log", "ERROR"), ("salt.pillar", record.funcName, "CRITICAL")
     return (record.name, record.funcName, record.levelname) not in repeated

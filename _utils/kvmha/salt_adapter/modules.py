@@ -21,7 +21,7 @@ from kvmha.pillar import inline_secrets, load_own
 from kvmha.pillar.document import PLANNED, OwnDocument, files_beside, secrets_of
 from kvmha.salt_adapter.arguments import by_name
 from kvmha.salt_adapter.internal_errors import reporting_errors
-from kvmha.salt_adapter.log import hide_unclosed_runner
+from kvmha.salt_adapter.log import hide_unclosed
 from kvmha.salt_adapter.screen import for_people
 
 P = ParamSpec("P")
@@ -38,7 +38,7 @@ _AT_WORK = (
 _BESIDE_OTHERS = ("vm_backup.system_node.back_up", "vm_backup.system_proof.prove")
 Name = TypeVar("Name", str, str | None)
 
-hide_unclosed_runner()
+hide_unclosed()
 
 
 def exit_status(context: dict[str, Any], well: bool) -> dict[str, Any]:
