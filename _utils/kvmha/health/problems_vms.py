@@ -101,9 +101,7 @@ def _down(status: Status, place: Place, label: str) -> Iterator[Problem]:
 
 def is_hidden(status: Status, place: Place) -> bool:
     """Tell whether nobody can say if a VM or address is where Pacemaker has it."""
-    aspect = "addresses" if place.address else "libvirt"
-    hosts = map(status.snapshot.node, place.believed)
-    return any(not node.answered or node.is_unobserved(aspect) for node in hosts)
+    return status.snapshot.cannot_tell(place.believed, is_address=bool(place.address))
 
 
 def _on(nodes: tuple[str, ...]) -> str:

@@ -6,7 +6,7 @@ is to see; ``partitions`` and ``hosts`` only put the answers together.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -179,6 +179,12 @@ class Snapshot:
     def node(self, name: str) -> ObservedNode:
         """Return what ``name`` says; a node that nobody asked is a silent one."""
         return next((node for node in self.nodes if node.name == name), None) or ObservedNode(name)
+
+    def cannot_tell(self, hosts: Iterable[str], *, is_address: bool) -> bool:
+        """Tell whether one of ``hosts`` does not say which VMs, or which addresses, it has."""
+        aspect = "addresses" if is_address else "libvirt"
+        nodes = map(self.node, hosts)
+        return any(not node.answered or node.is_unobserved(aspect) for node in nodes)
 
     @property
     def partitions(self) -> tuple[Partition, ...]:

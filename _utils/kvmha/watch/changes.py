@@ -39,13 +39,11 @@ def out_of_sight(
     """
     last = {**unseen, **(sample(before, vips).where if before else {})}
     found = sample(now, vips).where
-
-    def is_hidden(name: str) -> bool:
-        aspect = "addresses" if name in vips else "libvirt"
-        hosts = map(now.node, hosts_of(last[name]))
-        return any(not node.answered or node.is_unobserved(aspect) for node in hosts)
-
-    return {name: last[name] for name in sorted(last.keys() - found.keys()) if is_hidden(name)}
+    return {
+        name: last[name]
+        for name in sorted(last.keys() - found.keys())
+        if now.cannot_tell(hosts_of(last[name]), is_address=name in vips)
+    }
 
 
 def between(
