@@ -7,11 +7,13 @@ loses nothing that is in the kernel's cache.
 
 from __future__ import annotations
 
+import re
 import shutil
 from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+import yaml
 
 from kvmha.adoption import system_master_vm as adopt
 from kvmha.core.plan import Plan
@@ -221,8 +223,10 @@ def test_an_adopted_vm_keeps_both(guest, live):
     processes = vm.processes(vm.first)
 
     done = vm.cluster.master().call(adopt.apply, vm=vm.name, live=live, confirm=vm.name)
-    print(Plan.from_dict(done).text())
-    vm.spec = vm.spec | {"vms": [done["snippet"]]}
+    said = Plan.from_dict(done).text()
+    print(said)
+    item = re.search("for the pillar, under vms: (.*)", said)[1]
+    vm.spec = vm.spec | {"vms": [yaml.safe_load(item)]}
     assert not vm.call("libvirt_domain.plan", vm=vm.name)
     if live:
         assert vm.processes(vm.first) == processes
