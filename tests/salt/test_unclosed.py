@@ -1,15 +1,13 @@
-"""Salt 3008 leaves objects open and warns when they are collected, which can be at any time."""
+"""Salt 3008 warns of an open object when Python collects it, which can be at any time."""
 
 from __future__ import annotations
 
-import tempfile
-from pathlib import Path
+import re
+import subprocess
+import sys
 
 import pytest
-import salt.version
-
-from kvmha.core import files
-from tests.salt.own_master import Site
+from salt.version import __saltstack_version__ as salt_version
 
 pytestmark = pytest.mark.slow
 
@@ -25,27 +23,22 @@ def display_output(*args, display=salt.output.display_output, **kwargs):
 salt.output.display_output = display_output
 salt.scripts.salt_run()
 """
+BY_ORCHESTRATION = {"MasterMinion"} if salt_version.major >= 3008 else set()
+LEFT_OPEN = {
+    "kvmha.deploy": BY_ORCHESTRATION,
+    "state.orchestrate kvmha": BY_ORCHESTRATION,
+    "kvmha.drift": set(),  # opens the master's event bus, to tell of the silent host
+}
 
 
-@pytest.fixture(scope="module")
-def master():
-    with tempfile.TemporaryDirectory(prefix="k", dir="/tmp") as folder:  # short, for sockets
-        site = Site(Path(folder))
-        site.describe({"bogus": 1})
-        files.write(site.master.root / "root/salt_run.py", SALT_RUN)
-        try:
-            site.start_master()
-            yield site.master
-        finally:
-            site.master.stop()
-
-
-@pytest.mark.parametrize("command", ["kvmha.deploy", "state.orchestrate kvmha"])
-def test_what_salt_leaves_open_is_in_the_log_and_not_on_the_screen(master, command):
-    log = master.root / "var/log/salt/master"
-    before = log.read_text().count("unclosed MasterMinion")
-    said = master.run(f"python /root/salt_run.py {command}", status=1)
-    assert "bogus: is not a known key" in said
-    assert "unclosed" not in said
-    if salt.version.__saltstack_version__.major >= 3008:
-        assert log.read_text().count("unclosed MasterMinion") > before
+@pytest.mark.parametrize("command", LEFT_OPEN)
+def test_only_salt_leaves_objects_open_and_only_the_log_tells(salt, command, tmp_path):
+    script, log = tmp_path / "salt_run.py", tmp_path / "log"
+    script.write_text(SALT_RUN)
+    options = ["-c", salt.master.config_dir, f"--log-file={log}", "--log-file-level=warning"]
+    argv = [sys.executable, script, *options, *command.split()]
+    done = subprocess.run(argv, capture_output=True, text=True, check=False, timeout=180)
+    screen = done.stdout + done.stderr
+    assert "ha-host3: its minion does not respond" in screen  # so the minions were called
+    assert "unclosed" not in screen
+    assert set(re.findall(r"unclosed (\w+)", log.read_text())) == LEFT_OPEN[command]

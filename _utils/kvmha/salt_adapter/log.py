@@ -4,22 +4,20 @@ from __future__ import annotations
 
 import logging
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from kvmha.core import printable
 
 
 def hide_unclosed() -> None:
-    """Keep from the screen the warnings of Salt 3008 about open objects; the log has them.
+    """Keep from the screen of any Salt program the warnings of Salt 3008 about open objects.
 
     Salt itself leaves some open, in salt-run, ``state.orchestrate`` and ``salt.state``, and no user
-    can close them. It warns whenever Python collects one. That can be after the log is closed,
-    when Python would print what has no handler.
+    can close them. It warns whenever Python collects one. The log has the warning, unless it is
+    closed by then: for that case the null handler keeps Python from printing it.
     """
-    for handler in logging.root.handlers:
-        if getattr(handler, "stream", None) is sys.stderr:
-            handler.addFilter(lambda record: not str(record.msg).startswith("unclosed "))
+    _screen_shows_only(lambda record: not str(record.msg).startswith("unclosed "))
     logging.getLogger("salt").addHandler(logging.NullHandler())
 
 
@@ -28,12 +26,16 @@ def keep_quiet(opts: Mapping[str, Any]) -> None:
 
     The log keeps them, without the whole returns of nodes.
     """
-    from salt._logging import get_console_handler  # noqa: PLC0415 - absent where there is no Salt
-
     logging.getLogger("salt.state").addFilter(_is_readable)
-    screen = get_console_handler()
-    if screen and not opts.get("quiet"):
-        screen.addFilter(_is_news)
+    if not opts.get("quiet"):
+        _screen_shows_only(_is_news)
+
+
+def _screen_shows_only(is_shown: Callable[[logging.LogRecord], bool]) -> None:
+    for handler in logging.root.handlers:
+        # Not sys.stderr: a live display of progress puts a stream of its own there.
+        if getattr(handler, "stream", None) is sys.__stderr__:
+            handler.addFilter(is_shown)
 
 
 def _is_readable(record: logging.LogRecord) -> bool:
