@@ -60,7 +60,9 @@ def _results(sls: str, answer: Any) -> Mapping[str, Mapping[str, Any]]:
         except (AttributeError, LookupError, TypeError, ValueError) as problem:
             answer = f"invalid response: {problem}"
     error = "; ".join(map(str, answer)) if isinstance(answer, list) else str(answer)
-    return {"error": {"__id__": sls, "result": False, "changes": {}, "comment": error}}
+    # Salt prints a result only with a key of this form and a number.
+    tag = f"state_|-{sls}_|-{sls}_|-sls"
+    return {tag: _result(sls, {"comment": error, "__run_num__": 0})}
 
 
 def _result(sls: str, state: Mapping[str, Any]) -> dict[str, Any]:
