@@ -320,8 +320,8 @@ def test_a_node_that_talks_nonsense_does_not_hide_what_the_others_did(states, no
     nodes.sls = lambda name, asked: answer if name == "ha-host1" else done(name, asked)
     ret = states.states_applied("it", ["ha-host1", "ha-host2"], "kvmha.node.packages")
     assert ret["comment"] == "failed on ha-host1"
-    failure = ret["changes"]["ret"]["ha-host1"]["error"]["comment"]
-    assert failure.startswith("invalid response")
+    (failure,) = ret["changes"]["ret"]["ha-host1"].values()
+    assert failure["comment"].startswith("invalid response")
     assert "ha-host2" in ret["changes"]["ret"]
 
 
