@@ -29,8 +29,14 @@ def reset_since(story: Story, before: dict[str, int]) -> list[str]:
     return [name for name, count in boots(story).items() if count != before[name]]
 
 
-def fail_over(story: Story, vm: str, fault: Callable[[str], object]) -> Failover:
-    """Do ``fault`` to the host of ``vm``; the guest must come back elsewhere with all it wrote."""
+def fail_over(
+    story: Story, vm: str, fault: Callable[[str], object], stays_off: bool = False
+) -> Failover:
+    """Do ``fault`` to the host of ``vm``; the guest must come back elsewhere with all it wrote.
+
+    With ``stays_off``, a host that is reset boots only in ``recover``. That is for tests of the
+    time: the lab's nodes share their cores, so the boot of one delays the VMs of the others.
+    """
     guest, host, before = story.guest(vm), story.host_of(vm), boots(story)
     assert host
     others = [node.name for node in story.nodes if node.name != host]
@@ -38,8 +44,13 @@ def fail_over(story: Story, vm: str, fault: Callable[[str], object]) -> Failover
     began = time.monotonic()
     fault(host)
     last = guest.status()
-    there = f"pgrep -f '[g]uest={vm},'"
-    story.until(lambda: any(story.succeeds(name, there) for name in others), timeout=400)
+
+    def runs_elsewhere() -> bool:
+        if stays_off and host in reset_since(story, before):
+            story.lab.off(host)
+        return any(story.succeeds(name, f"pgrep -f '[g]uest={vm},'") for name in others)
+
+    story.until(runs_elsewhere, timeout=400)
     running = time.monotonic() - began
     guest.wait(after=last)
     result = Failover(host, running, time.monotonic() - began, reset_since(story, before))

@@ -43,6 +43,12 @@ def stall(story, hosts, seconds):
     return {vm: stalled[vm].acknowledged - lives[vm].acknowledged for vm in guests}
 
 
+def is_fenced_in_time(story, vm, fault):
+    result = fail_over(story, vm, fault, stays_off=True)
+    assert result.fenced == [result.host]
+    assert result.running < PROMISED
+
+
 def test_a_vm_on_a_lun_does_not_run_twice_without_its_xml(story):
     assert hide_xml_and_move(story, "lun1").fenced == []
 
@@ -56,8 +62,7 @@ def test_a_vm_leaves_a_host_where_its_disk_fails_and_nobody_is_fenced(story, vm)
 
 @pytest.mark.parametrize("vm", DISK_OF)
 def test_a_host_whose_disk_hangs_is_fenced(story, vm):
-    result = fail_over(story, vm, lambda host: story.lab.disk_hang(host, DISK_OF[vm]))
-    assert (result.fenced, result.running < PROMISED) == ([result.host], True)
+    is_fenced_in_time(story, vm, lambda host: story.lab.disk_hang(host, DISK_OF[vm]))
 
 
 @pytest.mark.parametrize("vm", ["ocfs1", "gfs1"])
@@ -66,14 +71,12 @@ def test_a_host_whose_filesystem_fails_is_reset(story, vm):
         story.lab.disk_fail(host, DISK_OF[vm])
         story.lab.ask("mark_disk", node=host, disk=DISK_OF[vm], failed=False)
 
-    result = fail_over(story, vm, fail_until_the_reset)
-    assert (result.fenced, result.running < PROMISED) == ([result.host], True)
+    is_fenced_in_time(story, vm, fail_until_the_reset)
 
 
 def test_a_host_whose_gfs2_withdraws_is_fenced(story):
     withdraw = "systemd-run sh -c 'echo 1 > /sys/fs/gfs2/base:gfs/withdraw'"
-    result = fail_over(story, "gfs1", lambda host: story.lab.node(host).run(withdraw))
-    assert (result.fenced, result.running < PROMISED) == ([result.host], True)
+    is_fenced_in_time(story, "gfs1", lambda host: story.lab.node(host).run(withdraw))
 
 
 def test_a_short_stall_of_one_host_disturbs_nothing(story):
