@@ -28,6 +28,7 @@ NODE_COMMANDS = {
     "dlm.txt": "dlm_tool status; dlm_tool ls",
     "storage.txt": "lsblk -f; dmsetup table; mount; lvs; vgs",
     "virsh.txt": "virsh list --all",
+    "guests.txt": "tail -v -n 100 /var/log/libvirt/qemu/*.log | cat -v",
     "network.txt": "ip addr; ip route; ss -tunap",
 }  # fmt: skip
 MASTER_FILES = ("daemon.log", "master.out", "s/master.log", "s/etc/master", "lab.json")

@@ -70,3 +70,24 @@ def test_a_stop_ends_while_the_filesystem_hangs_and_the_state_arrives_later(host
         host.run(f"fsfreeze --unfreeze {host.site.store}")
     until(host, f"tail -c 4 {folder}/found/current.nvram | grep -q last")
     host.run(f"test -s {folder}/tpm/tpm2/tpm2-00.permall")
+
+
+def test_what_a_running_vm_writes_reaches_the_disk_long_before_the_kernel_writes_it(host):
+    folder = write_xml(host, "run1", in_folder=True)
+    host.act("start", "run1")
+    host.run(f"{VIRSH} suspend run1")
+    for _ in range(2):
+        host.act("monitor", "run1")
+    flusher = f"pgrep --full '^[^ ]*bash {host.site.folder}/.* flush-state run1'"
+    until(host, f'test "$({flusher} --count)" = 1')
+
+    tpm = f"{folder}/tpm/tpm2"
+    for word, write in {  # as QEMU and swtpm write
+        "new-variable": f"dd of={folder}/run1_VARS.fd conv=notrunc status=none",
+        "new-secret": f"cat > {tpm}/TMP2-00.permall; mv {tpm}/TMP2-00.permall {tpm}/tpm2-00.permall",
+    }.items():
+        host.run(f"sync --file-system {folder}; printf {word} | {write}")
+        until(host, f"grep -qaF {word} {host.site.folder}/disk", timeout=15)  # the kernel: 30 s
+
+    host.act("stop", "run1", **NOW)
+    until(host, f"! {flusher}")

@@ -6,6 +6,7 @@ import base64
 import json
 import os
 import shutil
+import time
 
 import pytest
 import yaml
@@ -57,10 +58,10 @@ def firmware_vm(story):
 
 
 def says(story, host, line):
-    """Wait until the guest has printed ``line`` on ``host``."""
-    log = "/var/log/libvirt/qemu/uefi1-serial.log"
-    story.until(lambda: story.succeeds(host, f"grep -aq '{line}' {log}"), timeout=400)
-    print(f"uefi1 on {host}: {line}")
+    """Wait until the guest on ``host`` prints a line with the first word of ``line``; compare."""
+    find = f"grep -ao '{line.split()[0]} uefi=.* tpm=.*' /var/log/libvirt/qemu/uefi1-serial.log"
+    story.until(lambda: story.succeeds(host, find), timeout=400)
+    assert story.lab.node(host).run(find).stdout.splitlines()[-1] == line
 
 
 def in_guest(story, vm: str, script: str) -> str:
@@ -113,13 +114,16 @@ def test_uefi_variable_and_sealed_secret_survive_a_fencing(story):
     story.nodes[0].run(f"printf word | dd of={STORE}/uefi1/disk0.raw conv=notrunc,fsync")
     says(story, host, "stored uefi=word tpm=word")
 
+    time.sleep(3)  # the manual allows a second and the flush; the kernel alone takes 30
     story.lab.off(host)
     others = [node.name for node in story.nodes if node.name != host]
-    story.until(lambda: story.running("uefi1", others))
-    says(story, story.running("uefi1", others)[0], "found uefi=word tpm=word")
-    story.lab.on(host)
-    story.lab.wait_minions()
-    story.until(story.is_whole)
+    try:
+        story.until(lambda: story.running("uefi1", others))
+        says(story, story.running("uefi1", others)[0], "found uefi=word tpm=word")
+    finally:
+        story.lab.on(host)
+        story.lab.wait_minions()
+        story.until(story.is_whole)
 
 
 def test_a_deployment_moves_a_guest_live_and_unplugs_with_permission(story):

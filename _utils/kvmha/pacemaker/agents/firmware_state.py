@@ -13,6 +13,7 @@ readonly kinds=(tpm2 tpm1.2)
 readonly running=/run/libvirt/qemu/$name.xml defined=/etc/libvirt/qemu/$name.xml
 readonly copied=$run/vms/$name.nvram  # what found/ has of the store that QEMU writes on this host
 readonly started_local=$run/vms/$name.local
+readonly flushed=$run/vms/$name.flushed  # the time of the last flush, and the lock of `flush_state`
 
 read_uuid() { # from the XML text $1; sets `uuid`, spelt as libvirt does
     [[ $1 =~ \<uuid\>([^\<]*) ]] || return
@@ -189,6 +190,30 @@ keep_last_state() {
     [[ -e $started_local ]] || compgen -G "$stores/${name}_VARS.*" > /dev/null || return
     keep_in_background -w 5 || return
     while [[ -d /proc/$keeper ]] && ((tenths-- > 0)); do sleep 0.1; done
+}
+
+# QEMU and swtpm leave what they write in the host's cache, where a power loss takes it for half a
+# minute. Until QEMU ends, this flushes each change within a second.
+flush_state() {
+    local file changed=1 never
+    find_qemu && exec {never}<> <(:) || return
+    while qemu_lives; do
+        for file in "$folder/$name"_VARS.* "$folder"/tpm/tpm*; do
+            [[ $flushed -nt $file ]] || changed=1
+        done
+        if [[ $changed ]]; then
+            changed= && echo > "$flushed"
+            sync "$folder/$name"_VARS.* "$folder"/tpm/tpm*/* "$folder"/tpm/tpm*
+        fi
+        read -r -t 1 -u "$never" # a sleep without a new process
+    done
+}
+
+# One process for each running VM that has such state. Reads only local files.
+flush_in_background() {
+    grep -qsF -e "$folder/${name}_VARS." -e '<tpm' "$running" && mkdir -p "$run/vms" || return
+    { flock -n 8 && exec setsid "$0" flush-state "$name"; } 8>> "$flushed" < /dev/null &> /dev/null &
+    disown
 }
 
 # Unless $2 exists, it becomes the copy of the kind $1 that the VM ran with last, or the newest.

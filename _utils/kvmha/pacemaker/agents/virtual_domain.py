@@ -20,7 +20,7 @@ _COMMON = r"""#!/bin/bash
 #  * A stop succeeds only when no QEMU process of the VM is left on this host.
 #  * Stop and monitor do not depend on the shared filesystem, or on an answer from libvirt.
 #  * A VM that has lost its storage is powered off at once.
-#  * UEFI variables and TPM state lie in the VM's folder.
+#  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
 #  * A migration first aborts a backup or a block job.
 # Installed by kvmha, which overwrites changes.
 export LC_ALL=C
@@ -150,6 +150,7 @@ start() {
 
 monitor() {
     ! has_unsaved_state || keep_in_background -n
+    flush_in_background
     use_local_config
     within $((limit - 5)) "$stock" monitor
     local status=$?
@@ -281,6 +282,7 @@ case $1 in
     meta-data) meta_data ;;
     start | stop | monitor | migrate_to | migrate_from) "$1" ;;
     # For kvmha itself:
+    flush-state) flush_state ;;
     prepare-state) prepare_state "$2" ;;
     keep-state) ! read_state "$shared_xml" || { lock_state && keep_state; } ;;
     link-tpm) uuid=$2 && lock_state && link_tpm ;;
