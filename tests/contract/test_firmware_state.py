@@ -84,7 +84,7 @@ def test_what_a_running_vm_writes_reaches_the_disk_long_before_the_kernel_writes
     tpm = f"{folder}/tpm/tpm2"
     for word, write in {  # as QEMU and swtpm write
         "new-variable": f"dd of={folder}/run1_VARS.fd conv=notrunc status=none",
-        "new-secret": f"cat > {tpm}/TMP2-00.permall; mv {tpm}/TMP2-00.permall {tpm}/tpm2-00.permall",
+        "new-secret": f"cat > {tpm}/TMP; mv {tpm}/TMP {tpm}/tpm2-00.permall",
     }.items():
         host.run(f"sync --file-system {folder}; printf {word} | {write}")
         until(host, f"grep -qaF {word} {host.site.folder}/disk", timeout=15)  # the kernel: 30 s

@@ -212,7 +212,9 @@ flush_state() {
 # One process for each running VM that has such state. Reads only local files.
 flush_in_background() {
     grep -qsF -e "$folder/${name}_VARS." -e '<tpm' "$running" && mkdir -p "$run/vms" || return
-    { flock -n 8 && exec setsid "$0" flush-state "$name"; } 8>> "$flushed" < /dev/null &> /dev/null &
+    {
+        flock -n 8 && exec setsid "$0" flush-state "$name" # the name is for the process list
+    } 8>> "$flushed" < /dev/null &> /dev/null &
     disown
 }
 
