@@ -110,6 +110,16 @@ def test_a_log_that_only_qemu_has_made_is_not_a_guest_that_speaks(asked, log):
     assert asked(serial={"max_age": "30s"})[:2] == (1, message)
 
 
+def test_what_a_guest_wrote_before_its_start_does_not_end_that_start(asked, log, monkeypatch):
+    starting = log.with_name("starting")
+    starting.touch()
+    monkeypatch.setenv("KVMHA_STARTING", str(starting))
+    os.utime(log, (time.time() - 5,) * 2)
+    assert asked(serial={"max_age": "30s"})[:2] == (1, "silent on its serial line since its start")
+    log.touch()
+    assert asked(serial={"max_age": "30s"})[0] == 0
+
+
 def test_missing_serial_log_is_named(asked, tmp_path):
     assert asked(serial={})[:2] == (1, f"{tmp_path}/web1/serial.log cannot be read")
 

@@ -47,6 +47,8 @@ serial() {  # file, seconds
     last=$(stat --format=%Y "$1" 2> /dev/null) || return
     why="silent on its serial line since its first start"
     [[ -s $1 ]] || return
+    why="silent on its serial line since its start"
+    [[ $1 -nt $KVMHA_STARTING ]] || return  # during a start, a file as old as that start
     printf -v now '%(%s)T' -1
     why="silent on its serial line for $((now - last)) s"
     ((now - last <= $2))

@@ -142,7 +142,7 @@ _ACTIONS = r"""
 start() {
     mkdir -p "$run/vms" && : > "$starting"
     prepare_state "$shared_xml" || fail "cannot prepare the UEFI or TPM state of $name in $folder"
-    "$stock" start
+    KVMHA_STARTING=$starting "$stock" start # for the guest check
     local status=$?
     rm -f "$starting"
     return $status
