@@ -158,3 +158,16 @@ def test_holds_expire(node):
     node.run(["crm_resource", "-r", "behind", "--meta", "-p", "target-role", "-v", "Stopped"])
     stopped = lambda: node.run(["ls", "/run/behind"], ok=None).stdout  # noqa: E731
     eventually(stopped, timeout=60)
+
+
+def test_a_hold_cancels_the_monitor_and_its_end_starts_it_again(node):
+    monitors = "//lrm_resource[@id='vm-switched']/*[@interval='20000']"
+    deploy(node, desired(AGENT))
+    wanted = desired(AGENT, shutdown_timeout=20)
+    edited = switch.edit(pacemaker.query(node), wanted)
+    pacemaker.edit(node, lambda root: switch.begin(root, edited, 2**31))
+    pacemaker.settle(node, 60)
+    assert not parse(pacemaker.query(node)).xpath(monitors)
+    deploy(node, wanted)
+    assert parse(pacemaker.query(node)).xpath(f"{monitors}/@rc-code") == ["0"]
+    assert_never_stopped(node)

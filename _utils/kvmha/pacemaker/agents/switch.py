@@ -149,7 +149,9 @@ def changes_agent(root: Any, edited: Edited) -> bool:
 def begin(root: Any, edited: Edited, until: float) -> None:
     """Give the switched resources their new definitions, and hold all resources ``until`` then.
 
-    All are held: while a VM is probed, Pacemaker would move or stop what depends on it.
+    All are held: while a VM is probed, Pacemaker would move or stop what depends on it. Maintenance
+    mode cancels the monitor of a switched one. Pacemaker would otherwise replace it, may lose the
+    result of the new one, and then restarts the VM for that timeout.
     """
     clear(root)
     models, end = _primitives(parse(edited.text)), utc(until, "%Y-%m-%d %H:%M:%SZ")
@@ -157,7 +159,7 @@ def begin(root: Any, edited: Edited, until: float) -> None:
         values, name = {"is-managed": "false"}, f"{HOLD}{identity}"
         if identity in edited.switched:
             _define(primitive, models[identity])
-            values[_SWITCHED] = "true"
+            values |= {_SWITCHED: "true", "maintenance": "true"}
         if primitive.get("class") != "stonith":
             hold = _values("meta_attributes", name, values)
             date = E.date_expression(id=f"{name}-end", operation="lt", end=end)

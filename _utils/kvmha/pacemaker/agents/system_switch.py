@@ -21,12 +21,13 @@ _CHECK_SECONDS, _BUSY_SECONDS = 120.0, 600.0
 
 # In a session of its own, so that it runs to its end when the job is killed. Only if this host dies
 # meanwhile do the holds stay, until they expire. Arguments: the XPath of the holds, then each
-# resource with the XPath of its history.
+# resource with the XPath of its history. The first wait is for the monitors to be cancelled.
 _SWITCH = """
 trap '' PIPE
 holds=$1
 shift
 cibadmin --patch --xml-pipe || exit
+crm_resource --wait --timeout=30s > /dev/null 2>&1
 while [ $# -gt 0 ]; do
     crm_resource --refresh --resource "$1" > /dev/null || exit
     while cibadmin --query --xpath "$2" > /dev/null 2>&1; do sleep 0.2; done
