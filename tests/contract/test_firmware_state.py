@@ -5,6 +5,10 @@ tests/long/test_firmware_follows.py asks a guest.
 
 from __future__ import annotations
 
+import uuid
+from contextlib import contextmanager
+from shlex import quote
+
 import pytest
 
 from kvmha.vms.firmware.desired_xml import STORES, TPMS
@@ -72,22 +76,75 @@ def test_a_stop_ends_while_the_filesystem_hangs_and_the_state_arrives_later(host
     host.run(f"test -s {folder}/tpm/tpm2/tpm2-00.permall")
 
 
-def test_what_a_running_vm_writes_reaches_the_disk_long_before_the_kernel_writes_it(host):
+@pytest.fixture
+def flushing(host):
+    """Yield the folder of the VM ``run1``, which runs, and writes nothing by itself."""
     folder = write_xml(host, "run1", in_folder=True)
     host.act("start", "run1")
     host.run(f"{VIRSH} suspend run1")
-    for _ in range(2):
-        host.act("monitor", "run1")
-    flusher = f"pgrep --full '^[^ ]*bash {host.site.folder}/.* flush-state run1'"
-    until(host, f'test "$({flusher} --count)" = 1')
-
-    tpm = f"{folder}/tpm/tpm2"
-    for word, write in {  # as QEMU and swtpm write
-        "new-variable": f"dd of={folder}/run1_VARS.fd conv=notrunc status=none",
-        "new-secret": f"cat > {tpm}/TMP; mv {tpm}/TMP {tpm}/tpm2-00.permall",
-    }.items():
-        host.run(f"sync --file-system {folder}; printf {word} | {write}")
-        until(host, f"grep -qaF {word} {host.site.folder}/disk", timeout=15)  # the kernel: 30 s
-
+    host.act("monitor", "run1")
+    has_flushers(host, 1)
+    yield folder
     host.act("stop", "run1", **NOW)
-    until(host, f"! {flusher}")
+    has_flushers(host, 0)
+
+
+def has_flushers(host, count):
+    pattern = f"^[^ ]*bash {host.site.folder}/.* flush-state run1"
+    until(host, f"test $(pgrep --count --full '{pattern}') = {count}", timeout=30)
+
+
+@contextmanager
+def stand_in(host, program, script):
+    """Let the shell's ``script`` take the place of a program on this host."""
+    file = f"/run/{uuid.uuid4().hex}"
+    host.run(f"printf '#!/bin/sh\\n%s\\n' {quote(script)} > {file}; chmod +x {file}")
+    host.run(f"mount --bind {file} /usr/bin/{program}")
+    try:
+        yield
+    finally:
+        host.run(f"umount --lazy /usr/bin/{program}")
+
+
+def write(host, folder, kind):
+    """Change the state of this ``kind`` as QEMU or swtpm does; return the new word in it."""
+    word, tpm = uuid.uuid4().hex, f"{folder}/tpm/tpm2"
+    how = {
+        "uefi": f"dd of={folder}/run1_VARS.fd conv=notrunc status=none",
+        "tpm": f"cat > {tpm}/TMP; mv {tpm}/TMP {tpm}/tpm2-00.unread",
+    }
+    host.run(f"printf {word} | {how[kind]}")
+    return word
+
+
+def reaches_the_disk(host, word):
+    until(host, f"grep -qaF {word} {host.site.folder}/disk", timeout=15)  # the kernel: 30 s
+
+
+@pytest.mark.parametrize("kind", ["uefi", "tpm"])
+def test_what_a_running_vm_writes_reaches_the_disk_before_the_kernel_writes(host, flushing, kind):
+    host.run(f"sync --file-system {flushing}")
+    reaches_the_disk(host, write(host, flushing, kind))
+
+
+@pytest.mark.slow
+def test_a_flush_that_fails_is_logged_and_repeated(host, flushing):
+    host.run(f"sync --file-system {flushing}")
+    with (
+        stand_in(host, "logger", 'echo "$*" >> /run/logged'),
+        stand_in(host, "sync", "echo no disk >&2; exit 1"),
+    ):
+        word = write(host, flushing, "uefi")
+        until(host, "grep -qs 'cannot flush .* of run1.*: no disk' /run/logged", timeout=15)
+    reaches_the_disk(host, word)
+
+
+@pytest.mark.slow
+def test_a_flush_that_hangs_delays_neither_monitor_nor_stop_and_stays_one_process(host, flushing):
+    with stand_in(host, "sync", "echo $$ >> /run/hanging; exec sleep infinity"):
+        write(host, flushing, "uefi")
+        until(host, "test -s /run/hanging")
+        host.act("monitor", "run1")
+        host.act("stop", "run1", **NOW)
+    (hanging,) = host.run("cat /run/hanging").split()
+    host.run(f"kill {hanging}")

@@ -195,21 +195,26 @@ keep_last_state() {
 # QEMU and swtpm leave what they write in the host's cache, where a power loss takes it for half a
 # minute. Until QEMU ends, this flushes each change within a second.
 flush_state() {
-    local file changed=1 never
+    local file files changed=1 failures=0 never why
     find_qemu && exec {never}<> <(:) || return
+    shopt -s nullglob
     while qemu_lives; do
-        for file in "$folder/$name"_VARS.* "$folder"/tpm/tpm*; do
-            [[ $flushed -nt $file ]] || changed=1
-        done
-        if [[ $changed ]]; then
-            changed= && echo > "$flushed"
-            sync "$folder/$name"_VARS.* "$folder"/tpm/tpm*/* "$folder"/tpm/tpm*
+        files=("$folder/$name"_VARS.* "$folder"/tpm/tpm*)
+        for file in "${files[@]}"; do [[ $flushed -nt $file ]] || changed=1; done
+        if [[ $changed && ${files[*]} ]]; then
+            echo > "$flushed"
+            if why=$(sync "$folder"/tpm/tpm*/* "${files[@]}" 2>&1); then
+                changed= failures=0
+            elif ((++failures == 3)); then # a single one may be swtpm's renaming of a file
+                log "cannot flush the UEFI or TPM state of $name, and goes on trying: $why"
+            fi
         fi
         read -r -t 1 -u "$never" # a sleep without a new process
     done
 }
 
-# One process for each running VM that has such state. Reads only local files.
+# One process for each running VM that has such state. Reads only local files. Storage that hangs
+# holds only that process, which flushes when the storage is back.
 flush_in_background() {
     grep -qsF -e "$folder/${name}_VARS." -e '<tpm' "$running" && mkdir -p "$run/vms" || return
     {
