@@ -6,6 +6,8 @@ import os
 import signal
 import subprocess
 import uuid
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -17,7 +19,9 @@ from kvmha.pacemaker.agents.system import install
 from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
 from kvmha.vm_backup import format_libvirt
+from kvmha.vms import desired_monitor
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+from kvmha.vms.schema_monitor import Monitor, SerialProbe
 from kvmha.vms.system_processes import guests
 from lab.guest import boot_sector
 from tests.contract.libvirtd import QEMU_CONF, private
@@ -29,7 +33,7 @@ class Host:
     """A host with one VM, whose name no other test has: the agent finds processes by name."""
 
     def __init__(self, folder, spec):
-        self.folder, self.vm = folder, spec.vms[0]
+        self.folder, self.spec, self.vm = folder, spec, spec.vms[0]
         self.xml = Path(xml_path(spec, self.vm))
         self.xml.parent.mkdir(parents=True)
         self.xml.write_text(desired_xml(spec, self.vm, Observed()))
@@ -155,6 +159,25 @@ def test_a_silent_guest_is_no_failure_while_its_storage_stalls(host):
     assert host.act("monitor", monitor_scripts="/bin/false") == 1
     host.storage("stalls", f"fs-vmstore {uptime}")
     assert host.act("monitor", monitor_scripts="/bin/false") == 0
+
+
+def test_a_start_does_not_take_output_of_the_last_run_for_the_new_guests(host):
+    monitor = Monitor(serial=SerialProbe(max_age=300_000), timeout=1000)
+    script, statuses = host.folder / "monitor", host.folder / "statuses"
+    text = desired_monitor.script(host.spec, replace(host.vm, monitor=monitor))
+    script.write_text(text.replace("\nuntil", f"\ntrap 'echo $? >> {statuses}' EXIT\nuntil"))
+    script.chmod(0o755)
+    statuses.touch()
+    assert host.act("stop") == 0
+    (host.xml.parent / "disk0.raw").write_bytes(bytes(1024**2))  # a guest that says nothing
+
+    with ThreadPoolExecutor() as pool:
+        start = pool.submit(host.act, "start", monitor_scripts=script)
+        eventually(lambda: "" if statuses.read_text() else "the guest is not checked", timeout=60)
+        with (host.xml.parent / "serial.log").open("a") as log:
+            log.write("booted\n")
+        assert start.result() == 0
+    assert statuses.read_text().split()[0] == "1"
 
 
 def test_the_metadata_is_the_stock_agents_with_ours(tmp_path):
