@@ -30,6 +30,7 @@ NODE_COMMANDS = {
     "virsh.txt": "virsh list --all",
     "guests.txt": "tail -v -n 100 /var/log/libvirt/qemu/*.log | cat -v",
     "network.txt": "ip addr; ip route; ss -tunap",
+    "serial.txt": "tail -v -n 100 /srv/*/*/serial.log | cat -v",  # last: the filesystem may hang
 }  # fmt: skip
 MASTER_FILES = ("daemon.log", "master.out", "s/master.log", "s/etc/master", "lab.json")
 

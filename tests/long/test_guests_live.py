@@ -59,7 +59,9 @@ def firmware_vm(story):
 
 def says(story, host, line):
     """Wait until the guest on ``host`` prints a line with the first word of ``line``; compare."""
-    find = f"grep -ao '{line.split()[0]} uefi=.* tpm=.*' /var/log/libvirt/qemu/uefi1-serial.log"
+    log = "/var/log/libvirt/qemu/uefi1-serial.log"
+    whole_lines = f'head -n "$(wc -l < {log})" {log}'
+    find = f"{whole_lines} | grep -ao '{line.split()[0]} uefi=.* tpm=.*'"
     story.until(lambda: story.succeeds(host, find), timeout=400)
     assert story.lab.node(host).run(find).stdout.splitlines()[-1] == line
 
@@ -114,7 +116,7 @@ def test_uefi_variable_and_sealed_secret_survive_a_fencing(story):
     story.nodes[0].run(f"printf word | dd of={STORE}/uefi1/disk0.raw conv=notrunc,fsync")
     says(story, host, "stored uefi=word tpm=word")
 
-    time.sleep(3)  # the manual allows a second and the flush; the kernel alone takes 30
+    time.sleep(6)  # a second, and the flush on a busy host; the kernel alone takes 30
     story.lab.off(host)
     others = [node.name for node in story.nodes if node.name != host]
     try:
