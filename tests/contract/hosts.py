@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -29,8 +30,9 @@ class Inside(Runner):
         return super().run([IP, "netns", "exec", self.host, *argv], **more)
 
 
-def name(number: int) -> str:
-    return f"drill-host{number}"
+def name(host: int | str) -> str:
+    """Return a host's namespace. The machine has one list of them, and tests run side by side."""
+    return f"kvmha-test-{os.getpid()}-{host}"
 
 
 def links(number: int) -> list[str]:
@@ -42,7 +44,7 @@ def links(number: int) -> list[str]:
 def three() -> Iterator[list[str]]:
     """Yield the names of three hosts that reach each other. Needs root."""
     hosts = [name(number) for number in range(1, COUNT + 1)]
-    switch = "drill-switch"
+    switch = name("switch")
     try:
         for namespace in [*hosts, switch]:
             run(IP, "netns", "add", namespace)
