@@ -96,9 +96,9 @@ def libvirt(number: int, swtpm: int = 0, start: str = "libvirtd --daemon") -> st
 
 
 @contextmanager
-def site(size: int = SMALLEST_XFS) -> Iterator[Site]:
+def site(size: int = SMALLEST_XFS, below: Path | None = None) -> Iterator[Site]:
     """Yield a new filesystem, which is mounted nowhere."""
-    with tempfile.TemporaryDirectory(prefix="firmware-") as name:
+    with tempfile.TemporaryDirectory(prefix="firmware-", dir=below) as name:
         folder = Path(name)
         folder.chmod(0o755)
         (folder / "vmstore").mkdir()

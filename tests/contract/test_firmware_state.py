@@ -5,14 +5,17 @@ tests/long/test_firmware_follows.py asks a guest.
 
 from __future__ import annotations
 
+import shlex
+import tempfile
 import uuid
 from contextlib import contextmanager
-from shlex import quote
+from pathlib import Path
 
 import pytest
 
 from kvmha.vms.firmware.desired_xml import STORES, TPMS
-from tests.contract import firmware_hosts
+from tests.conftest import slow
+from tests.contract import disks, firmware_hosts
 from tests.contract.firmware_hosts import VIRSH, until
 
 pytestmark = pytest.mark.timeout(900)
@@ -30,9 +33,22 @@ DOMAIN = """<domain type="qemu">
 NOW = {"shutdown_timeout": 0}
 
 
+@pytest.fixture(scope="module")
+def array():
+    """Yield the filesystem that has the file of the host's disk, which hangs while it is frozen."""
+    with tempfile.TemporaryDirectory(prefix="array-") as name:
+        disk = disks.sparse(Path(name, "disk"), 1024 * disks.MIB)
+        disks.ext4(disk)
+        disks.run("mount", "-o", "loop", disk, name)
+        try:
+            yield Path(name)
+        finally:
+            disks.run("umount", "--lazy", name)  # the host's processes may still be ending
+
+
 @pytest.fixture(scope="module", name="host")
-def one_host():
-    with firmware_hosts.site() as site, firmware_hosts.host(site, 1) as host:
+def one_host(array):
+    with firmware_hosts.site(below=array) as site, firmware_hosts.host(site, 1) as host:
         yield host
 
 
@@ -98,7 +114,7 @@ def has_flushers(host, count):
 def stand_in(host, program, script):
     """Let the shell's ``script`` take the place of a program on this host."""
     file = f"/run/{uuid.uuid4().hex}"
-    host.run(f"printf '#!/bin/sh\\n%s\\n' {quote(script)} > {file}; chmod +x {file}")
+    host.run(f"printf '#!/bin/sh\\n%s\\n' {shlex.quote(script)} > {file}; chmod +x {file}")
     host.run(f"mount --bind {file} /usr/bin/{program}")
     try:
         yield
@@ -121,26 +137,49 @@ def reaches_the_disk(host, word):
     until(host, f"grep -qaF {word} {host.site.folder}/disk", timeout=15)  # the kernel: 30 s
 
 
-@pytest.mark.parametrize("kind", ["uefi", "tpm"])
+@pytest.mark.parametrize("kind", ["uefi", slow("tpm")])
 def test_what_a_running_vm_writes_reaches_the_disk_before_the_kernel_writes(host, flushing, kind):
     host.run(f"sync --file-system {flushing}")
     reaches_the_disk(host, write(host, flushing, kind))
 
 
 @pytest.mark.slow
-def test_a_flush_that_fails_is_logged_and_repeated(host, flushing):
-    host.run(f"sync --file-system {flushing}")
+def test_a_flush_that_fails_once_is_logged_and_repeated_but_a_renamed_file_is_no_error(
+    host, flushing
+):
+    """Each ``sync`` stands in with the next answer, in the words of the real one."""
+    renamed = host.run("LC_ALL=C sync /run/renamed 2>&1 || true").strip()
+    answers = [renamed, "sync: error syncing 'file': Input/output error"]
+    host.run(f"printf '%s\\n' {shlex.join(answers)} > /run/answers; cp /usr/bin/sync /run/sync")
+    failing = """test -s /run/answers || exec /run/sync "$@"
+        head -n 1 /run/answers >&2; sed -i 1d /run/answers; exit 1"""
     with (
         stand_in(host, "logger", 'echo "$*" >> /run/logged'),
-        stand_in(host, "sync", "echo no disk >&2; exit 1"),
+        stand_in(host, "sync", failing),
     ):
         word = write(host, flushing, "uefi")
-        until(host, "grep -qs 'cannot flush .* of run1.*: no disk' /run/logged", timeout=15)
+        until(host, "test -s /run/logged -a ! -s /run/answers", timeout=15)
+        reaches_the_disk(host, word)
+    (logged,) = host.run("cat /run/logged").splitlines()
+    assert f"of run1, and goes on trying: {answers[1]} (hint: " in logged
+
+
+@pytest.mark.slow
+def test_a_disk_that_hangs_delays_no_monitor_and_gets_the_state_when_it_is_back(
+    host, flushing, array
+):
+    disks.run("fsfreeze", "--freeze", str(array))
+    try:
+        word = write(host, flushing, "uefi")
+        until(host, "pgrep --exact --runstates D sync > /dev/null", timeout=15)
+        host.act("monitor", "run1")
+    finally:
+        disks.run("fsfreeze", "--unfreeze", str(array))
     reaches_the_disk(host, word)
 
 
 @pytest.mark.slow
-def test_a_flush_that_hangs_delays_neither_monitor_nor_stop_and_stays_one_process(host, flushing):
+def test_a_flush_that_hangs_delays_no_stop_and_stays_one_process(host, flushing):
     with stand_in(host, "sync", "echo $$ >> /run/hanging; exec sleep infinity"):
         write(host, flushing, "uefi")
         until(host, "test -s /run/hanging")

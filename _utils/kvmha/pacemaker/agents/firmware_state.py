@@ -193,9 +193,10 @@ keep_last_state() {
 }
 
 # QEMU and swtpm leave what they write in the host's cache, where a power loss takes it for half a
-# minute. Until QEMU ends, this flushes each change within a second.
+# minute. Until QEMU ends, this flushes each change within a second. Linux reports a write error
+# only once, so the first is logged. A file that is gone is no error: swtpm has renamed it.
 flush_state() {
-    local file files changed=1 failures=0 never why
+    local file files changed=1 logged= never why
     find_qemu && exec {never}<> <(:) || return
     shopt -s nullglob
     while qemu_lives; do
@@ -203,10 +204,12 @@ flush_state() {
         for file in "${files[@]}"; do [[ $flushed -nt $file ]] || changed=1; done
         if [[ $changed && ${files[*]} ]]; then
             echo > "$flushed"
-            if why=$(sync "$folder"/tpm/tpm*/* "${files[@]}" 2>&1); then
-                changed= failures=0
-            elif ((++failures == 3)); then # a single one may be swtpm's renaming of a file
-                log "cannot flush the UEFI or TPM state of $name, and goes on trying: $why"
+            if why=$(LC_ALL=C sync "$folder"/tpm/tpm*/* "${files[@]}" 2>&1); then
+                changed= logged=
+            elif [[ ! $logged ]] && why=$(grep -v ': No such file' <<< "$why"); then
+                logged=1
+                log "cannot flush the UEFI or TPM state of $name, and goes on trying: $why" \
+                    "(hint: 'journalctl --dmesg' shows the errors of disks and filesystems)"
             fi
         fi
         read -r -t 1 -u "$never" # a sleep without a new process
