@@ -13,6 +13,7 @@ from tests.cluster.story import Story
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 
+@pytest.mark.slow
 def test_vm_whose_xml_is_unreadable_stops_before_it_starts_elsewhere(story: Story) -> None:
     assert hide_xml_and_move(story, "web1").fenced == []
 

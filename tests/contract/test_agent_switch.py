@@ -149,6 +149,7 @@ def test_the_next_run_continues_a_switch_whose_host_died(node):
     assert_never_stopped(node)
 
 
+@pytest.mark.slow
 def test_holds_expire(node):
     managed = lambda: all(item["managed"] for item in pacemaker.status(node)["resources"])  # noqa: E731
     now = float(node.run(["date", "+%s"]).stdout)
@@ -160,6 +161,7 @@ def test_holds_expire(node):
     eventually(stopped, timeout=60)
 
 
+@pytest.mark.slow
 def test_a_hold_cancels_the_monitor_and_its_end_starts_it_again(node):
     monitors = "//lrm_resource[@id='vm-switched']/*[@interval='20000']"
     deploy(node, desired(AGENT))

@@ -131,6 +131,7 @@ def test_a_host_whose_libvirt_does_not_answer_is_refused(cluster):
     assert "cannot run web1: cannot check the host: 'virsh" in cluster.plan()[0][0]
 
 
+@pytest.mark.slow
 def test_another_user_id_matters_only_to_a_vm_that_migrates(cluster, tmp_path_factory):
     conf = libvirtd.QEMU_CONF.replace('"root"', '"libvirt-qemu"')
     own = system_joining.of_member(cluster.real, load(cluster.pillar))
