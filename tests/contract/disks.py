@@ -46,19 +46,19 @@ def loop(path: str) -> Iterator[str]:
 
 
 @contextmanager
-def mounted(device: str, point: Path, *options: str) -> Iterator[None]:
+def mounted(device: str, point: Path, *options: str, lazy: bool = False) -> Iterator[None]:
     """Mount the ext4 on ``device`` at the new folder ``point`` for as long as a block."""
     point.mkdir()
     run("mount", "-t", "ext4", *options, device, str(point))
     try:
         yield
     finally:
-        unmount(point)
+        unmount(point, lazy=lazy)
 
 
-def unmount(point: Path) -> None:
+def unmount(point: Path, *, lazy: bool = False) -> None:
     """Unmount and remove ``point``: that ends its copies in the mount namespaces of other tests."""
-    run("umount", str(point))
+    run("umount", *(["--lazy"] if lazy else []), str(point))
     point.rmdir()
 
 

@@ -37,13 +37,11 @@ NOW = {"shutdown_timeout": 0}
 def array():
     """Yield the filesystem that has the file of the host's disk, which hangs while it is frozen."""
     with tempfile.TemporaryDirectory(prefix="array-") as name:
-        disk = disks.sparse(Path(name, "disk"), 1024 * disks.MIB)
+        Path(name).chmod(0o755)
+        disk, point = disks.sparse(Path(name, "disk"), 1024 * disks.MIB), Path(name, "mounted")
         disks.ext4(disk)
-        disks.run("mount", "-o", "loop", disk, name)
-        try:
-            yield Path(name)
-        finally:
-            disks.run("umount", "--lazy", name)  # the host's processes may still be ending
+        with disks.mounted(disk, point, "-o", "loop", lazy=True):  # the host may still be ending
+            yield point
 
 
 @pytest.fixture(scope="module", name="host")
@@ -147,7 +145,7 @@ def test_what_a_running_vm_writes_reaches_the_disk_before_the_kernel_writes(host
 def test_a_flush_that_fails_once_is_logged_and_repeated_but_a_renamed_file_is_no_error(
     host, flushing
 ):
-    """Each ``sync`` stands in with the next answer, in the words of the real one."""
+    """A stand-in for ``sync`` gives the answers: the first is a real one, the second made up."""
     renamed = host.run("LC_ALL=C sync /run/renamed 2>&1 || true").strip()
     answers = [renamed, "sync: error syncing 'file': Input/output error"]
     host.run(f"printf '%s\\n' {shlex.join(answers)} > /run/answers; cp /usr/bin/sync /run/sync")
@@ -168,11 +166,16 @@ def test_a_flush_that_fails_once_is_logged_and_repeated_but_a_renamed_file_is_no
 def test_a_disk_that_hangs_delays_no_monitor_and_gets_the_state_when_it_is_back(
     host, flushing, array
 ):
+    """The flush hangs at its first file, and is past what is written there meanwhile."""
+    first, word = flushing / "tpm/tpm2/first", uuid.uuid4().hex
+    host.run(f"echo > {first}; sync --file-system {first}")  # a new file would wait for the disk
     disks.run("fsfreeze", "--freeze", str(array))
     try:
-        word = write(host, flushing, "uefi")
+        write(host, flushing, "uefi")
         until(host, "pgrep --exact --runstates D sync > /dev/null", timeout=15)
         host.act("monitor", "run1")
+        host.run(f"printf {word} | dd of={first} conv=notrunc status=none")
+        host.run(f"touch {first.parent}")  # as swtpm's renaming does
     finally:
         disks.run("fsfreeze", "--unfreeze", str(array))
     reaches_the_disk(host, word)
