@@ -302,3 +302,8 @@ def test_an_alias_of_a_module_is_made_of_its_path():
         if not words(alias.asname) <= words(name)
     ]
     assert not problems, listed(problems)
+
+
+def test_each_test_file_is_in_a_folder():
+    """``./check`` names the folders of ``tests/``, and would leave out a file beside them."""
+    assert not list((ROOT / "tests").glob("test_*.py"))
