@@ -50,6 +50,7 @@ def move(story: Story) -> tuple[str, str]:
     node.run(f"crm_standby -N {source} -v on")
     try:
         story.until(lambda: story.running(VM, names) not in ([], [source]), timeout=900)
+        node.run("crm_resource --wait", timeout=900)  # until then, the source could get it back
     finally:
         node.run(f"crm_standby -N {source} -D")
     return source, host(story)

@@ -5,12 +5,14 @@ They expire, so the cluster recovers by itself when the job or its node dies hal
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from lxml.builder import E
 
 from kvmha.core.values import utc
+
+_TARGET = "kvmha-target-"
 
 
 def nowhere(resource: str, until: float) -> Any:
@@ -35,6 +37,26 @@ def replace(root: Any, resources: Iterable[str], constraints: Iterable[Any] = ()
     for constraint in leftovers(root, *resources):
         constraint.getparent().remove(constraint)
     root.find("configuration/constraints").extend(constraints)
+
+
+def keep_targets(root: Any, targets: Mapping[str, str], until: float) -> None:
+    """Have Pacemaker stay with the ``targets`` ({resource: node}) that it has chosen itself.
+
+    It plans again after any event, and a VM in the middle of a live migration has no stickiness:
+    where it gets another node, it is restarted. The score only decides between equal nodes.
+    """
+    constraints = root.find("configuration/constraints")
+    for resource, node in targets.items():
+        name = f"{_TARGET}{resource}"
+        for earlier in constraints.xpath("rsc_location[@id=$id]", id=name):
+            constraints.remove(earlier)
+        constraints.append(_location(name, resource, "1", until, operation="eq", value=node))
+
+
+def forget_targets(root: Any) -> None:
+    """Delete what ``keep_targets`` has written into the CIB ``root``, also in an earlier run."""
+    for constraint in root.xpath("//rsc_location[starts-with(@id, $id)]", id=_TARGET):
+        constraint.getparent().remove(constraint)
 
 
 def _location(name: str, resource: str, score: str, until: float, **node: str) -> Any:

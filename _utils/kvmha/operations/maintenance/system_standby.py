@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -12,7 +13,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import consequences, services
+from kvmha.pacemaker import consequences, services, steering
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
@@ -88,18 +89,22 @@ def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, 
     return todo, xml_text.text_of(root)
 
 
-def apply(runner: Runner, switches: Sequence[Switch], seconds: float) -> None:
+def apply(runner: Runner, switches: Sequence[Switch], todo: Plan, seconds: float) -> None:
     """Set ``switches`` at once, and wait at most ``seconds`` until the cluster has followed.
 
-    One after the other, a VM could move to a node that is emptied next.
+    One after the other, a VM could move to a node that is emptied next. The VMs go where the plan
+    ``todo`` says. After an error they may still be on their way, so their targets stay set.
     """
+    targets = {name: after[0] for name, (_, after) in todo.placement.items() if len(after) == 1}
 
     def edit(root: Any) -> None:
         for switch in switches:
             _set(root, switch)
+        steering.keep_targets(root, targets, time.time() + seconds)
 
     pacemaker.edit(runner, edit)
     pacemaker.settle(runner, seconds)
+    pacemaker.edit(runner, steering.forget_targets)
 
 
 def _with_impact(change: Change, name: str, cost: Disruption) -> Change:
