@@ -18,6 +18,7 @@ from kvmha.core.values import milliseconds
 from kvmha.deployment import system_desired_cib as desired_cib
 from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
+from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.agents import system_switch
@@ -160,6 +161,8 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     done = done.noted(*(f"{vm} gets no resource: its domain XML is missing" for vm in waiting))
     if done and seconds:
         pacemaker.settle(runner, seconds, on_progress=_progress)
+        if not cib_file:
+            pacemaker.edit(runner, steering.forget_targets)
     return {**done.to_dict(), "left": left.to_dict()}
 
 

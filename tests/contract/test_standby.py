@@ -4,15 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.core import xml_text
-from kvmha.core.errors import Refused, TimedOut
+from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.pacemaker import desired
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
-from kvmha.pacemaker.cib import document as cib
 from kvmha.pillar import load
 from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
@@ -69,69 +65,6 @@ def test_each_turn_begins_where_the_one_before_has_left_the_vms(cluster):
         ("web1 migrates live from ha-host1 to ha-host2",),
         ("web1 migrates live from ha-host2 to ha-host1",),
     ]
-
-
-@pytest.fixture
-def balanced(example, changed, tmp_path):
-    """Return a runner for a cluster in which three VMs can leave ha-host1 for two equal hosts."""
-    pillar = example("lab")
-    keys = {f"nodes[{at}].capacity": {"memory": "512MiB", "cpus": 16} for at in range(3)}
-    keys["vms"] = [pillar["vms"][0] | {"name": name, "migrate": True} for name in "abc"]
-    keys["placement"] = {"strategy": "balanced"}
-    simulated = Simulated(load(changed(pillar, keys)), tmp_path)
-    simulated.happens(*(f"--op-inject=vm-{name}_start_0@ha-host1=0" for name in "abc"))
-    (tmp_path / "cib.xml").write_text(simulated.text)
-    return Reading(tmp_path / "cib.xml")
-
-
-def interrupted(runner, monkeypatch):
-    """Begin to empty ha-host1, and give up while the VMs are on their way; return the plan."""
-
-    def settle(*_):
-        raise TimedOut("vm-a migrates")
-
-    plan = standby.plan(runner, LEAVE)
-    with monkeypatch.context() as patch, pytest.raises(TimedOut):
-        patch.setattr(pacemaker, "settle", settle)
-        standby.apply(runner, LEAVE, plan, 60)
-    return plan
-
-
-def half_migrated(text, resource, source, target):
-    """Return the CIB ``text`` as it is between ``migrate_to`` and ``migrate_from``."""
-    root = cib.parse(text)
-    path = "status/*[@uname=$node]//lrm_resource[@id=$id]/*[@operation='start']"
-    (start,) = root.xpath(path, node=source, id=resource)
-    key = f"{resource}_migrate_to_0"
-    done = {"id": key, "operation_key": key, "operation": "migrate_to", "call-id": "999"}
-    done |= {"migrate_source": source, "migrate_target": target}
-    start.addnext(start.makeelement(start.tag, {**start.attrib, **done}))
-    return xml_text.text_of(root)
-
-
-@pytest.mark.parametrize("is_ended", [False, True], ids=["in-standby", "standby-ended"])
-def test_planning_again_during_a_migration_restarts_no_vm(balanced, monkeypatch, is_ended):
-    plan = interrupted(balanced, monkeypatch)
-    target = {resource: after for resource, (_, (after,)) in plan.placement.items()}
-    arrives = ["-i", "vm-c_stop_0@ha-host1=0", "-i", f"vm-c_start_0@{target['vm-c']}=0"]
-    file = str(balanced.path)
-    balanced.run(["crm_simulate", "--xml-file", file, "--save-output", file, *arrives])
-    if is_ended:
-        balanced.run(["crm_attribute", "-N", "ha-host1", "-n", "standby", "-D"])
-    text = half_migrated(pacemaker.require_cib(balanced), "vm-a", "ha-host1", target["vm-a"])
-    actions = crm_simulate.actions(simulation.simulate(balanced, text))
-    own = [(action.verb, action.target) for action in actions if action.resource == "vm-a"]
-    assert own == [("migrate", target["vm-a"])]
-
-
-def test_the_next_run_keeps_the_targets_and_then_deletes_them(balanced, monkeypatch):
-    first = interrupted(balanced, monkeypatch)
-    assert interrupted(balanced, monkeypatch).placement == first.placement
-    assert "kvmha-target-vm-a" in pacemaker.require_cib(balanced)
-    balanced.path.write_text(simulation.played(balanced, pacemaker.require_cib(balanced)))
-    monkeypatch.setattr(pacemaker, "settle", lambda *_: None)
-    standby.apply(balanced, LEAVE, standby.plan(balanced, LEAVE), 60)
-    assert "kvmha-target-" not in pacemaker.require_cib(balanced)
 
 
 def test_a_running_cluster_takes_each_switch_on_and_off():

@@ -34,7 +34,7 @@ def test_a_live_move_disturbs_nothing_and_leaves_no_constraint(story):
     with undisturbed(story, "db1"):
         run(story, f"move_vm db1 to={target}")
     assert story.host_of("db1") == target
-    assert not story.succeeds(target, "cibadmin --query --scope constraints | grep kvmha-start")
+    assert not story.succeeds(target, "cibadmin --query | grep -e kvmha-start -e kvmha-target")
 
 
 def test_a_forced_restart_is_no_failure_and_loses_no_write(story):

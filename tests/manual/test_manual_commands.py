@@ -93,6 +93,15 @@ def test_planted_mistakes_are_found(page, loaded):
         check(command, loaded)
 
 
+def test_what_a_page_calls_by_its_name_alone_exists(loaded):
+    functions = {name for names in loaded.values() for name in names}
+    packages = [*(ROOT / "salt/kvmha").iterdir(), *(ROOT / "_utils/kvmha").iterdir()]
+    known = {*functions, *(f"kvmha.{path.stem}" for path in packages), "kvmha.sls", "kvmha.prom"}
+    for page, path in PAGES.items():
+        named = set(re.findall(r"`(kvmha\.\w+)", path.read_text(encoding="utf-8")))
+        assert page.startswith("docs/adr/") or not named - known, page
+
+
 def test_commands_are_found():
     assert len(COMMANDS) > 150
     assert {command.function for command in OFFLINE.values()} >= {

@@ -10,9 +10,13 @@ from typing import Any
 
 from lxml.builder import E
 
+from kvmha.core.plan import Placement
 from kvmha.core.values import utc
+from kvmha.pacemaker import services
+from kvmha.pacemaker.cib.marks import TARGET
 
-_TARGET = "kvmha-target-"
+# Longer than any migration, since Pacemaker also plans again when a constraint expires.
+_TARGET_SECONDS = 24 * 3600
 
 
 def nowhere(resource: str, until: float) -> Any:
@@ -39,23 +43,31 @@ def replace(root: Any, resources: Iterable[str], constraints: Iterable[Any] = ()
     root.find("configuration/constraints").extend(constraints)
 
 
-def keep_targets(root: Any, targets: Mapping[str, str], until: float) -> None:
-    """Have Pacemaker stay with the ``targets`` ({resource: node}) that it has chosen itself.
+def keep_targets(root: Any, placement: Mapping[str, Placement], now: float) -> None:
+    """Have Pacemaker stay with the ``placement`` that it has chosen itself, if a service moves.
 
     It plans again after any event, and a VM in the middle of a live migration has no stickiness:
     where it gets another node, it is restarted. The score only decides between equal nodes.
     """
-    constraints = root.find("configuration/constraints")
+    known = services.of_cib(root)
+    targets = {
+        resource: after[0]
+        for resource, (_, after) in placement.items()
+        if resource in known and len(after) == 1
+    }
+    if not any(placement[resource][0] for resource in targets):
+        return
+    constraints, until = root.find("configuration/constraints"), now + _TARGET_SECONDS
     for resource, node in targets.items():
-        name = f"{_TARGET}{resource}"
+        name = f"{TARGET}{resource}"
         for earlier in constraints.xpath("rsc_location[@id=$id]", id=name):
             constraints.remove(earlier)
         constraints.append(_location(name, resource, "1", until, operation="eq", value=node))
 
 
 def forget_targets(root: Any) -> None:
-    """Delete what ``keep_targets`` has written into the CIB ``root``, also in an earlier run."""
-    for constraint in root.xpath("//rsc_location[starts-with(@id, $id)]", id=_TARGET):
+    """Delete what ``keep_targets`` has written, also in an earlier run; for a cluster at rest."""
+    for constraint in root.xpath("//rsc_location[starts-with(@id, $id)]", id=TARGET):
         constraint.getparent().remove(constraint)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import bz2
+import time
 from collections.abc import Callable, Collection, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, replace
@@ -16,7 +17,7 @@ from kvmha.core.memo import once
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import consequences, desired_xml, retries, services, system_archive
+from kvmha.pacemaker import consequences, desired_xml, retries, services, steering, system_archive
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system_simulation as simulation
@@ -190,7 +191,9 @@ def apply(
             switch_agents()
             _, left = apply(runner, desired, allow=allow, switch_agents=switch_agents)
             return proposal.plan, left
-        if _patch(runner, proposal.base, proposal.new, cib_file):
+        new = cib.parse(proposal.new)
+        steering.keep_targets(new, {} if cib_file else proposal.plan.placement, time.time())
+        if _patch(runner, proposal.base, xml_text.text_of(new), cib_file):
             left = Plan(cib_merge.edit(proposal.new, desired)[1], "cib")
             return _with_marks(proposal, desired, cib_file), left
     raise KvmhaError(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -11,7 +11,7 @@ from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Change, Disruption, Plan
+from kvmha.core.plan import Change, Disruption, Placement, Plan
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import consequences, services, steering
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
@@ -67,6 +67,13 @@ def plan_turns(runner: Runner, nodes: Sequence[str]) -> dict[str, Plan]:
     return turns
 
 
+def placement_without(runner: Runner, text: str, node: str) -> Mapping[str, Placement]:
+    """Return what moves where when ``node`` is emptied in the CIB ``text``; nothing is refused."""
+    root = cib.parse(text)
+    _set(root, Switch("standby", True, node))
+    return crm_simulate.placement(simulation.simulate(runner, xml_text.text_of(root)))
+
+
 def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, str]:
     """Return the plan for the CIB ``base``, and the CIB with its changes."""
     for switch in switches:
@@ -95,12 +102,11 @@ def apply(runner: Runner, switches: Sequence[Switch], todo: Plan, seconds: float
     One after the other, a VM could move to a node that is emptied next. The VMs go where the plan
     ``todo`` says. After an error they may still be on their way, so their targets stay set.
     """
-    targets = {name: after[0] for name, (_, after) in todo.placement.items() if len(after) == 1}
 
     def edit(root: Any) -> None:
         for switch in switches:
             _set(root, switch)
-        steering.keep_targets(root, targets, time.time() + seconds)
+        steering.keep_targets(root, todo.placement, time.time())
 
     pacemaker.edit(runner, edit)
     pacemaker.settle(runner, seconds)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -18,6 +19,8 @@ from kvmha.deployment import restarts
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.desired_sbd import WATCHDOG
 from kvmha.operations.maintenance.system_services import refuse_reset
+from kvmha.operations.maintenance.system_standby import placement_without
+from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
@@ -63,10 +66,14 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
     if any(map(restarts.takes_all, todo.changes)):
         raise KvmhaError(f"{todo.base} would be unable to rejoin the cluster", hint=restarts.ALL)
     refuse_reset(todo.base)
+    if text := pacemaker.query(runner):
+        placement = placement_without(runner, text, todo.base)
+        pacemaker.edit(runner, lambda root: steering.keep_targets(root, placement, time.time()))
     runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
     start()
     wait_online(runner, spec, todo.base)
     pacemaker.settle(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
+    pacemaker.edit(runner, steering.forget_targets)
 
 
 def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:

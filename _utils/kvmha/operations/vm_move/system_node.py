@@ -79,21 +79,29 @@ def _refuse_return(here: Here, steered: str, vms: tuple[str, ...], to: str) -> N
 @acts
 def move(here: Here, vms: tuple[str, ...], to: str) -> Plan:
     """Move ``vms``; their locks keep a scheduled backup from beginning meanwhile."""
+    placement = plan(here, vms, to).placement
+    moving = [vm for vm in here.cluster.vms if vm.name in vms or f"vm-{vm.name}" in placement]
     seconds = (
         sum(
             max(stop_time.of_vm(vm), migration_time.to_target(here.cluster, vm)) + vm.start_timeout
-            for vm in map(here.vm, vms)
+            for vm in moving
         )
         / 1000
     )
+
+    def begin(root: Any) -> None:
+        _steer(root, vms, to, seconds)
+        steering.keep_targets(root, placement, time.time())
+
     with ExitStack() as stack:
         for folder in map(here.cluster.folder_of, map(here.vm, vms)):
             stack.enter_context(vm_lock(folder, f"a move to {to}"))
         stack.callback(
             pacemaker.edit, here.runner, lambda root: steering.replace(root, _resources(vms))
         )
-        pacemaker.edit(here.runner, lambda root: _steer(root, vms, to, seconds))
+        pacemaker.edit(here.runner, begin)
         pacemaker.settle(here.runner, seconds)
+    pacemaker.edit(here.runner, steering.forget_targets)
     status = pacemaker.status(here.runner)
     for vm in vms:
         if (hosts := retries.hosts(status, f"vm-{vm}")) != [to]:

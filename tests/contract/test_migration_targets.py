@@ -1,0 +1,157 @@
+"""Planning again during a live migration restarts no VM, by Pacemaker's own scheduler."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+import pytest
+
+from kvmha.core import xml_text
+from kvmha.core.errors import TimedOut
+from kvmha.core.plan import Plan
+from kvmha.jobs.system_node_calls import Here
+from kvmha.operations.maintenance import system_standby as standby
+from kvmha.operations.rolling_restart import system_node as restart
+from kvmha.operations.vm_move import system_node as move
+from kvmha.pacemaker import desired
+from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_simulation as simulation
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pillar import load
+from tests.contract.simulated import Simulated
+from tests.contract.test_vm_leaves import Reading
+
+LEAVE = standby.standby(["ha-host1"], "maintenance")
+
+
+class Node(Reading):
+    """A standby stands in for the stop of Pacemaker, at which the run is killed."""
+
+    def run(self, argv, **options):
+        if argv[0] != "systemctl":
+            return super().run(argv, **options)
+        super().run(["crm_attribute", "-N", "ha-host1", "-n", "standby", "-v", "on"])
+        raise TimedOut("Pacemaker stops")
+
+
+@pytest.fixture
+def spec(example, changed, tmp_path):
+    """Return a function that gives a cluster of three equal hosts and three equal VMs."""
+
+    def make(more=None, **vm):
+        pillar = example("lab")
+        keys = {f"nodes[{at}].capacity": {"memory": "512MiB", "cpus": 16} for at in range(3)}
+        keys["vms"] = [pillar["vms"][0] | {"name": name, "migrate": True} | vm for name in "abc"]
+        keys["placement"] = {"strategy": "balanced"} | (more or {})
+        keys["storage.filesystems[0].mount"] = str(tmp_path)
+        return load(changed(pillar, keys))
+
+    return make
+
+
+@pytest.fixture
+def running(tmp_path, monkeypatch):
+    """Return a function that gives ha-host1 with all VMs on it; a wait for a move times out."""
+
+    def settle(*_):
+        raise TimedOut("vm-a migrates")
+
+    def make(cluster):
+        simulated = Simulated(cluster, tmp_path)
+        simulated.happens(*(f"--op-inject=vm-{name}_start_0@ha-host1=0" for name in "abc"))
+        (tmp_path / "cib.xml").write_text(simulated.text)
+        for name in "abc":
+            (tmp_path / name).mkdir()
+        return Here(Node(tmp_path / "cib.xml"), cluster, "ha-host1")
+
+    monkeypatch.setattr(pacemaker, "settle", settle)
+    return make
+
+
+def half_migrated(text, resource, source, target):
+    """Return the CIB ``text`` as it is between ``migrate_to`` and ``migrate_from``."""
+    root = cib.parse(text)
+    path = "status/*[@uname=$node]//lrm_resource[@id=$id]/*[@operation='start']"
+    (start,) = root.xpath(path, node=source, id=resource)
+    key = f"{resource}_migrate_to_0"
+    done = {"id": key, "operation_key": key, "operation": "migrate_to", "call-id": "999"}
+    done |= {"migrate_source": source, "migrate_target": target}
+    start.addnext(start.makeelement(start.tag, {**start.attrib, **done}))
+    return xml_text.text_of(root)
+
+
+def restarted(runner, plan):
+    """Return the VMs of ``plan`` that restart when they migrate while one other has arrived."""
+    target = {name: after[0] for name, (_, after) in plan.placement.items() if name[:3] == "vm-"}
+    assert len(target) > 1
+    found = set()
+    for first, host in target.items():
+        arrives = ["-i", f"{first}_stop_0@ha-host1=0", "-i", f"{first}_start_0@{host}=0"]
+        file = runner.path.with_name("arrived.xml")
+        runner.run(["crm_simulate", "-x", str(runner.path), "--save-output", str(file), *arrives])
+        for name in target.keys() - {first}:
+            text = half_migrated(file.read_text(), name, "ha-host1", target[name])
+            actions = crm_simulate.actions(simulation.simulate(runner, text))
+            own = [(action.verb, action.target) for action in actions if action.resource == name]
+            found |= {name} if own != [("migrate", target[name])] else set()
+    return found
+
+
+def begin_standby(runner):
+    plan = standby.plan(runner, LEAVE)
+    with suppress(TimedOut):
+        standby.apply(runner, LEAVE, plan, 60)
+    return plan
+
+
+def test_a_standby_even_if_it_is_ended_early(running, spec):
+    runner = running(spec()).runner
+    plan = begin_standby(runner)
+    assert not restarted(runner, plan)
+    runner.run(["crm_attribute", "-N", "ha-host1", "-n", "standby", "-D"])
+    assert not restarted(runner, plan)
+
+
+def test_a_deployment_that_changes_placement(running, spec):
+    runner, wanted = running(spec()).runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd")
+    done, left = pacemaker.apply(runner, wanted)
+    assert not restarted(runner, done)
+    assert not left
+    assert not pacemaker.plan(runner, wanted)
+    assert not pacemaker.marks(runner, wanted), "what an interrupted run leaves is no problem"
+
+
+def test_a_restart_of_the_cluster_services(running, spec, monkeypatch):
+    here = running(spec())
+    plan = standby.plan(here.runner, LEAVE)
+    monkeypatch.setattr(restart, "refuse_reset", lambda _: None)
+    with pytest.raises(TimedOut):
+        restart.apply(here.runner, here.cluster, Plan(base="ha-host1"), lambda: None)
+    assert not restarted(here.runner, plan)
+
+
+def test_a_move_that_times_out(running, spec):
+    here = running(spec())
+    plan = move.plan(here, ("a", "b", "c"), "ha-host2")
+    with pytest.raises(TimedOut):
+        move.move(here, ("a", "b", "c"), "ha-host2")
+    assert not restarted(here.runner, plan)
+
+
+def test_a_move_keeps_the_target_of_a_vm_that_follows(running, spec):
+    here = running(spec({"together": [{"vms": ["a", "b"], "strict": True}]}))
+    with pytest.raises(TimedOut):
+        move.move(here, ("a",), "ha-host2")
+    root = cib.parse(pacemaker.require_cib(here.runner))
+    assert root.xpath("//*[@id='kvmha-target-vm-b']//expression/@value") == ["ha-host2"]
+
+
+def test_the_next_run_keeps_the_targets_and_then_deletes_them(running, spec, monkeypatch):
+    runner = running(spec()).runner
+    assert begin_standby(runner).placement == begin_standby(runner).placement
+    assert "kvmha-target-vm-a" in pacemaker.require_cib(runner)
+    runner.path.write_text(simulation.played(runner, pacemaker.require_cib(runner)))
+    monkeypatch.setattr(pacemaker, "settle", lambda *_: None)
+    begin_standby(runner)
+    assert "kvmha-target-" not in pacemaker.require_cib(runner)
