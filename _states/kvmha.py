@@ -12,6 +12,7 @@ from kvmha.core.converge import checked
 from kvmha.deployment import system_completion as completion
 from kvmha.deployment import system_failover as failover
 from kvmha.deployment import system_plan as plan
+from kvmha.deployment import system_targets as targets
 from kvmha.jobs import system_health as health
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_salt_gates import wait_for_gate
@@ -319,6 +320,8 @@ def completed(name: str) -> dict[str, Any]:
         Nothing is left to do:
           kvmha.completed: []
     """
+    if not __opts__["test"]:
+        _master().call(targets.clean_up)
     return checked(
         name,
         missing=lambda: _master().call(completion.left),

@@ -7,7 +7,7 @@ from contextlib import suppress
 import pytest
 
 from kvmha.core import xml_text
-from kvmha.core.errors import TimedOut
+from kvmha.core.errors import Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.maintenance import system_standby as standby
@@ -23,6 +23,8 @@ from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 
 LEAVE = standby.standby(["ha-host1"], "maintenance")
+DONE = {"call-id": "999"}
+UNDER_WAY = {"call-id": "-1", "rc-code": "193", "op-status": "-1"}  # as Pacemaker 2.1.5 records it
 
 
 class Node(Reading):
@@ -69,13 +71,13 @@ def running(tmp_path, monkeypatch):
     return make
 
 
-def half_migrated(text, resource, source, target):
-    """Return the CIB ``text`` as it is between ``migrate_to`` and ``migrate_from``."""
+def migrating(text, resource, source, target, result=DONE):
+    """Return the CIB ``text`` with a ``migrate_to`` that has this ``result``."""
     root = cib.parse(text)
     path = "status/*[@uname=$node]//lrm_resource[@id=$id]/*[@operation='start']"
     (start,) = root.xpath(path, node=source, id=resource)
     key = f"{resource}_migrate_to_0"
-    done = {"id": key, "operation_key": key, "operation": "migrate_to", "call-id": "999"}
+    done = {"id": key, "operation_key": key, "operation": "migrate_to"} | result
     done |= {"migrate_source": source, "migrate_target": target}
     start.addnext(start.makeelement(start.tag, {**start.attrib, **done}))
     return xml_text.text_of(root)
@@ -91,7 +93,7 @@ def restarted(runner, plan):
         file = runner.path.with_name("arrived.xml")
         runner.run(["crm_simulate", "-x", str(runner.path), "--save-output", str(file), *arrives])
         for name in target.keys() - {first}:
-            text = half_migrated(file.read_text(), name, "ha-host1", target[name])
+            text = migrating(file.read_text(), name, "ha-host1", target[name])
             actions = crm_simulate.actions(simulation.simulate(runner, text))
             own = [(action.verb, action.target) for action in actions if action.resource == name]
             found |= {name} if own != [("migrate", target[name])] else set()
@@ -145,6 +147,45 @@ def test_a_move_keeps_the_target_of_a_vm_that_follows(running, spec):
         move.move(here, ("a",), "ha-host2")
     root = cib.parse(pacemaker.require_cib(here.runner))
     assert root.xpath("//*[@id='kvmha-target-vm-b']//expression/@value") == ["ha-host2"]
+
+
+@pytest.fixture
+def killed(running, spec):
+    """Return ha-host1, and where vm-a is migrating to for a deployment that was killed."""
+    here = running(spec())
+    done, _ = pacemaker.apply(here.runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd"))
+    (target,) = done.placement["vm-a"][1]
+    path = here.runner.path
+    path.write_text(migrating(path.read_text(), "vm-a", "ha-host1", target, UNDER_WAY))
+    return here, target
+
+
+def test_what_would_divert_a_migrating_vm_is_refused(killed, spec):
+    here, target = killed
+    (third,) = {"ha-host2", "ha-host3"} - {target}
+    before, undone = here.runner.path.read_text(), spec(avoid=[target])
+    for change in (
+        lambda: move.plan(here, ("a",), third),
+        lambda: pacemaker.apply(here.runner, desired.build(undone, "external/sbd")),
+        lambda: standby.plan(here.runner, standby.standby([target], "maintenance")),
+        lambda: standby.placement_without(here.runner, before, target),
+    ):
+        with pytest.raises(Refused, match=f"a is still migrating to {target}"):
+            change()
+    assert here.runner.path.read_text() == before
+
+
+def test_what_lets_it_arrive_or_stops_it_is_not_refused(killed):
+    here, target = killed
+    assert move.plan(here, ("a",), target)
+    assert standby.plan(here.runner, LEAVE)
+    assert standby.plan(here.runner, standby.stop_all(True))
+
+
+def test_a_migration_from_a_dead_host_holds_up_nothing(killed):
+    here, target = killed
+    text = simulation.with_failed(here.runner.path.read_text(), "ha-host1")
+    assert standby.placement_without(here.runner, text, target)
 
 
 def test_the_next_run_keeps_the_targets_and_then_deletes_them(running, spec, monkeypatch):

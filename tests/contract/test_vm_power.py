@@ -53,7 +53,7 @@ def test_dependent_vms_stop_only_when_they_are_named(scheduled):
 def test_a_move_is_refused_to_an_avoided_node_and_during_a_backup(scheduled, tmp_path):
     here = scheduled({"vms[1].avoid": ["ha-host3"], "vms[1].prefer": []})
     vm = here.cluster.vms[1].name
-    with pytest.raises(Refused, match=f"would not run {vm} on ha-host3"):
+    with pytest.raises(Refused, match=f"would not run {vm} on ha-host3: its avoid"):
         move.plan(here, (vm,), "ha-host3")
     (other,) = {"ha-host1", "ha-host2"} - {
         *retries.hosts(pacemaker.status(here.runner), f"vm-{vm}")

@@ -3,12 +3,21 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
-from tests.long.day_two import edited, lived_in, run, starts, undisturbed
+from tests.long.day_two import edited, kill_at, lived_in, run, starts, undisturbed
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+# Stands in for a large guest: a migration from this host lasts until the file is deleted.
+HOLD_MIGRATIONS = """
+cat >/usr/local/bin/virsh <<'END' && chmod 755 /usr/local/bin/virsh
+#!/bin/sh
+case " $* " in *" migrate "*) while [ -e "$0" ]; do sleep 1; done ;; esac
+exec /usr/bin/virsh "$@"
+END
+"""
 
 
 @pytest.fixture(scope="module")
@@ -70,3 +79,28 @@ def test_a_stopped_vm_stays_stopped_until_it_is_started(story):
     assert listed(story, "web1")["state"] == "stopped"
     run(story, "start_vm web1")
     story.guest("web1").wait()
+
+
+def test_the_migration_of_a_killed_deployment_is_not_diverted(story):
+    def avoid(host):
+        with edited(story) as pillar:
+            pillar["vms"][1]["avoid"] = [host]
+
+    source = story.host_of("db1")
+    avoid(source)
+    (target,) = set(re.findall(r"db1 migrates live from \S+ to ([\w-]+)", run(story, "plan")))
+    (third,) = {node.name for node in story.nodes} - {source, target}
+    refusal, host = f"db1 is still migrating to {target}", story.lab.node(source)
+    with undisturbed(story, "db1"):
+        host.run(HOLD_MIGRATIONS)
+        try:
+            kill_at(story, "db1 is migrating", "kvmha.deploy")
+            assert refusal in run(story, f"move_vm db1 to={third}", 1)
+            avoid(target)
+            assert refusal in run(story, "deploy", 1)
+        finally:
+            host.run("rm /usr/local/bin/virsh")
+        story.until(lambda: not story.succeeds(third, "crm_mon -1 | grep -i migrating"))
+        assert "db1 migrates live" in run(story, "deploy")
+    assert story.host_of("db1") != target
+    assert not story.succeeds(third, "cibadmin --query | grep kvmha-target")

@@ -12,7 +12,7 @@ from typing import Any
 
 from kvmha.core import files, limits, secrets, xml_text
 from kvmha.core.allowance import AllowanceLike
-from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError
+from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError, Refused
 from kvmha.core.memo import once
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
@@ -322,6 +322,8 @@ def _with_costs(
     """
     try:
         root, expected = preview.result()
+    except Refused:
+        raise
     except KvmhaError as error:
         return plan.noted(f"cannot predict the cluster's actions: {error}")
     expected = masking.caused(expected, plan.changes)

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kvmha.core import files, limits, xml_text
-from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Result, Runner
 from kvmha.pacemaker import consequences
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
@@ -25,6 +25,7 @@ _DOWN = {**_FAILED, "join": "down", "expected": "down"}
 _UP = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
 # A node's `crmd` while it is no member; else `online` or, in later releases, the time since when.
 _AWAY = ("", "offline", "0")
+_MIGRATING = "status/node_state//lrm_rsc_op[@operation='migrate_to'][@op-status='-1']"
 
 
 def simulate(runner: Runner, text: str) -> Any:
@@ -117,15 +118,54 @@ def preview(runner: Runner, base: str, new: str) -> tuple[Any, tuple[Consequence
 
     First the simulation's root, then each action, told from those that would come with ``base``
     too. One program, two where there are actions. Raises KvmhaError as ``simulate`` does; where
-    only ``base`` cannot be simulated, every action counts as caused by the change.
+    only ``base`` cannot be simulated, every action counts as caused by the change. Raises
+    Refused where a VM that is migrating now could not finish that.
     """
     root = simulate(runner, new)
+    _refuse_diversion(runner, new, root)
     after = crm_simulate.actions(root)
     try:
         before = crm_simulate.actions(simulate(runner, base)) if after else ()
     except KvmhaError:
         before = ()
     return root, consequences.compare(after, before)
+
+
+def _refuse_diversion(runner: Runner, text: str, result: Any) -> None:
+    """Raise Refused where the CIB in ``text``, simulated in ``result``, diverts a migrating VM.
+
+    ``result`` sees the VM on its source, free to go anywhere. But the cluster acts only when
+    ``migrate_to`` has ended, and then restarts a VM that does not stay on its target.
+    """
+    if 'op-status="-1"' not in text:  # spares the parsing of a large CIB
+        return
+    root = cib.parse(text)
+    members, routes = _members(root), {}
+    for operation in root.iterfind(_MIGRATING):
+        route = operation.get("migrate_source"), operation.get("migrate_target")
+        if {*route} <= {*members}:
+            history = operation.getparent()
+            routes[history.get("id")] = route
+            last = max(map(int, history.xpath("*/@call-id")))
+            operation.attrib.update({"call-id": str(last + 1), "rc-code": "0", "op-status": "0"})
+    if not routes:
+        return
+    places = crm_simulate.expected(result)
+    for action in crm_simulate.actions(simulate(runner, xml_text.text_of(root))):
+        if action.target and action.resource in routes:
+            route = routes[action.resource]
+            is_elsewhere = not {*places.get(action.resource, ())} <= {*route}
+            if is_elsewhere or (action.verb, action.target) != ("migrate", route[1]):
+                name = action.resource.removeprefix("vm-")
+                raise Refused(
+                    f"{name} is still migrating to {route[1]}, and this change would restart it",
+                    hint="try again when salt-run kvmha.status shows that it has arrived",
+                )
+
+
+def _members(root: Any) -> list[str]:
+    states = root.iterfind("status/node_state")
+    return sorted(state.get("uname", "") for state in states if state.get("crmd", "") not in _AWAY)
 
 
 def losses(runner: Runner, text: str) -> dict[str, list[str]]:
@@ -135,8 +175,7 @@ def losses(runner: Runner, text: str) -> dict[str, list[str]]:
     constraints, priorities, nodes that are in standby. One program, and one for each node that
     is up. Raises KvmhaError as ``simulate`` does.
     """
-    states = cib.parse(text).iterfind("status/node_state")
-    nodes = sorted(state.get("uname", "") for state in states if state.get("crmd", "") not in _AWAY)
+    nodes = _members(cib.parse(text))
     if not nodes:
         return {}
     running = crm_simulate.machines(simulate(runner, text))

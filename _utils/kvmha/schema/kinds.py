@@ -111,7 +111,7 @@ def _character(char: str) -> str:
 def _no_choice(value: Any, meta: Meta) -> Unreadable:
     """Return the mistake of a value that is none of its field's words; quotes do not help it."""
     text = ("yes" if value else "no") if isinstance(value, bool) else str(value)
-    listed, description = ", ".join(meta.choices), described(value, meta)
+    listed, description = ", ".join(filter(None, meta.choices)), described(value, meta)
     message = f"expected one of {listed}, found {description}"
     if isinstance(value, str):
         message = f"{description} is not one of {listed}"

@@ -68,10 +68,10 @@ def plan_turns(runner: Runner, nodes: Sequence[str]) -> dict[str, Plan]:
 
 
 def placement_without(runner: Runner, text: str, node: str) -> Mapping[str, Placement]:
-    """Return what moves where when ``node`` is emptied in the CIB ``text``; nothing is refused."""
+    """Return what moves where when ``node`` is emptied in the CIB ``text``, whatever must stop."""
     root = cib.parse(text)
     _set(root, Switch("standby", True, node))
-    return crm_simulate.placement(simulation.simulate(runner, xml_text.text_of(root)))
+    return crm_simulate.placement(simulation.preview(runner, text, xml_text.text_of(root))[0])
 
 
 def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, str]:

@@ -43,7 +43,8 @@ def plan(here: Here, vms: tuple[str, ...], to: str) -> Plan:
         if not hosts and not is_begun:
             raise Refused(f"{vm} is not running", hint=why)
         if to not in after.get(resource, ()):
-            raise Refused(f"Pacemaker would not run {vm} on {to}", hint=why)
+            cause = ": its avoid in the pillar lists that node" if to in here.vm(vm).avoid else ""
+            raise Refused(f"Pacemaker would not run {vm} on {to}{cause}", hint=why)
         if list(hosts) != [to]:
             refuse_busy(here.cluster.folder_of(here.vm(vm)))
             text = f"migrate live to {to}" if resource in live else f"shut down, start on {to}"
