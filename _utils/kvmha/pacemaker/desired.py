@@ -54,7 +54,7 @@ def build(
     own = shorthand(spec, fencing_agent, PARTS[: PARTS.index(part) + 1], sctp=sctp)
     desired = of_words(
         merge(own, spec.cib, whole=whole),
-        former=tuple(_former(spec)),
+        former=(*_former_fencing(spec), *(_former_params(spec) if whole else ())),
         families=_families(spec) if whole else (),
         unmanaged=spec.unmanaged if whole else "keep",
         secrets=secrets,
@@ -126,17 +126,22 @@ def initial(spec: ClusterSpec) -> tuple[tuple[str, str], ...]:
     return () if "args" in own_params else (("dlm", "args"),)
 
 
-def _former(spec: ClusterSpec) -> Iterable[Former]:
-    """Yield what we set for other nodes, or for VMs that may migrate, where neither is so now."""
+def _former_fencing(spec: ClusterSpec) -> Iterator[Former]:
+    """Yield what we set for other nodes."""
     if "fencing" not in spec.as_found:
         yield from (Former(*setting) for setting in fencing.former(spec))
+
+
+def _former_params(spec: ClusterSpec) -> Iterator[Former]:
+    """Yield the VMs' parameters for what is switched off; an earlier part would restart them."""
     for vm in spec.vms:
+        param = functools.partial(Former, f"vm-{vm.name}", "instance_attributes")
         if vm.monitor is None and spec.filesystem_of(vm) is not None:
-            for name, value in vm_monitor.params(spec, vm).items():
-                yield Former(f"vm-{vm.name}", "instance_attributes", name, value)
+            yield from (param(name, value) for name, value in vm_monitor.params(spec, vm).items())
         if not vm.migrate:
-            for value in vms.TRANSPORTS:
-                yield Former(f"vm-{vm.name}", "instance_attributes", "migration_transport", value)
+            yield from (param("migration_transport", value) for value in vms.TRANSPORTS)
+        elif "libvirt" not in spec.as_found:  # only the pillar's user gets the keys
+            yield param("migration_user")
 
 
 def _families(spec: ClusterSpec) -> tuple[str, ...]:

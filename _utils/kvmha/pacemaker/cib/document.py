@@ -36,13 +36,13 @@ class Former:
     """A value that we set under other circumstances: taken out where it still is ours.
 
     ``owner`` is the id of a resource or the name of a section (``crm_config``), ``tag`` the
-    kind of set that holds it.
+    kind of set that holds it. Without ``value``, every value is ours.
     """
 
     owner: str
     tag: str
     name: str
-    value: str
+    value: str | None = None
 
 
 @dataclass(frozen=True)

@@ -6,6 +6,7 @@ import functools
 from collections.abc import Iterator
 from typing import Any
 
+from kvmha.pacemaker.cib import migration_wait
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address
 from kvmha.pacemaker.cib.document import DesiredCib
@@ -73,6 +74,11 @@ class Removal(Edits):
                 if not len(nvset):
                     desired.remove(nvset)
 
+    def keep_migration_timeouts(self) -> None:
+        """Leave the timeouts that go with bandwidth limits, unless those are removed."""
+        if self.desired.unmanaged != "remove":
+            self.notes.extend(migration_wait.keep(self.configuration, self.resources))
+
     def in_tree(self, identity: str) -> Any:
         """Return the resource of ours with this id, or None."""
         return self.resources.get(identity)
@@ -83,7 +89,7 @@ class Removal(Edits):
         elements = self.tree.iterfind("resources//*")
         return {element.get("id"): element for element in elements if element.tag in RESOURCES}
 
-    def drop_former(self, owner: str, tag: str, name: str, value: str) -> None:
+    def drop_former(self, owner: str, tag: str, name: str, value: str | None) -> None:
         """Remove a pair that has the value we once gave it, unless it is wanted."""
         option = owner in OPTION_SECTIONS
         home = self.configuration.find(owner) if option else self.ids.get(owner)
@@ -93,7 +99,7 @@ class Removal(Edits):
         if pairs and desired is not None and key in pairs_by_name(desired.findall(tag)):
             return
         for pair in pairs:
-            if same_pair(pair, pair.get("value") or "", value, self.desired.types):
+            if value is None or same_pair(pair, pair.get("value") or "", value, self.desired.types):
                 self.delete(pair)
 
     def drop_families(self) -> None:
