@@ -315,6 +315,8 @@ def restarted(
 def completed(name: str) -> dict[str, Any]:
     """Ensure that a new plan of the nodes is empty, and list what is left. Runs on the master.
 
+    First deletes the constraints with which this run has kept the targets of migrating VMs.
+
     .. code-block:: yaml
 
         Nothing is left to do:

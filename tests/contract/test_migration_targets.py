@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import runpy
 from contextlib import suppress
 
 import pytest
 
+from kvmha.backup import system_restore as restore
+from kvmha.backup.system import Here as Backed
 from kvmha.core import xml_text
 from kvmha.core.errors import Refused, TimedOut
 from kvmha.core.plan import Plan
+from kvmha.deployment import system_desired_cib, system_targets
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.rolling_restart import system_node as restart
@@ -19,6 +23,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pillar import load
+from kvmha.vms import stop_time
+from tests.conftest import ROOT
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 
@@ -56,8 +62,8 @@ def spec(example, changed, tmp_path):
 def running(tmp_path, monkeypatch):
     """Return a function that gives ha-host1 with all VMs on it; a wait for a move times out."""
 
-    def settle(*_):
-        raise TimedOut("vm-a migrates")
+    def settle(_runner, seconds):
+        raise TimedOut(f"vm-a still migrates after {seconds:.0f} s")
 
     def make(cluster):
         simulated = Simulated(cluster, tmp_path)
@@ -133,6 +139,34 @@ def test_a_restart_of_the_cluster_services(running, spec, monkeypatch):
     assert not restarted(here.runner, plan)
 
 
+@pytest.fixture
+def restoring(running, spec):
+    """Return the arguments that restore a CIB which empties ha-host1, and has an old target."""
+    here = running(spec())
+    before = pacemaker.require_cib(here.runner)
+    pacemaker.apply(here.runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd"))
+    node = Backed(here.cluster, "ha-host1", "/nowhere")
+    saved = xml_text.text_of(node.configuration(pacemaker.require_cib(here.runner)))
+    here.runner.path.write_text(before)
+    return here.runner, node, {"cib": saved.replace("kvmha-target-vm-a", "kvmha-target-old")}
+
+
+def test_a_restore_of_the_cib(restoring):
+    plan = restore.plan(*restoring)
+    with pytest.raises(TimedOut):
+        restore.apply(*restoring)
+    assert "kvmha-target-old" not in pacemaker.require_cib(restoring[0])
+    assert not restarted(restoring[0], plan)
+    assert not restore.plan(*restoring), "what an interrupted run leaves is no difference"
+
+
+def test_a_restore_that_ends_leaves_no_target(restoring, monkeypatch):
+    monkeypatch.setattr(pacemaker, "settle", lambda *_: None)
+    restore.apply(*restoring)
+    assert "kvmha-target-" not in pacemaker.require_cib(restoring[0])
+    assert not restore.plan(*restoring)
+
+
 def test_a_move_that_times_out(running, spec):
     here = running(spec())
     plan = move.plan(here, ("a", "b", "c"), "ha-host2")
@@ -141,9 +175,11 @@ def test_a_move_that_times_out(running, spec):
     assert not restarted(here.runner, plan)
 
 
-def test_a_move_keeps_the_target_of_a_vm_that_follows(running, spec):
+def test_a_move_keeps_the_target_of_a_vm_that_follows_and_waits_for_it(running, spec):
     here = running(spec({"together": [{"vms": ["a", "b"], "strict": True}]}))
-    with pytest.raises(TimedOut):
+    a = here.vm("a")
+    each = (stop_time.of_vm(a) + a.start_timeout) // 1000
+    with pytest.raises(TimedOut, match=f"after {2 * each} s"):
         move.move(here, ("a",), "ha-host2")
     root = cib.parse(pacemaker.require_cib(here.runner))
     assert root.xpath("//*[@id='kvmha-target-vm-b']//expression/@value") == ["ha-host2"]
@@ -173,6 +209,37 @@ def test_what_would_divert_a_migrating_vm_is_refused(killed, spec):
         with pytest.raises(Refused, match=f"a is still migrating to {target}"):
             change()
     assert here.runner.path.read_text() == before
+
+
+def test_a_target_that_would_replace_that_of_a_migration_is_refused(running, spec):
+    """The migration would go on by itself, but the plan's target would be written over it."""
+    runner = running(spec()).runner
+    apart = desired.build(spec({"apart": [{"vms": ["a", "b", "c"]}]}), "external/sbd")
+    (other,) = {"ha-host2", "ha-host3"} - {*pacemaker.plan(runner, apart).placement["vm-b"][1]}
+    runner.path.write_text(migrating(runner.path.read_text(), "vm-b", "ha-host1", other, UNDER_WAY))
+    with pytest.raises(Refused, match=f"b is still migrating to {other}"):
+        pacemaker.apply(runner, apart)
+
+
+@pytest.mark.parametrize("settle", [0, 60])
+def test_a_highstate_deletes_its_targets_if_it_has_waited(running, spec, monkeypatch, settle):
+    runner, wanted = running(spec()).runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd")
+    module = runpy.run_path(
+        str(ROOT / "_modules/pacemaker.py"), {"__pillar__": {}, "__opts__": {}, "__grains__": {}}
+    )
+    monkeypatch.setenv("CIB_file", str(runner.path))
+    monkeypatch.setattr(system_desired_cib, "startable", lambda *_: (wanted, ()))
+    monkeypatch.setattr(pacemaker, "settle", lambda *_, **__: None)
+    assert module["apply"](allow="reload", settle=settle)["changes"]
+    assert ("kvmha-target-" in runner.path.read_text()) is not bool(settle)
+
+
+def test_a_deployment_deletes_its_targets_only_when_the_cluster_rests(killed, monkeypatch):
+    here, _ = killed
+    for pending, is_kept in (("vm-a migrates", True), ("", False)):
+        monkeypatch.setattr(pacemaker, "pending", lambda _, text=pending: text)
+        system_targets.forget(here)
+        assert ("kvmha-target-" in pacemaker.require_cib(here.runner)) is is_kept
 
 
 def test_what_lets_it_arrive_or_stops_it_is_not_refused(killed):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
@@ -27,6 +28,7 @@ from kvmha.corosync import system_started_with as started_with
 from kvmha.fencing import desired_sbd
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
@@ -80,13 +82,25 @@ def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -
             corosync.write_and_reload(runner, text, read(corosync.CONF))
         elif todo:
             files.write(here.paths[name], text, mode=_MODES.get(backup.kind_of(name)))
-    if "cib" in objects and _cib(runner, here, objects["cib"], only):
-        seconds = here.spec.deadlines.resources / 1000
-        if _is_erased(cib.parse(pacemaker.require_cib(runner))):
-            eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
-            runner.run(["stonith_admin", "--cleanup", "--history=*"])  # attempts without a device
-        pacemaker.edit(runner, lambda root: _edit(root, objects["cib"], only))
-        pacemaker.settle(runner, seconds)
+    if "cib" in objects:
+        _apply_cib(runner, here, objects["cib"], only)
+
+
+def _apply_cib(runner: Runner, here: Here, saved: str, only: str) -> None:
+    if not (todo := _cib(runner, here, saved, only)):
+        return
+
+    def edit(root: Any) -> None:
+        _edit(root, saved, only)
+        steering.keep_targets(root, todo.placement, time.time())
+
+    seconds = here.spec.deadlines.resources / 1000
+    if _is_erased(cib.parse(pacemaker.require_cib(runner))):
+        eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
+        runner.run(["stonith_admin", "--cleanup", "--history=*"])  # attempts without a device
+    pacemaker.edit(runner, edit)
+    pacemaker.settle(runner, seconds)
+    pacemaker.edit(runner, steering.forget_targets)
 
 
 def _is_intact(text: str | None, path: object) -> bool:
@@ -221,6 +235,7 @@ def _edit(root: Any, saved: str, only: str) -> None:
 def _restore(configuration: Any, saved: str, only: str) -> None:
     """A backup from before kvmha had agents must not take them from the VMs: they would restart."""
     former = xml_text.parse(saved, "cib")
+    steering.forget_targets(former)
     switch.upgrade(former, configuration)
     versions.restore(configuration, former, only)
 
