@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from tests.long.day_two import edited, kill_at, lived_in, run, starts, undisturbed
+from tests.long.day_two import backup, confirm, edited, kill_at, lived_in, run, starts, undisturbed
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 # Stands in for a large guest: a migration from this host lasts until the file is deleted.
@@ -104,3 +104,35 @@ def test_the_migration_of_a_killed_deployment_is_not_diverted(story):
         assert "db1 migrates live" in run(story, "deploy")
     assert story.host_of("db1") != target
     assert not story.succeeds(third, "cibadmin --query | grep kvmha-target")
+
+
+def test_a_restored_constraint_moves_a_vm_live(story):
+    host = story.host_of("db1")
+    with edited(story) as pillar:
+        pillar["vms"][1]["avoid"] = [host]
+    story.deploy()
+    name = backup(story)
+    with edited(story) as pillar:
+        del pillar["vms"][1]["avoid"]
+    story.deploy()
+    run(story, f"move_vm db1 to={host}")
+    with undisturbed(story, "db1"):
+        assert "db1 migrates live" in run(story, f"restore {name} only=cib {confirm(story)}")
+    assert story.host_of("db1") != host
+    assert not story.succeeds(host, "cibadmin --query | grep kvmha-target")
+    assert "nothing to restore" in run(story, f"restore {name} only=cib test=True")
+
+
+def test_highstates_take_migration_settings_away_without_a_restart(story):
+    host, names = story.host_of("db1"), [node.name for node in story.nodes]
+    with edited(story) as pillar:
+        pillar["libvirt"]["migration"] = {"user": "root"}
+    story.deploy()
+    with undisturbed(story, "db1"):
+        for parameter, vm in (("migration_user", {}), ("migration_transport", {"migrate": False})):
+            assert story.succeeds(host, f"crm_resource -r vm-db1 -g {parameter}")
+            with edited(story) as pillar:
+                pillar["libvirt"].pop("migration", None)
+                pillar["vms"][1] |= vm
+            story.highstate(*names)
+            assert not story.succeeds(host, f"cibadmin --query | grep {parameter}")
