@@ -31,3 +31,14 @@ def test_each_runner_function_fails_on_an_internal_error(make_opts, monkeypatch,
         monkeypatch.undo()
         assert answer["retcode"] == context["retcode"] == 1, name
         assert "internal error" in answer["problems"][0], name
+
+
+@pytest.mark.parametrize(
+    ("arguments", "problem"),
+    [(["db1"], "missing a required argument: 'to'"), (["x"] * 9, "too many positional arguments")],
+)
+def test_a_call_with_too_few_or_too_many_arguments_fails(make_opts, arguments, problem):
+    context = {}
+    answer = salt.loader.runner(make_opts(MASTER, {}), context=context)["kvmha.move_vm"](*arguments)
+    assert answer["retcode"] == context["retcode"] == 1
+    assert answer["problems"] == [f"{problem} (hint: salt-run -d kvmha.move_vm)"]

@@ -74,6 +74,8 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
             given = by_name(signature, args, kwargs)
         except KvmhaError as error:
             return failed(str(error))
+        except TypeError as error:  # salt-run would exit with 0
+            return failed(f"{error} (hint: salt-run -d kvmha.{function.__name__})")
         answer: Any = {"retcode": 1}
         with signals.noted() as received:
             answer = reporting_errors(function)(**given)
