@@ -58,6 +58,25 @@ def test_a_node_that_cannot_be_reached_is_told_with_its_uri(spec, example, chang
         assert "esol" in why, why  # in ssh's words or in libvirt's: it does not resolve
 
 
+@pytest.mark.parametrize(("user", "login"), [("virt-mig", "virt-mig@"), ("virt_mig", "")])
+def test_a_user_that_the_agent_ignores_is_not_tried(example, changed, user, login):
+    spec = load(changed(example("lab"), MOVING | {"libvirt.migration": {"user": user}}))
+    assert migration.remote_uri(spec, "ha-host2") == f"qemu+ssh://{login}ha-host2/system"
+
+
+@pytest.mark.parametrize(
+    ("options", "why"),
+    [
+        ("--auto-converge --p2p --tunneled --timeout 5", None),
+        ("--auto-converge --compresed", "command 'migrate' doesn't support option --compresed"),
+    ],
+)
+def test_virsh_judges_the_options(example, changed, options, why):
+    spec = load(changed(example("lab"), MOVING | {"libvirt.migration": {"options": options}}))
+    found = migration.facts(Runner(), spec, "ha-host1", targets=[])["options"]
+    assert found == ({options: why} if why else {})
+
+
 def test_a_caller_cannot_probe_for_files_of_the_host(spec, tmp_path):
     paths = ["/etc/passwd", f"{tmp_path}/../x", f"{tmp_path}/tools.iso"]
     asked = {"virttype": "qemu", "things": {"disks": paths, "interfaces": paths}}

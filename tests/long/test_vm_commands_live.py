@@ -123,6 +123,23 @@ def test_a_restored_constraint_moves_a_vm_live(story):
     assert "nothing to restore" in run(story, f"restore {name} only=cib test=True")
 
 
+def test_a_migration_that_fails_is_reported(story):
+    source, before = story.host_of("db1"), starts(story, "db1")
+    with edited(story) as pillar:
+        pillar["libvirt"]["migration"] = {"options": "--compresed"}
+    story.deploy()
+    target = next(node.name for node in story.nodes if node.name != source)
+    assert "doesn't support option --compresed" in run(story, f"move_vm db1 to={target}", 1)
+    with edited(story) as pillar:
+        pillar["libvirt"]["migration"] = {"options": "--comp-methods unknown"}  # fails only later
+    story.deploy()
+    assert "db1 was restarted, because" in run(story, f"move_vm db1 to={target}", 1)
+    story.until(lambda: starts(story, "db1") == before + 1)
+    with edited(story) as pillar:
+        del pillar["libvirt"]["migration"]
+    story.deploy()
+
+
 def test_highstates_take_migration_settings_away_without_a_restart(story):
     host, names = story.host_of("db1"), [node.name for node in story.nodes]
     with edited(story) as pillar:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import socket
 from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -27,6 +28,7 @@ from kvmha.vms.schema import Vm
 
 _FIRST_PORT = 49152  # libvirt's own (qemu.conf, migration_port_min)
 _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
+_USER = re.compile("[a-z][-a-z0-9]*")  # the agent ignores any other name, and connects as root
 
 
 def facts(
@@ -42,6 +44,7 @@ def facts(
     ``absent``, or why not) and whether it ``runs`` here. ``running`` has the same view for the
     given ``Needs`` of domains that run anywhere, and ``uuid`` is this host's. ``peers`` is node ->
     why a VM cannot be sent there from here, for ``targets``; by default for all, if a VM migrates.
+    ``options`` is the options of a migration -> why virsh refuses them.
     """
     host = Host(runner)
     here = {path.stem for path in Path(desired.RUNNING).glob("*.xml")}
@@ -61,7 +64,20 @@ def facts(
         "running": views,
         "uuid": host.uuid() if views else "",
         "peers": peers(runner, spec, set(targets) - {node}),
+        "options": _refused_options(runner, spec),
     }
+
+
+def _refused_options(runner: Runner, spec: ClusterSpec) -> dict[str, str]:
+    """With ``--help`` at the end, virsh reads the options, and does nothing else."""
+    default, refused = spec.libvirt.migration.options, {}
+    for options in {
+        str(vm.params.get("migrate_options", default)) for vm in spec.vms if vm.migrate
+    }:
+        done = runner.attempt(["virsh", "migrate", *options.split(), "--help"], ok=None)
+        if done and done.returncode:
+            refused[options] = done.output.partition("\n")[0].removeprefix("error: ")
+    return refused
 
 
 def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str, str]:
@@ -79,7 +95,7 @@ def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str
 def remote_uri(spec: ClusterSpec, node: str) -> str:
     """Return the URI of libvirt on ``node`` as the agent makes it (VirtualDomain, migrate_to)."""
     migration = spec.libvirt.migration
-    user = f"{migration.user}@" if migration.user else ""
+    user = f"{migration.user}@" if _USER.fullmatch(migration.user) else ""
     scheme, _, rest = SYSTEM.partition("://")
     return f"{scheme}+{migration.transport}://{user}{node}{rest}"
 
