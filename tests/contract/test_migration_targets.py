@@ -10,7 +10,7 @@ import pytest
 from kvmha.backup import system_restore as restore
 from kvmha.backup.system import Here as Backed
 from kvmha.core import xml_text
-from kvmha.core.errors import Refused, TimedOut
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.deployment import system_desired_cib, system_targets
 from kvmha.jobs.system_node_calls import Here
@@ -173,6 +173,32 @@ def test_a_move_that_times_out(running, spec):
     with pytest.raises(TimedOut):
         move.move(here, ("a", "b", "c"), "ha-host2")
     assert not restarted(here.runner, plan)
+
+
+def test_a_move_to_a_node_in_standby_is_refused_with_that_cause(running, spec):
+    here = running(spec())
+    here.runner.run(["crm_attribute", "-N", "ha-host2", "-n", "standby", "-v", "on"])
+    with pytest.raises(Refused, match="on ha-host2: that node is out of service"):
+        move.plan(here, ("a",), "ha-host2")
+
+
+def test_a_move_reports_its_own_failed_migration_and_no_earlier_one(running, spec, monkeypatch):
+    here = running(spec())
+    path = here.runner.path
+
+    def settle(*_):
+        path.write_text(simulation.played(here.runner, path.read_text()))
+
+    def fail(*_):
+        argv = ["crm_simulate", "-S", "-x", str(path), "--save-output", str(path)]
+        here.runner.run([*argv, "--op-fail=vm-a_migrate_to_0@ha-host1=1"], ok=None)
+        settle()
+
+    monkeypatch.setattr(pacemaker, "settle", fail)
+    with pytest.raises(KvmhaError, match=r"a was restarted, because .* failed on ha-host1"):
+        move.move(here, ("a",), "ha-host2")
+    monkeypatch.setattr(pacemaker, "settle", settle)
+    assert move.move(here, ("a",), "ha-host3").notes == ("a runs on ha-host3",)
 
 
 def test_a_move_keeps_the_target_of_a_vm_that_follows_and_waits_for_it(running, spec):

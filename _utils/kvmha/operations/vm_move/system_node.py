@@ -44,8 +44,7 @@ def plan(here: Here, vms: tuple[str, ...], to: str) -> Plan:
         if not hosts and not is_begun:
             raise Refused(f"{vm} is not running", hint=why)
         if to not in after.get(resource, ()):
-            cause = ": its avoid in the pillar lists that node" if to in here.vm(vm).avoid else ""
-            raise Refused(f"Pacemaker would not run {vm} on {to}{cause}", hint=why)
+            raise Refused(f"Pacemaker would not run {vm} on {to}{_cause(here, vm, to)}", hint=why)
         if list(hosts) != [to]:
             refuse_busy(here.cluster.folder_of(here.vm(vm)))
             text = f"migrate live to {to}" if resource in live else f"shut down, start on {to}"
@@ -66,6 +65,13 @@ def plan(here: Here, vms: tuple[str, ...], to: str) -> Plan:
         },
         impact=consequences.impact(expected, known),
     )
+
+
+def _cause(here: Here, vm: str, to: str) -> str:
+    if to in here.vm(vm).avoid:
+        return ": its avoid in the pillar lists that node"
+    node = pacemaker.status(here.runner)["nodes"].get(to, {})
+    return "" if node.get("online") and not node["standby"] else ": that node is out of service"
 
 
 def _refuse_return(here: Here, steered: str, vms: tuple[str, ...], to: str) -> None:
