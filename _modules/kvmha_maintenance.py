@@ -357,8 +357,8 @@ def _switch(
         max(stop_time.of_vm(vm), migration_time.to_target(cluster, vm) if vm.migrate else 0)
         for vm in cluster.vms
     )
-    standby.apply(runner, switches, plan, (moving + cluster.deadlines.resources) / 1000)
-    return plan.to_dict()
+    failed = standby.apply(runner, switches, plan, (moving + cluster.deadlines.resources) / 1000)
+    return plan.to_dict() | {"failed_migrations": failed}
 
 
 def _restart(vm: str, to: str, spec: dict[str, Any] | None, force: bool) -> Plan:

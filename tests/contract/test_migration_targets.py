@@ -29,6 +29,7 @@ from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 
 LEAVE = standby.standby(["ha-host1"], "maintenance")
+FAILED = "a was restarted, because its live migration failed on ha-host1"
 DONE = {"call-id": "999"}
 UNDER_WAY = {"call-id": "-1", "rc-code": "193", "op-status": "-1"}  # as Pacemaker 2.1.5 records it
 
@@ -182,23 +183,32 @@ def test_a_move_to_a_node_in_standby_is_refused_with_that_cause(running, spec):
         move.plan(here, ("a",), "ha-host2")
 
 
-def test_a_move_reports_its_own_failed_migration_and_no_earlier_one(running, spec, monkeypatch):
+def failing(runner, _seconds):
+    argv = ["crm_simulate", "-S", "-x", str(runner.path), "--save-output", str(runner.path)]
+    runner.run([*argv, "--op-fail=vm-a_migrate_to_0@ha-host1=1"], ok=None)
+    runner.path.write_text(simulation.played(runner, runner.path.read_text()))
+
+
+def test_a_move_reports_a_failed_migration_and_the_next_job_does_not(running, spec, monkeypatch):
     here = running(spec())
-    path = here.runner.path
-
-    def settle(*_):
-        path.write_text(simulation.played(here.runner, path.read_text()))
-
-    def fail(*_):
-        argv = ["crm_simulate", "-S", "-x", str(path), "--save-output", str(path)]
-        here.runner.run([*argv, "--op-fail=vm-a_migrate_to_0@ha-host1=1"], ok=None)
-        settle()
-
-    monkeypatch.setattr(pacemaker, "settle", fail)
-    with pytest.raises(KvmhaError, match=r"a was restarted, because .* failed on ha-host1"):
+    monkeypatch.setattr(pacemaker, "settle", failing)
+    with pytest.raises(KvmhaError, match=FAILED):
         move.move(here, ("a",), "ha-host2")
-    monkeypatch.setattr(pacemaker, "settle", settle)
-    assert move.move(here, ("a",), "ha-host3").notes == ("a runs on ha-host3",)
+    monkeypatch.setattr(pacemaker, "settle", lambda *_: None)
+    assert standby.apply(here.runner, LEAVE, standby.plan(here.runner, LEAVE), 60) == []
+
+
+def test_a_standby_reports_a_failed_migration(running, spec, monkeypatch):
+    runner = running(spec()).runner
+    monkeypatch.setattr(pacemaker, "settle", failing)
+    (note,) = standby.apply(runner, LEAVE, standby.plan(runner, LEAVE), 60)
+    assert note.startswith(FAILED)
+
+
+def test_a_restore_reports_a_failed_migration(restoring, monkeypatch):
+    monkeypatch.setattr(pacemaker, "settle", failing)
+    (note,) = restore.apply(*restoring)
+    assert note.startswith(FAILED)
 
 
 def test_a_move_keeps_the_target_of_a_vm_that_follows_and_waits_for_it(running, spec):

@@ -135,6 +135,9 @@ def test_a_migration_that_fails_is_reported(story):
     story.deploy()
     assert "db1 was restarted, because" in run(story, f"move_vm db1 to={target}", 1)
     story.until(lambda: starts(story, "db1") == before + 1)
+    maintenance = f"maintenance {target} allow=resource_restart"
+    assert "db1 was restarted, because" in run(story, f"{maintenance} confirm={target}")
+    run(story, f"{maintenance} end=True confirm={target}")
     with edited(story) as pillar:
         del pillar["libvirt"]["migration"]
     story.deploy()

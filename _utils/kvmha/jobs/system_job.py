@@ -46,6 +46,7 @@ class Job:
     allowed: Allowance = field(default_factory=Allowance)
     command: str = ""
     is_light: bool = False
+    failed_migrations: list[str] = field(default_factory=list)  # sentences, for the result
     _told_cuts: set[str] = field(default_factory=set)  # nodes, in their answers to the last call
 
     @classmethod
@@ -192,7 +193,9 @@ class Job:
         for line in todo.impact:
             self.master.progress(f"  {line}")
         done = self.call([node], f"{noun}_apply", expect=todo.digest, **kwargs)
-        return plan_of(node, done[node])
+        plan = plan_of(node, done[node])
+        self.failed_migrations += map(printable.line, done[node].get("failed_migrations", ()))
+        return plan
 
     def allowance(self, allow: AllowanceLike) -> Allowance:
         """Return what ``allow`` of the command and the pillar permit; live migration always."""

@@ -107,7 +107,7 @@ def run(
         advice = "See salt-run kvmha.status, and repeat the command to continue."
         raise KvmhaError(f"{error}\n{advice}") from None
     closing = tuple(work.closing())  # first, since it may look at the nodes again
-    notes = (*gaps.notes, *done.notes, *power_cuts(master), *closing)
+    notes = (*gaps.notes, *done.notes, *job.failed_migrations, *power_cuts(master), *closing)
     return replace(done, base=todo.base, notes=notes).to_dict()
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
 from contextlib import ExitStack
 from typing import Any
 
@@ -11,7 +10,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.pacemaker import consequences, retries, services, steering
+from kvmha.pacemaker import consequences, failed_migrations, retries, services, steering
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
@@ -101,7 +100,7 @@ def move(here: Here, vms: tuple[str, ...], to: str) -> Plan:
         _steer(root, vms, to, seconds)
         steering.keep_targets(root, placement, time.time())
 
-    earlier = _failed_migrations(pacemaker.status(here.runner))
+    earlier = pacemaker.status(here.runner)
     with ExitStack() as stack:
         for folder in map(here.cluster.folder_of, map(here.vm, vms)):
             stack.enter_context(vm_lock(folder, f"a move to {to}"))
@@ -116,22 +115,9 @@ def move(here: Here, vms: tuple[str, ...], to: str) -> Plan:
         if (hosts := retries.hosts(status, f"vm-{vm}")) != [to]:
             text = f"{vm} did not arrive on {to}: it runs on {', '.join(hosts) or 'no node'}"
             raise KvmhaError(text, hint=f"salt-run kvmha.explain {vm}")
-    if failed := [text for key, text in _failed_migrations(status).items() if key not in earlier]:
-        hint = "journalctl -u pacemaker on that node shows the cause"
-        raise KvmhaError("; ".join(failed), hint=hint)
+    if failed := failed_migrations.between(earlier, status):
+        raise KvmhaError("; ".join(failed), hint=failed_migrations.HINT)
     return Plan(notes=tuple(f"{vm} runs on {to}" for vm in vms))
-
-
-def _failed_migrations(status: Mapping[str, Any]) -> dict[tuple[str, ...], str]:
-    """Return a sentence for each; Pacemaker has then stopped the VM, and started it again."""
-    return {
-        (item["op_key"], item["node"], item["call"], item.get("last-rc-change", "")): (
-            f"{item['resource'].removeprefix('vm-')} was restarted, because its live migration "
-            f"failed on {item['node']}: {item['exitreason'] or item['exitstatus']}"
-        )
-        for item in status["failures"]
-        if item["op_key"].endswith(("_migrate_to_0", "_migrate_from_0"))
-    }
 
 
 def _resources(vms: tuple[str, ...]) -> list[str]:
