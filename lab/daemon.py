@@ -18,8 +18,9 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
-from lab import bmc, network, saltmaster, san
+from lab import bmc, network, saltmaster, san, shell
 from lab.aptserver import serve_repository
+from lab.clock import Clock
 from lab.errors import LabError
 from lab.model import LabSpec, node_address
 from lab.supervisor import Supervisor, create_disks
@@ -47,6 +48,8 @@ class Daemon:
         }
         for node in self._nodes.values():
             node.on()
+            clock = Clock(shell.ssh_words(spec, node.name))
+            threading.Thread(target=clock.keep_following, daemon=True).start()
 
     def status(self) -> dict[str, Any]:
         """Return the state of every node, the cuts and the Salt master."""

@@ -9,6 +9,7 @@ import pytest
 from traces import eventually
 
 from lab.api import Lab
+from lab.clock import Clock
 from lab.errors import CommandError, LabError
 
 pytestmark = pytest.mark.lab
@@ -32,6 +33,21 @@ def test_a_node_runs_commands_and_passes_their_status_on(one_node: Lab) -> None:
 def test_the_master_reaches_the_node_with_the_wanted_salt(one_node: Lab) -> None:
     answer = one_node.master.run(["salt", "--out=json", "*", "test.version"]).stdout
     assert '"ha-host1": "3008.3"' in answer
+
+
+def test_a_node_follows_a_jump_of_the_clock_and_nothing_else(one_node: Lab) -> None:
+    def ahead():
+        return round((float(one_node.node(NODE).run("date +%s").stdout) - time.time()) / 3600)
+
+    jump = 0
+    clock = Clock(one_node.ssh_words(NODE), lambda: time.time() + jump)
+    one_node.node(NODE).run("date -s '1 hour ago'")
+    clock.follow()
+    assert ahead() == -1
+    for hours in (1, 0):
+        jump = hours * 3600
+        clock.follow()
+        assert ahead() == hours
 
 
 def test_an_unknown_node_or_disk_is_named_with_those_that_there_are(one_node: Lab) -> None:
