@@ -67,9 +67,7 @@ def restore_apply(
     """
     runner, here, content = Runner(), _here(spec), Keys.with_master(__opts__).unseal_order(sealed)
     plan = restore.plan(runner, here, **content)
-    plan.refuse_stale(expect)
-    failed = restore.apply(runner, here, **content) if plan else []
-    return plan.to_dict() | {"failed_migrations": failed}
+    return plan.carry_out(expect, lambda: restore.apply(runner, here, **content)).to_dict()
 
 
 @user_errors

@@ -15,7 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.fencing.system_start_delay import start_delay
 from kvmha.fencing.system_watchdog import nowayout
 from kvmha.health.gates import gate
-from kvmha.health.system import power_cuts
+from kvmha.health.system import failed_migrations, power_cuts
 from kvmha.host import system_packages as packages
 from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
@@ -283,6 +283,7 @@ def leave_plan(cluster: str) -> dict[str, Any]:
     """Return the plan to remove this host from ``cluster``. Changes nothing; needs no pillar.
 
     ``nowayout`` is the driver of SBD's watchdog if that would reset the host when SBD stops.
+    ``failed_migrations`` has the epoch time of each VM's last failed migration on this host.
 
     CLI Example:
 
@@ -290,7 +291,8 @@ def leave_plan(cluster: str) -> dict[str, Any]:
 
         salt ha-host1 kvmha_maintenance.leave_plan alpha
     """
-    return removal.plan_leave(cluster, platform.node()).to_dict() | {"nowayout": nowayout()}
+    plan = removal.plan_leave(cluster, platform.node())
+    return plan.to_dict() | {"nowayout": nowayout(), "failed_migrations": failed_migrations()}
 
 
 @user_errors
@@ -298,6 +300,8 @@ def leave_apply(
     cluster: str, expect: str | None = None, migration_user: str = ""
 ) -> dict[str, Any]:
     """Apply ``leave_plan``. Refused while resources are active on this node.
+
+    The result has ``failed_migrations``, as the plan has.
 
     :param str migration_user: The pillar's ``libvirt.migration.user``. Default: root.
 
@@ -308,9 +312,8 @@ def leave_apply(
         salt ha-host1 kvmha_maintenance.leave_apply alpha expect=0123456789abcdef
     """
     plan = removal.plan_leave(cluster, platform.node())
-    return plan.carry_out(
-        expect, lambda: removal.leave(Runner(), plan.base, migration_user)
-    ).to_dict()
+    plan.carry_out(expect, lambda: removal.leave(Runner(), plan.base, migration_user))
+    return plan.to_dict() | {"failed_migrations": failed_migrations()}
 
 
 @user_errors
@@ -357,8 +360,8 @@ def _switch(
         max(stop_time.of_vm(vm), migration_time.to_target(cluster, vm) if vm.migrate else 0)
         for vm in cluster.vms
     )
-    failed = standby.apply(runner, switches, plan, (moving + cluster.deadlines.resources) / 1000)
-    return plan.to_dict() | {"failed_migrations": failed}
+    standby.apply(runner, switches, plan, (moving + cluster.deadlines.resources) / 1000)
+    return plan.to_dict()
 
 
 def _restart(vm: str, to: str, spec: dict[str, Any] | None, force: bool) -> Plan:

@@ -35,6 +35,8 @@ __virtual__ = virtual(globals())
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan which migration keys to add to or remove from this node. Changes nothing.
 
+    Fails if ``virsh`` on this node does not know the options of a VM's migration.
+
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :return: The plan.
 
@@ -143,6 +145,7 @@ def facts(
 def _plan(
     cluster: ClusterSpec,
 ) -> tuple[desired_migration.DesiredTrust, desired_migration.Observed, Plan]:
+    migration.refuse_unknown_options(Runner(), cluster)
     name, known = cluster.name_of_minion(__opts__["id"]), __pillar__.get("kvmha_ssh") or {}
     has_master = __opts__["file_client"] != "local"
     uses_mine = not known and desired_migration.is_needed(cluster) and has_master

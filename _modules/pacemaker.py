@@ -18,8 +18,8 @@ from kvmha.core.values import milliseconds
 from kvmha.deployment import system_desired_cib as desired_cib
 from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
-from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_moves
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.agents import system_switch
 from kvmha.pillar import load, load_own
@@ -160,9 +160,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     done, left = pacemaker.apply(runner, desired, expect, cib_file, allowed, switch_agents=switch)
     done = done.noted(*(f"{vm} gets no resource: its domain XML is missing" for vm in waiting))
     if done and seconds:
-        pacemaker.settle(runner, seconds, on_progress=_progress)
-        if not cib_file:
-            pacemaker.edit(runner, steering.forget_targets)
+        (pacemaker.settle if cib_file else system_moves.finish)(runner, seconds, _progress)
     return {**done.to_dict(), "left": left.to_dict()}
 
 

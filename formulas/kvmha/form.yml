@@ -524,8 +524,8 @@ kvmha:
         $name: User
         $type: text
         $default: ''
-        $help: 'User for ''ssh'', a member of the group libvirt. Use only lower-case letters, digits and
-          hyphens: the resource agent ignores any other name. Default: root. For example migrator.'
+        $help: 'User for ''ssh'', a member of the group libvirt. The resource agent accepts only lower-case
+          letters, digits and hyphens. Default: root. For example migrator.'
       link:
         $name: Link
         $type: number

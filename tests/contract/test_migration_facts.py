@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import socket
+from contextlib import nullcontext
 
 import pytest
 
+from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.vms.domain import desired as build
@@ -58,23 +60,41 @@ def test_a_node_that_cannot_be_reached_is_told_with_its_uri(spec, example, chang
         assert "esol" in why, why  # in ssh's words or in libvirt's: it does not resolve
 
 
-@pytest.mark.parametrize(("user", "login"), [("virt-mig", "virt-mig@"), ("virt_mig", "")])
-def test_a_user_that_the_agent_ignores_is_not_tried(example, changed, user, login):
-    spec = load(changed(example("lab"), MOVING | {"libvirt.migration": {"user": user}}))
-    assert migration.remote_uri(spec, "ha-host2") == f"qemu+ssh://{login}ha-host2/system"
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"libvirt.migration": {"options": "--auto-converge --compresed"}},
+        {"vms[0].params": {"migrate_options": "--compresed"}},
+        {"cib": {"resources": [{"id": "vm-web1", "params": {"migrate_options": "--compresed"}}]}},
+    ],
+)
+def test_virsh_refuses_a_misspelt_option(example, changed, keys):
+    spec = load(changed(example("lab"), MOVING | keys))
+    with pytest.raises(KvmhaError, match="'migrate' doesn't support option --compresed"):
+        migration.refuse_unknown_options(Runner(), spec)
 
 
 @pytest.mark.parametrize(
-    ("options", "why"),
+    ("options", "virsh", "is_refused"),
     [
-        ("--auto-converge --p2p --tunneled --timeout 5", None),
-        ("--auto-converge --compresed", "command 'migrate' doesn't support option --compresed"),
+        ("--auto-converge --p2p --tunneled --timeout 5", 'exec /usr/bin/virsh "$@"', False),
+        ("--compresed", 'exec /usr/bin/virsh "$@"', True),
+        ("--compresed", "echo error while loading shared libraries >&2; exit 127", False),
+        ("--compresed", "", False),
     ],
+    ids=["right", "wrong", "virsh is broken", "virsh is missing"],
 )
-def test_virsh_judges_the_options(example, changed, options, why):
+def test_only_its_verdict_counts(example, changed, tmp_path, options, virsh, *, is_refused):
+    class Elsewhere(Runner):
+        def run(self, argv, **more):
+            return super().run([str(tmp_path / argv[0]), *argv[1:]], **more)
+
+    if virsh:
+        (tmp_path / "virsh").write_text(f"#!/bin/sh\n{virsh}\n")
+        (tmp_path / "virsh").chmod(0o755)
     spec = load(changed(example("lab"), MOVING | {"libvirt.migration": {"options": options}}))
-    found = migration.facts(Runner(), spec, "ha-host1", targets=[])["options"]
-    assert found == ({options: why} if why else {})
+    with pytest.raises(KvmhaError) if is_refused else nullcontext():
+        migration.refuse_unknown_options(Elsewhere(), spec)
 
 
 def test_a_caller_cannot_probe_for_files_of_the_host(spec, tmp_path):

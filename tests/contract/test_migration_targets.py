@@ -10,7 +10,7 @@ import pytest
 from kvmha.backup import system_restore as restore
 from kvmha.backup.system import Here as Backed
 from kvmha.core import xml_text
-from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.errors import Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.deployment import system_desired_cib, system_targets
 from kvmha.jobs.system_node_calls import Here
@@ -29,7 +29,6 @@ from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 
 LEAVE = standby.standby(["ha-host1"], "maintenance")
-FAILED = "a was restarted, because its live migration failed on ha-host1"
 DONE = {"call-id": "999"}
 UNDER_WAY = {"call-id": "-1", "rc-code": "193", "op-status": "-1"}  # as Pacemaker 2.1.5 records it
 
@@ -63,7 +62,7 @@ def spec(example, changed, tmp_path):
 def running(tmp_path, monkeypatch):
     """Return a function that gives ha-host1 with all VMs on it; a wait for a move times out."""
 
-    def settle(_runner, seconds):
+    def settle(_runner, seconds, *_):
         raise TimedOut(f"vm-a still migrates after {seconds:.0f} s")
 
     def make(cluster):
@@ -181,34 +180,6 @@ def test_a_move_to_a_node_in_standby_is_refused_with_that_cause(running, spec):
     here.runner.run(["crm_attribute", "-N", "ha-host2", "-n", "standby", "-v", "on"])
     with pytest.raises(Refused, match="on ha-host2: that node is out of service"):
         move.plan(here, ("a",), "ha-host2")
-
-
-def failing(runner, _seconds):
-    argv = ["crm_simulate", "-S", "-x", str(runner.path), "--save-output", str(runner.path)]
-    runner.run([*argv, "--op-fail=vm-a_migrate_to_0@ha-host1=1"], ok=None)
-    runner.path.write_text(simulation.played(runner, runner.path.read_text()))
-
-
-def test_a_move_reports_a_failed_migration_and_the_next_job_does_not(running, spec, monkeypatch):
-    here = running(spec())
-    monkeypatch.setattr(pacemaker, "settle", failing)
-    with pytest.raises(KvmhaError, match=FAILED):
-        move.move(here, ("a",), "ha-host2")
-    monkeypatch.setattr(pacemaker, "settle", lambda *_: None)
-    assert standby.apply(here.runner, LEAVE, standby.plan(here.runner, LEAVE), 60) == []
-
-
-def test_a_standby_reports_a_failed_migration(running, spec, monkeypatch):
-    runner = running(spec()).runner
-    monkeypatch.setattr(pacemaker, "settle", failing)
-    (note,) = standby.apply(runner, LEAVE, standby.plan(runner, LEAVE), 60)
-    assert note.startswith(FAILED)
-
-
-def test_a_restore_reports_a_failed_migration(restoring, monkeypatch):
-    monkeypatch.setattr(pacemaker, "settle", failing)
-    (note,) = restore.apply(*restoring)
-    assert note.startswith(FAILED)
 
 
 def test_a_move_keeps_the_target_of_a_vm_that_follows_and_waits_for_it(running, spec):

@@ -141,10 +141,33 @@ def test_a_migration_aborts_what_libvirt_would_refuse_it_for(host, job):
         virsh("blockcommit", "hda", "--active", "--wait")
     disks = virsh("domblklist")
     agent = host.folder / "agents/VirtualDomain"
-    agent.write_text(agent.read_text().replace('exec "$stock" migrate_to', "exit 42"))
+    agent.write_text(agent.read_text().replace('"$stock" migrate_to', "exit 42"))
     assert host.act("migrate_to") == 42
     assert (virsh("domjobinfo").split()[-1], virsh("blockjob", "hda", "--raw")) == ("None", "")
     assert virsh("domblklist") == disks
+
+
+@pytest.mark.parametrize(
+    ("action", "outcome", "is_recorded"),
+    [
+        ("migrate_to", "true", False),
+        ("migrate_to", "false", True),
+        ("migrate_to", "kill -KILL $$", True),  # as Pacemaker does at the timeout
+        ("migrate_from", "true", False),
+        ("migrate_from", "false", True),
+    ],
+)
+def test_the_stop_after_a_failed_migration_is_recorded_once(host, action, outcome, is_recorded):
+    """``outcome`` stands in for the stock agent, which would need a second host."""
+    agent, record = host.folder / "agents/VirtualDomain", host.folder / "run/failed-migration"
+    agent.write_text(agent.read_text().replace(f'"$stock" {action}', outcome))
+    assert bool(host.act(action)) is is_recorded
+    assert not record.exists(), "the VM still runs"
+    assert host.act("stop") == 0
+    assert [path.name for path in record.glob("*")] == [host.vm.name] * is_recorded
+    (record / host.vm.name).unlink(missing_ok=True)
+    assert host.act("stop") == 0
+    assert not list(record.glob("*"))
 
 
 def test_the_loss_of_other_storage_changes_nothing(host):

@@ -127,9 +127,9 @@ def test_a_migration_that_fails_is_reported(story):
     source, before = story.host_of("db1"), starts(story, "db1")
     with edited(story) as pillar:
         pillar["libvirt"]["migration"] = {"options": "--compresed"}
-    story.deploy()
+    assert "doesn't support option --compresed" in run(story, "deploy", 1)
+    assert not story.succeeds(source, "cibadmin --query | grep compresed")
     target = next(node.name for node in story.nodes if node.name != source)
-    assert "doesn't support option --compresed" in run(story, f"move_vm db1 to={target}", 1)
     with edited(story) as pillar:
         pillar["libvirt"]["migration"] = {"options": "--comp-methods unknown"}  # fails only later
     story.deploy()

@@ -57,6 +57,8 @@ class Host:
     updates: list[str] = field(default_factory=list)
     needs_reboot: bool = False
     update_fails: bool = False
+    migrations_fail: bool = False
+    failed_migrations: dict[str, int] = field(default_factory=dict)
     pauses_backups: bool = False
     nowayout: str = ""
 
@@ -248,6 +250,8 @@ class Cluster:
         if not action.resource.startswith("vm-"):
             return
         vm, is_live = action.resource.removeprefix("vm-"), action.verb == "migrate"
+        if is_live and (source := self.hosts[action.source]).migrations_fail:
+            source.failed_migrations[vm], is_live = int(self.time), False
         if action.source and vm in self.hosts[action.source].domains:
             if is_live:
                 self.hosts[action.source].domains.remove(vm)

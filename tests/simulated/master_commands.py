@@ -81,5 +81,6 @@ def _deploy(
             )
         if name == "planned" and (test or not result["changes"]):
             break
-    changed = report.of_run(results, seconds=0)["changed"]
-    return Outcome(0, [], {"text": result["comment"], "changed": changed})
+    told = report.of_run(results, seconds=0)
+    answer = {"text": result["comment"], "changed": told["changed"], "notes": told["notes"]}
+    return Outcome(0, [], answer)

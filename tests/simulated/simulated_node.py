@@ -121,6 +121,7 @@ class Node:
             answered=True,
             held=host.held,
             switching=host.switching,
+            failed_migrations=dict(host.failed_migrations),
             domains=dict.fromkeys(sorted(host.domains), "running"),
             processes=tuple(sorted(host.domains)),
             **seen,
@@ -347,7 +348,10 @@ class Node:
         name = self.host.name
         change = Change(Action.RUN, f"cluster:{name}.leave", None, "leave", _STOP, (name,))
         todo = Plan((change,) if self.host.written else (), name)
-        return todo.to_dict() | {"nowayout": self.host.nowayout if self.host.running else ""}
+        return todo.to_dict() | {
+            "nowayout": self.host.nowayout if self.host.running else "",
+            "failed_migrations": dict(self.host.failed_migrations),
+        }
 
     def kvmha_maintenance__leave_apply(self, **_: Any) -> Answer:
         done = self.kvmha_maintenance__leave_plan()

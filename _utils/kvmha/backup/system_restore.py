@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
@@ -27,8 +26,8 @@ from kvmha.corosync import system as corosync
 from kvmha.corosync import system_started_with as started_with
 from kvmha.fencing import desired_sbd
 from kvmha.host import format_sysconfig as sysconfig
-from kvmha.pacemaker import failed_migrations, steering
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker import steering, system_moves
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
@@ -72,11 +71,8 @@ def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") ->
     return Plan.joined(plans)
 
 
-def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -> list[str]:
-    """Do what ``plan`` says: files first, as the CIB may start what needs them.
-
-    Returns a sentence for each live migration that has failed.
-    """
+def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -> None:
+    """Do what ``plan`` says: files first, as the CIB may start what needs them."""
     for name, text in objects.items():
         todo = _file(runner, here, name, text) if name in here.paths else Plan()
         if backup.kind_of(name) == "lvm":
@@ -85,26 +81,13 @@ def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -
             corosync.write_and_reload(runner, text, read(corosync.CONF))
         elif todo:
             files.write(here.paths[name], text, mode=_MODES.get(backup.kind_of(name)))
-    return _apply_cib(runner, here, objects["cib"], only) if "cib" in objects else []
-
-
-def _apply_cib(runner: Runner, here: Here, saved: str, only: str) -> list[str]:
-    if not (todo := _cib(runner, here, saved, only)):
-        return []
-
-    def edit(root: Any) -> None:
-        _edit(root, saved, only)
-        steering.keep_targets(root, todo.placement, time.time())
-
-    seconds = here.spec.deadlines.resources / 1000
-    if _is_erased(cib.parse(pacemaker.require_cib(runner))):
-        eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
-        runner.run(["stonith_admin", "--cleanup", "--history=*"])  # attempts without a device
-    earlier = pacemaker.status(runner)
-    pacemaker.edit(runner, edit)
-    pacemaker.settle(runner, seconds)
-    pacemaker.edit(runner, steering.forget_targets)
-    return failed_migrations.between(earlier, pacemaker.status(runner))
+    if "cib" in objects and (todo := _cib(runner, here, objects["cib"], only)):
+        seconds = here.spec.deadlines.resources / 1000
+        if _is_erased(cib.parse(pacemaker.require_cib(runner))):
+            eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
+            runner.run(["stonith_admin", "--cleanup", "--history=*"])  # attempts without a device
+        system_moves.begin(runner, todo.placement, lambda root: _edit(root, objects["cib"], only))
+        system_moves.finish(runner, seconds)
 
 
 def _is_intact(text: str | None, path: object) -> bool:

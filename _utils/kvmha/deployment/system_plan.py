@@ -25,10 +25,10 @@ from kvmha.health.answers import by_node
 from kvmha.health.migration import moves
 from kvmha.health.problems import problems
 from kvmha.health.status import combined
+from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs import system_silence as silence
-from kvmha.jobs.system_health import remember
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_states import DUE, LEADER, LIMIT, PLAN, UNREPORTED
 from kvmha.migration import system_master as migration
@@ -65,7 +65,7 @@ def plan(
     listed, seen = steps(cluster), preflight.observe(master, cluster, pillar)
     cluster_key.refuse_other_key(master, cluster, seen.answers)
     snapshot = seen.snapshot
-    remember(master, snapshot)
+    incidents.remember(master, snapshot)
     out = master.context[OUT] = snapshot.out_of_service
     seen, names = seen.without(out), master.in_service(cluster)
     unready = health_preflight.check(cluster, seen.answers, window=seen.window)

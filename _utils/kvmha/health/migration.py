@@ -210,9 +210,6 @@ class _Judge:
             *_tpm_owner(source["running"][name], view),
             *arrival.cpu_of_running(view, source, target),
         ]
-        if why := source.get("options", {}).get(options):
-            hint = "correct libvirt.migration.options, or migrate_options in vms[].params"
-            reasons.append(f"virsh refuses the options: {why} (hint: {hint})")
         if source["uuid"] and source["uuid"] == target["uuid"]:
             hint = "set host_uuid in libvirtd.conf or virtqemud.conf, and restart that daemon"
             reasons.append(f"both hosts have the UUID {source['uuid']} (hint: {hint})")

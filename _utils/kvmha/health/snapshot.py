@@ -21,6 +21,7 @@ from kvmha.vms.snapshots.format_catalogue import Usage
 EVERYTHING = "look"
 ADOPTED = "adopted VMs"  # the key where their resources could not be read
 SCHEDULED = "scheduled actions"  # the key where the DC could not tell them
+POWER_CUTS, FAILED_MIGRATIONS = "power cuts", "failed migrations"  # keys there, too
 _HALTED = ("paused", "pmsuspended")  # states of libvirt's
 
 
@@ -73,8 +74,9 @@ class ObservedNode:
     ``vm_snapshots`` has the VMs with snapshots.
 
     ``transitions`` ({resource: Transition}) are Pacemaker's; only the DC has those that have not
-    begun, and not in a light look. ``monitored`` are the VMs here whose guest Pacemaker checks, and
-    ``power_cuts`` ({VM: epoch seconds}) those whose last stop here was forced. ``unreachable`` is
+    begun, and not in a light look. ``monitored`` are the VMs here whose guest Pacemaker checks,
+    ``power_cuts`` ({VM: epoch seconds}) those whose last stop here was forced, and
+    ``failed_migrations`` (the same) those stopped here after a failed migration. ``unreachable`` is
     the report of storage-watch, ``paths`` has the multipath maps by WWID, and ``used`` the used
     share of each filesystem by mount point. ``adopted`` ({resource: VM}) are the VMs whose
     resource is not ``vm-NAME``. A host ``is_behind`` while one of its DRBD disks lacks data.
@@ -137,6 +139,7 @@ class ObservedNode:
     transitions: Mapping[str, Transition] = field(default_factory=dict)
     monitored: tuple[str, ...] = ()
     power_cuts: Mapping[str, int] = field(default_factory=dict)
+    failed_migrations: Mapping[str, int] = field(default_factory=dict)
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
     paths: Mapping[str, Paths] = field(default_factory=dict)
     used: Mapping[str, float] = field(default_factory=dict)

@@ -32,7 +32,17 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.health import system_backups as backups
 from kvmha.health.leader import seen_by
-from kvmha.health.snapshot import ADOPTED, SCHEDULED, Disk, Link, ObservedNode, slots_of, storage_at
+from kvmha.health.snapshot import (
+    ADOPTED,
+    FAILED_MIGRATIONS,
+    POWER_CUTS,
+    SCHEDULED,
+    Disk,
+    Link,
+    ObservedNode,
+    slots_of,
+    storage_at,
+)
 from kvmha.health.system_scheduled import scheduled
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
@@ -61,7 +71,7 @@ _EXAMINE_SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
 _VERIFY, _FENCING = "crm_verify", "fencing devices"
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
 LOG = Path("/var/log/pacemaker/pacemaker.log")
-POWER_CUTS = Path("/run/kvmha/power-cut")  # the agent writes a file for each VM that it forces off
+RECORDS = Path("/run/kvmha")  # see ``record`` in the agent VirtualDomain
 _TAIL = 4 << 20  # bytes
 
 
@@ -99,7 +109,8 @@ def observe(
         "locks_over": system_lockspaces.locks_over,
         "uptime": host.uptime,
         "monitors": lambda: _monitored(spec),
-        "power cuts": power_cuts,
+        POWER_CUTS: power_cuts,
+        FAILED_MIGRATIONS: failed_migrations,
         "storage-watch": storage_health.unreachable,
     }
     if spec.fencing.sbd:
@@ -156,7 +167,8 @@ def observe(
         held=services.is_masked("pacemaker"),
         switching=results.get("key", False),
         monitored=tuple(vm for vm in results.get("monitors", ()) if vm in domains),
-        power_cuts=results.get("power cuts", {}),
+        power_cuts=results.get(POWER_CUTS, {}),
+        failed_migrations=results.get(FAILED_MIGRATIONS, {}),
         unreachable=results.get("storage-watch", {}),
         paths=results.get("multipath", {}),
         used={mount: share for mount, share in used.items() if share is not None},
@@ -353,7 +365,16 @@ def _monitored(spec: ClusterSpec) -> list[str]:
 
 def power_cuts() -> dict[str, int]:
     """Return the VMs whose last stop on this host was forced, each with the epoch time."""
-    times = {path.name: (files.read(path) or "").strip() for path in POWER_CUTS.glob("*")}
+    return _recorded("power-cut")
+
+
+def failed_migrations() -> dict[str, int]:
+    """Return the VMs that this host has stopped after a failed migration, with the last time."""
+    return _recorded("failed-migration")
+
+
+def _recorded(kind: str) -> dict[str, int]:
+    times = {path.name: (files.read(path) or "").strip() for path in RECORDS.glob(f"{kind}/*")}
     return {vm: int(time) for vm, time in times.items() if time.isdecimal()}
 
 

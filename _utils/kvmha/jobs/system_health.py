@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem, texts
 from kvmha.health import answers, gates, guests, problems_cluster, problems_vms, system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
+from kvmha.jobs import system_incidents as incidents
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -17,7 +17,6 @@ SYNCED = "kvmha_synced"  # in the context: the nodes have the master's code
 _LATEST = "kvmha_snapshot"  # in the context: what the nodes saw last
 _EARLIER = "kvmha_earlier"  # in the context: the look before that one
 _IS_UNJUDGED = "kvmha_unjudged"  # in the context: a validation may begin with the latest look
-_CUTS = "kvmha_power_cuts"  # in the context: those of each node at its first look, and all since
 _POLL = 10  # seconds until Salt asks which minions still run the job
 _SETTLE = 15  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
 
@@ -86,7 +85,7 @@ def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
 
 
 def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list[str]:
-    """Return the power cuts of this run, and past failures as the gate ``name`` saw them.
+    """Return the incidents of this run, and past failures as the gate ``name`` saw them.
 
     After a validation also lost SBD disks, pending restarts, and guests that were not checked.
     """
@@ -97,39 +96,7 @@ def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list
         listed += problems_cluster.disks_spared(cluster, status)
         listed += problems_vms.restarts_pending(status)
         listed += guests.unchecked(cluster, status.snapshot)
-    return [*power_cuts(master), *texts(listed)]
-
-
-def power_cuts(master: Master) -> list[str]:
-    """Return a sentence for each VM that was forced off between the looks of this run."""
-    hint = "make the guest react to the power button, or raise its stop_timeout"
-    return texts(
-        Problem("", f"{vm} {guests.power_cut(host, when)}", hint)
-        for host, (old, seen) in master.context.get(_CUTS, {}).items()
-        for vm, when in sorted(seen - old)
-    )
-
-
-def remember(master: Master, snapshot: Snapshot) -> None:
-    """Record the power cuts in ``snapshot``, except those in a node's first answer.
-
-    This needs no comparison of clocks, and survives the reboot of a host.
-    """
-    for node in snapshot.nodes:
-        if node.answered and not node.is_unobserved("power cuts"):
-            remember_power_cuts(master, node.name, node.power_cuts)
-
-
-def remember_power_cuts(master: Master, node: str, times: Mapping[str, int]) -> None:
-    """Do the same for one answer of ``node``."""
-    cuts, now = master.context.setdefault(_CUTS, {}), set(times.items())
-    old, seen = cuts.get(node, (now, now))
-    cuts[node] = (old, seen | now)
-
-
-def forget_power_cuts(master: Master) -> None:
-    """Count power cuts from the next look on."""
-    master.context.pop(_CUTS, None)
+    return [*incidents.sentences(master), *texts(listed)]
 
 
 def earlier(master: Master, now: Snapshot) -> Snapshot:
@@ -173,4 +140,4 @@ def keep_as_latest(master: Master, snapshot: Snapshot, *, is_unjudged: bool) -> 
     """Make ``snapshot`` the latest look; if it ``is_unjudged``, a validation begins with it."""
     context = master.context
     context.update({_EARLIER: context.get(_LATEST), _LATEST: snapshot, _IS_UNJUDGED: is_unjudged})
-    remember(master, snapshot)
+    incidents.remember(master, snapshot)

@@ -3,21 +3,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from kvmha.core import printable, serialize
+from kvmha.core import printable
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Disruption, Plan
 from kvmha.health import gates
 from kvmha.health.leader import leader
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.snapshot import POWER_CUTS, Snapshot
+from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_node_calls as node_calls
-from kvmha.jobs.system_health import forget_power_cuts, observe, remember_power_cuts
+from kvmha.jobs.system_health import observe
 from kvmha.jobs.system_node_calls import Here
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
@@ -46,7 +46,6 @@ class Job:
     allowed: Allowance = field(default_factory=Allowance)
     command: str = ""
     is_light: bool = False
-    failed_migrations: list[str] = field(default_factory=list)  # sentences, for the result
     _told_cuts: set[str] = field(default_factory=set)  # nodes, in their answers to the last call
 
     @classmethod
@@ -71,7 +70,7 @@ class Job:
         if not test:
             lock.acquire(master, cluster, title)
             master.progress("plan: checking the cluster")
-        forget_power_cuts(master)  # a job begins again after its wait for a window
+        incidents.forget(master)  # a job begins again after its wait for a window
         snapshot = observe(master, cluster, pillar, light=light)
         job = cls(master, pillar, cluster, snapshot, is_light=light)
         busy = [node.name for node in job.snapshot.nodes if node.answered and node.busy != ()]
@@ -135,12 +134,11 @@ class Job:
         function = function if "." in function else f"kvmha_maintenance.{function}"
         kwargs = {"spec": self.pillar, **kwargs}
         answers = call_all_minions(self.master.cmd, self.cluster, function, kwargs, nodes=nodes)
-        self._told_cuts = set()
-        for node, answer in answers.items():
-            with suppress(AttributeError, LookupError, TypeError, ValueError):  # a look finds them
-                cuts = serialize.load(Mapping[str, int], answer["power_cuts"])
-                remember_power_cuts(self.master, node, printable.data(cuts, printable.line))
-                self._told_cuts.add(node)
+        self._told_cuts = {
+            node
+            for node, answer in answers.items()
+            if incidents.remember_answer(self.master, POWER_CUTS, node, answer)
+        }
         return answers
 
     def order(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
@@ -193,9 +191,7 @@ class Job:
         for line in todo.impact:
             self.master.progress(f"  {line}")
         done = self.call([node], f"{noun}_apply", expect=todo.digest, **kwargs)
-        plan = plan_of(node, done[node])
-        self.failed_migrations += map(printable.line, done[node].get("failed_migrations", ()))
-        return plan
+        return plan_of(node, done[node])
 
     def allowance(self, allow: AllowanceLike) -> Allowance:
         """Return what ``allow`` of the command and the pillar permit; live migration always."""

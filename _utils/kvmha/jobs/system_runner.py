@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
@@ -12,7 +13,8 @@ from kvmha.backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_health import power_cuts
+from kvmha.health.migration import moves
+from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.window import next_start
 from kvmha.salt_adapter.modules import refuse_unconfirmed
@@ -101,14 +103,20 @@ def run(
     gaps = around_change(master, work.backup, prune=work.prunes_backups) if work.backup else Plan()
     try:
         done = perform(job, work.steps)
-    except Refused:
-        raise
+    except Refused as error:
+        raise Refused(_with_incidents(master, error.message), hint=error.hint) from None
     except KvmhaError as error:
+        with suppress(KvmhaError):
+            job.look(light=True)
         advice = "See salt-run kvmha.status, and repeat the command to continue."
-        raise KvmhaError(f"{error}\n{advice}") from None
+        raise KvmhaError(f"{_with_incidents(master, str(error))}\n{advice}") from None
     closing = tuple(work.closing())  # first, since it may look at the nodes again
-    notes = (*gaps.notes, *done.notes, *job.failed_migrations, *power_cuts(master), *closing)
+    notes = (*gaps.notes, *done.notes, *incidents.sentences(master), *closing)
     return replace(done, base=todo.base, notes=notes).to_dict()
+
+
+def _with_incidents(master: Master, text: str) -> str:
+    return "\n".join([*(line for line in incidents.sentences(master) if line not in text), text])
 
 
 def preview(steps: Sequence[Step]) -> Plan:
@@ -127,6 +135,8 @@ def perform(job: Job, steps: Iterable[Step]) -> Plan:
             result = step.act()
             if step.gate:
                 job.wait(step.gate)
+            elif any(move.is_live for move in moves(step.plan, job.snapshot)):
+                job.look(light=True)  # a migration may have failed
         except KvmhaError as error:
             if not step.if_failed:
                 raise

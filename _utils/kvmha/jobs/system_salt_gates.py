@@ -6,6 +6,8 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import checked
+from kvmha.core.plan import Plan
+from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_health import check_gate, gate_facts, notes
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -35,7 +37,7 @@ def wait_for_gate(
         return list(verdict["problems"])
 
     say(f"  waiting for {facts['waits_for']} (up to {facts['timeout']:.0f} s)")
-    return checked(
+    state = checked(
         name,
         missing=missing,
         test=master.opts["test"],
@@ -44,6 +46,9 @@ def wait_for_gate(
         notes=lambda: master.call(notes, name=gate, spec=spec),
         comment=comment,
     )
+    if state["result"] is False:
+        state["plan"] = Plan(notes=tuple(incidents.sentences(master))).to_dict()
+    return state
 
 
 def _first(reasons: list[str]) -> str:

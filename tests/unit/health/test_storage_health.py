@@ -46,9 +46,11 @@ def host(tmp_path, monkeypatch):
     (tmp_path / "power-cut").mkdir()
     (tmp_path / "power-cut/web1").write_text("1798259245\n")
     (tmp_path / "power-cut/db1").write_text("")
+    (tmp_path / "failed-migration").mkdir()
+    (tmp_path / "failed-migration/db1").write_text("1798259200\n")
     monkeypatch.setattr(system_health, "BLOCK", tmp_path)
     monkeypatch.setattr(system_health, "UNREACHABLE", tmp_path / "unreachable")
-    monkeypatch.setattr(system, "POWER_CUTS", tmp_path / "power-cut")
+    monkeypatch.setattr(system, "RECORDS", tmp_path)
     return tmp_path
 
 
@@ -59,6 +61,7 @@ def judged(spec, answers):
 def test_a_light_look_sees_unreachable_storage_and_that_is_a_problem(host, spec, healthy):
     observed = to_dict(system.observe(Runner(), spec, "ha-host1", light=True))
     assert observed["power_cuts"] == {"web1": 1798259245}
+    assert observed["failed_migrations"] == {"db1": 1798259200}
     healthy["ha-host1"]["unreachable"] = observed["unreachable"]
     (problem,) = judged(spec, healthy).problems
     assert problem.startswith("ha-host1: storage fs-vmstore is unreachable for 35 s (lost)")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -13,7 +12,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Change, Disruption, Placement, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import consequences, failed_migrations, services, steering
+from kvmha.pacemaker import consequences, services, system_moves
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
@@ -96,24 +95,19 @@ def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, 
     return todo, xml_text.text_of(root)
 
 
-def apply(runner: Runner, switches: Sequence[Switch], todo: Plan, seconds: float) -> list[str]:
+def apply(runner: Runner, switches: Sequence[Switch], todo: Plan, seconds: float) -> None:
     """Set ``switches`` at once, and wait at most ``seconds`` until the cluster has followed.
 
     One after the other, a VM could move to a node that is emptied next. The VMs go where the plan
-    ``todo`` says. After an error they may still be on their way, so their targets stay set.
-    Returns a sentence for each live migration that has failed.
+    ``todo`` says.
     """
 
     def edit(root: Any) -> None:
         for switch in switches:
             _set(root, switch)
-        steering.keep_targets(root, todo.placement, time.time())
 
-    earlier = pacemaker.status(runner)
-    pacemaker.edit(runner, edit)
-    pacemaker.settle(runner, seconds)
-    pacemaker.edit(runner, steering.forget_targets)
-    return failed_migrations.between(earlier, pacemaker.status(runner))
+    system_moves.begin(runner, todo.placement, edit)
+    system_moves.finish(runner, seconds)
 
 
 def _with_impact(change: Change, name: str, cost: Disruption) -> Change:

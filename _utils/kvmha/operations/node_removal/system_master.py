@@ -14,8 +14,9 @@ from kvmha.core import records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.snapshot import FAILED_MIGRATIONS, Snapshot
 from kvmha.health.stopping import reset
+from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_health import observe
 from kvmha.jobs.system_job import Job, plan_of
@@ -214,9 +215,12 @@ def _call(job: Job, minions: list[str], function: str, **kwargs: Any) -> dict[st
     """Ask minions that are no nodes any more, and may have no pillar."""
     kwargs["cluster"], seconds = job.cluster.cluster.name, job.cluster.deadlines.answer / 1000
     names = {minion: minion for minion in minions}
-    return call_by_ids(
+    answers = call_by_ids(
         job.master.cmd, names, f"kvmha_maintenance.{function}", kwargs, timeout=seconds
     )
+    for minion, answer in answers.items():
+        incidents.remember_answer(job.master, FAILED_MIGRATIONS, minion, answer)
+    return answers
 
 
 def retired_ids(job: Job) -> dict[str, str]:

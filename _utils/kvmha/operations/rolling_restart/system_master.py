@@ -13,6 +13,7 @@ from kvmha.deployment import restarts
 from kvmha.health import gates
 from kvmha.health.migration import Move, moves
 from kvmha.health.stopping import resets
+from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, perform
@@ -121,6 +122,7 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
         return "\n".join([*away, *(line for line in others if line not in known)])
 
     def restart(node: str) -> None:
+        incidents.stop_after_failed_migration(master, node)
         if reasons := _failing_migrations(job, node):  # the turns before have moved VMs
             raise KvmhaError("\n".join([f"{node} was not restarted:", *reasons]))
         order = {"spec": job.pillar, "expect": nodes[node].digest}

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -20,8 +19,8 @@ from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.desired_sbd import WATCHDOG
 from kvmha.operations.maintenance.system_services import refuse_reset
 from kvmha.operations.maintenance.system_standby import placement_without
-from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_moves
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -67,13 +66,11 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
         raise KvmhaError(f"{todo.base} would be unable to rejoin the cluster", hint=restarts.ALL)
     refuse_reset(todo.base)
     if text := pacemaker.query(runner):
-        placement = placement_without(runner, text, todo.base)
-        pacemaker.edit(runner, lambda root: steering.keep_targets(root, placement, time.time()))
+        system_moves.begin(runner, placement_without(runner, text, todo.base))
     runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
     start()
     wait_online(runner, spec, todo.base)
-    pacemaker.settle(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
-    pacemaker.edit(runner, steering.forget_targets)
+    system_moves.finish(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
 
 
 def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:

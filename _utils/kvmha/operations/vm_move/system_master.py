@@ -6,7 +6,9 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
@@ -37,8 +39,14 @@ def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
         job.find_power_cuts(hosts)
         return Plan(todo.changes, notes=done.notes)
 
+    def closing() -> tuple[()]:
+        if incidents.failed_migrations(job.master):
+            raise KvmhaError("\n".join(incidents.sentences(job.master)))
+        return ()
+
     return Work(
         [Step(todo, act, f"moving {', '.join(vms)} to {to}")],
         confirm=",".join(todo.interrupted),
         effect=f"restarts {', '.join(todo.interrupted)}",
+        closing=closing,
     )

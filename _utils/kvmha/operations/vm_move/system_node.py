@@ -10,7 +10,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.pacemaker import consequences, failed_migrations, retries, services, steering
+from kvmha.pacemaker import consequences, retries, services, steering, system_moves
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
@@ -70,7 +70,9 @@ def _cause(here: Here, vm: str, to: str) -> str:
     if to in here.vm(vm).avoid:
         return ": its avoid in the pillar lists that node"
     node = pacemaker.status(here.runner)["nodes"].get(to, {})
-    return "" if node.get("online") and not node["standby"] else ": that node is out of service"
+    if node.get("standby"):
+        return ": that node is out of service"
+    return "" if node.get("online") else ": that node is offline"
 
 
 def _refuse_return(here: Here, steered: str, vms: tuple[str, ...], to: str) -> None:
@@ -96,27 +98,19 @@ def move(here: Here, vms: tuple[str, ...], to: str) -> Plan:
         / 1000
     )
 
-    def begin(root: Any) -> None:
-        _steer(root, vms, to, seconds)
-        steering.keep_targets(root, placement, time.time())
-
-    earlier = pacemaker.status(here.runner)
     with ExitStack() as stack:
         for folder in map(here.cluster.folder_of, map(here.vm, vms)):
             stack.enter_context(vm_lock(folder, f"a move to {to}"))
         stack.callback(
             pacemaker.edit, here.runner, lambda root: steering.replace(root, _resources(vms))
         )
-        pacemaker.edit(here.runner, begin)
-        pacemaker.settle(here.runner, seconds)
-    pacemaker.edit(here.runner, steering.forget_targets)
+        system_moves.begin(here.runner, placement, lambda root: _steer(root, vms, to, seconds))
+        system_moves.finish(here.runner, seconds)
     status = pacemaker.status(here.runner)
     for vm in vms:
         if (hosts := retries.hosts(status, f"vm-{vm}")) != [to]:
             text = f"{vm} did not arrive on {to}: it runs on {', '.join(hosts) or 'no node'}"
             raise KvmhaError(text, hint=f"salt-run kvmha.explain {vm}")
-    if failed := failed_migrations.between(earlier, status):
-        raise KvmhaError("; ".join(failed), hint=failed_migrations.HINT)
     return Plan(notes=tuple(f"{vm} runs on {to}" for vm in vms))
 
 

@@ -22,6 +22,7 @@ _COMMON = r"""#!/bin/bash
 #  * A VM that has lost its storage is powered off at once.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
 #  * A migration first aborts a backup or a block job.
+#  * A power cut, and the stop after a failed migration, are recorded for kvmha's reports.
 # Installed by kvmha, which overwrites changes.
 export LC_ALL=C
 readonly FAILED=1 NOT_RUNNING=7 HUNG=137
@@ -33,7 +34,7 @@ name=${name%.xml}
 readonly limit=$((${OCF_RESKEY_CRM_meta_timeout:-90000} / 1000))
 grace=${OCF_RESKEY_shutdown_timeout:-$((limit > 120 ? limit - 60 : limit / 2))}
 ((grace <= limit - 15)) || grace=$((limit - 15))
-readonly starting=$run/vms/$name.starting
+readonly starting=$run/vms/$name.starting migrating=$run/vms/$name.migrating
 
 meta_data() {
     "$stock" meta-data | sed '/<\/parameters>/ i \
@@ -53,6 +54,8 @@ fail() {
     echo "ocf-exit-reason:$*" >&2
     exit $FAILED
 }
+
+record() { mkdir -p "$run/$1" && printf '%(%s)T\n' -1 > "$run/$1/$name"; }
 
 now() { # sets `now`; the clock may jump, the uptime does not
     read -r now _ < /proc/uptime
@@ -188,7 +191,7 @@ shut_down() {
 power_off() {
     local devices cut
     devices=$(block_devices)
-    mkdir -p "$run/power-cut" && printf '%(%s)T\n' -1 > "$run/power-cut/$name"
+    record power-cut
     if storage_is_lost; then
         log "powering off $name: this host has lost $lost"
     else
@@ -222,6 +225,7 @@ stop() {
     local began left
     now
     began=$now
+    [[ ! -e $migrating ]] || { record failed-migration && rm -f "$migrating"; }
     use_local_config
     if [[ -e $starting ]] && ! find_qemu; then
         # A start has timed out. If libvirt is still at it, QEMU could appear at any time.
@@ -264,10 +268,18 @@ abort_jobs() {
     done
 }
 
+# The mark stays after a failure, and when Pacemaker kills the action at its timeout.
+migrate() {
+    mkdir -p "$run/vms" && : > "$migrating"
+    "$1" || return
+    rm -f "$migrating"
+    return 0
+}
+
 migrate_to() {
     ! storage_is_lost || fail "$name cannot migrate: this host has lost $lost"
     abort_jobs
-    exec "$stock" migrate_to
+    "$stock" migrate_to
 }
 
 # A host without the link has received the TPM into a folder of its own.
@@ -280,7 +292,8 @@ migrate_from() {
 pids=()
 case $1 in
     meta-data) meta_data ;;
-    start | stop | monitor | migrate_to | migrate_from) "$1" ;;
+    start | stop | monitor) "$1" ;;
+    migrate_to | migrate_from) migrate "$1" ;;
     # For kvmha itself:
     flush-state) flush_state ;;
     prepare-state) prepare_state "$2" ;;

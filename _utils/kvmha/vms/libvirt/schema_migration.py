@@ -24,8 +24,8 @@ class Migration:
     )
     user: str = field(
         "text",
-        "User for `ssh`, a member of the group libvirt. Use only lower-case letters, digits and "
-        "hyphens: the resource agent ignores any other name. Default: root.",
+        "User for `ssh`, a member of the group libvirt. The resource agent accepts only "
+        "lower-case letters, digits and hyphens. Default: root.",
         default="",
         example="migrator",
     )

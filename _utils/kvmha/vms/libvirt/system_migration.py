@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import socket
 from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -16,6 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.serialize import from_dict
 from kvmha.host.system import memory
+from kvmha.pacemaker.objects import Objects
 from kvmha.spec.cluster import ClusterSpec, Node
 from kvmha.vms.adopt.desired import may_be_at
 from kvmha.vms.domain import desired as domain_desired
@@ -28,7 +28,6 @@ from kvmha.vms.schema import Vm
 
 _FIRST_PORT = 49152  # libvirt's own (qemu.conf, migration_port_min)
 _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
-_USER = re.compile("[a-z][-a-z0-9]*")  # the agent ignores any other name, and connects as root
 
 
 def facts(
@@ -44,7 +43,6 @@ def facts(
     ``absent``, or why not) and whether it ``runs`` here. ``running`` has the same view for the
     given ``Needs`` of domains that run anywhere, and ``uuid`` is this host's. ``peers`` is node ->
     why a VM cannot be sent there from here, for ``targets``; by default for all, if a VM migrates.
-    ``options`` is the options of a migration -> why virsh refuses them.
     """
     host = Host(runner)
     here = {path.stem for path in Path(desired.RUNNING).glob("*.xml")}
@@ -64,20 +62,28 @@ def facts(
         "running": views,
         "uuid": host.uuid() if views else "",
         "peers": peers(runner, spec, set(targets) - {node}),
-        "options": _refused_options(runner, spec),
     }
 
 
-def _refused_options(runner: Runner, spec: ClusterSpec) -> dict[str, str]:
-    """With ``--help`` at the end, virsh reads the options, and does nothing else."""
-    default, refused = spec.libvirt.migration.options, {}
-    for options in {
-        str(vm.params.get("migrate_options", default)) for vm in spec.vms if vm.migrate
-    }:
+def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> None:
+    """Raise KvmhaError for options that virsh here does not know: each migration would fail.
+
+    With ``--help`` at the end, virsh only reads them. If it is missing or broken, they pass.
+    """
+    if not spec.moves:
+        return
+    objects = Objects(spec)
+    resources = (objects.resources.get(f"vm-{vm.name}") for vm in spec.vms if vm.migrate)
+    used = {objects.parameter(it.resource, "migrate_options") for it in resources if it}
+    for options in sorted(filter(None, used)):
         done = runner.attempt(["virsh", "migrate", *options.split(), "--help"], ok=None)
-        if done and done.returncode:
-            refused[options] = done.output.partition("\n")[0].removeprefix("error: ")
-    return refused
+        error = done.output if done and done.returncode else ""
+        if "option" in (why := error.partition("\n")[0].removeprefix("error: ")):
+            raise KvmhaError(
+                f"virsh refuses the migration options {options!r}: {why}",
+                hint="correct libvirt.migration.options, or the VM's parameter migrate_options; "
+                "for a list, see: virsh help migrate",
+            )
 
 
 def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str, str]:
@@ -95,7 +101,7 @@ def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str
 def remote_uri(spec: ClusterSpec, node: str) -> str:
     """Return the URI of libvirt on ``node`` as the agent makes it (VirtualDomain, migrate_to)."""
     migration = spec.libvirt.migration
-    user = f"{migration.user}@" if _USER.fullmatch(migration.user) else ""
+    user = f"{migration.user}@" if migration.user else ""
     scheme, _, rest = SYSTEM.partition("://")
     return f"{scheme}+{migration.transport}://{user}{node}{rest}"
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from lxml import etree
@@ -28,6 +29,7 @@ _SETTINGS = {
     "lock_manager": "libvirt.locking",
 }
 _FIRST_PORT, _LAST_PORT = 49152, 49215
+_USER = re.compile("[a-z][-a-z0-9]*")  # VirtualDomain, migrate_to
 
 
 @rule()
@@ -75,6 +77,16 @@ def migrating_domains_can_migrate(spec: ClusterSpec) -> Iterator[Problem]:
             message = f"'{vm.name}' cannot migrate live: it has {' and '.join(parts)}"
             hint = "set migrate: false; the VM keeps running, and restarts when it moves"
             yield Problem(f"vms[{index}].migrate", message, hint, "MIGRATE_BLOCKED")
+
+
+@rule("vms[].migrate", "libvirt.migration.transport", "libvirt.migration.user")
+def migration_user_is_accepted(spec: ClusterSpec) -> Iterator[Problem]:
+    """Refuse a migration user whose name the resource agent ignores."""
+    user, transport = spec.libvirt.migration.user, spec.libvirt.migration.transport
+    if spec.moves and transport == "ssh" and user and not _USER.fullmatch(user):
+        message = f"the resource agent ignores the name '{user}', and would connect as root"
+        hint = "use a name of lower-case letters, digits and hyphens that begins with a letter"
+        yield Problem("libvirt.migration.user", message, hint, "MIGRATION_USER_IGNORED")
 
 
 @rule("nodes[].links", "libvirt.migration.link")

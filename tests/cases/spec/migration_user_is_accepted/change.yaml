@@ -1,0 +1,2 @@
+vms[0].migrate: true
+libvirt.migration: {user: virt_mig}
