@@ -75,10 +75,13 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> None:
     objects = Objects(spec)
     resources = (objects.resources.get(f"vm-{vm.name}") for vm in spec.vms if vm.migrate)
     used = {objects.parameter(it.resource, "migrate_options") for it in resources if it}
-    for options in sorted(filter(None, used)):
+
+    def error(options: str) -> str:
         done = runner.attempt(["virsh", "migrate", *options.split(), "--help"], ok=None)
-        error = done.output if done and done.returncode else ""
-        if "option" in (why := error.partition("\n")[0].removeprefix("error: ")):
+        return done.output.partition("\n")[0] if done and done.returncode else ""
+
+    for options in sorted(filter(None, used)):
+        if (why := error(options).removeprefix("error: ")) and not error(""):
             raise KvmhaError(
                 f"virsh refuses the migration options {options!r}: {why}",
                 hint="correct libvirt.migration.options, or the VM's parameter migrate_options; "
