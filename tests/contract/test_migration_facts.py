@@ -7,7 +7,7 @@ from contextlib import nullcontext
 
 import pytest
 
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.vms.domain import desired as build
@@ -70,7 +70,13 @@ def test_a_node_that_cannot_be_reached_is_told_with_its_uri(spec, example, chang
 )
 def test_virsh_refuses_a_misspelt_option(example, changed, keys):
     spec = load(changed(example("lab"), MOVING | keys))
-    with pytest.raises(KvmhaError, match="'migrate' doesn't support option --compresed"):
+    with pytest.raises(Refused, match="'migrate' doesn't support option --compresed"):
+        migration.refuse_unknown_options(Runner(), spec)
+
+
+def test_an_option_without_its_value_would_take_the_name_of_the_vm(example, changed):
+    spec = load(changed(example("lab"), MOVING | {"libvirt.migration": {"options": "--timeout"}}))
+    with pytest.raises(Refused, match="the last one lacks its value"):
         migration.refuse_unknown_options(Runner(), spec)
 
 
@@ -93,7 +99,7 @@ def test_only_its_verdict_counts(example, changed, tmp_path, options, virsh, *, 
         (tmp_path / "virsh").write_text(f"#!/bin/sh\n{virsh}\n")
         (tmp_path / "virsh").chmod(0o755)
     spec = load(changed(example("lab"), MOVING | {"libvirt.migration": {"options": options}}))
-    with pytest.raises(KvmhaError) if is_refused else nullcontext():
+    with pytest.raises(Refused) if is_refused else nullcontext():
         migration.refuse_unknown_options(Elsewhere(), spec)
 
 

@@ -170,6 +170,12 @@ def test_the_stop_after_a_failed_migration_is_recorded_once(host, action, outcom
     assert not list(record.glob("*"))
 
 
+def test_a_vm_that_has_died_since_it_arrived_is_not_waited_for(host):
+    assert host.act("migrate_from", CRM_meta_migrate_source="elsewhere") == 0
+    assert host.act("stop", shutdown_timeout=0) == 0
+    assert host.act("migrate_from", CRM_meta_migrate_source="elsewhere") == 1
+
+
 def test_the_loss_of_other_storage_changes_nothing(host):
     host.storage("unreachable", "lost fs-vmstore2 31\nstalled fs-vmstore 5")
     assert host.act("stop") == 0

@@ -143,6 +143,22 @@ def test_a_migration_that_fails_is_reported(story):
     story.deploy()
 
 
+def test_a_vm_that_dies_on_arrival_is_restarted_at_once(story):
+    source, before = story.host_of("db1"), starts(story, "db1")
+    target = next(node for node in story.nodes if node.name != source)
+    agent = "/usr/lib/ocf/resource.d/heartbeat/VirtualDomain"
+    dies = "kill -KILL $(cat /run/libvirt/qemu/db1.pid)"
+    target.run(f"sed -i.whole '/^VirtualDomain_migrate_from() {{/a {dies}' {agent}")
+    try:
+        said = run(story, f"move_vm db1 to={target.name}", 1)
+    finally:
+        target.run(f"mv {agent}.whole {agent}")
+    assert f"db1 was restarted, because its live migration failed on {target.name}" in said
+    hint = re.search(r"journalctl [^)]+", said)[0]
+    assert "QEMU of db1 has ended since it arrived" in target.run(hint).stdout
+    story.until(lambda: starts(story, "db1") == before + 1)
+
+
 def test_highstates_take_migration_settings_away_without_a_restart(story):
     host, names = story.host_of("db1"), [node.name for node in story.nodes]
     with edited(story) as pillar:

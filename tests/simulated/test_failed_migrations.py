@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import KvmhaError
+from tests.simulated import simulated_world
 from tests.simulated.simulated_node import Node
 
 MAINTENANCE = "maintenance ha-host1 confirm=ha-host1 allow=resource_restart"
@@ -23,7 +24,7 @@ def site(site_with):
 
 def told(site, command, host="ha-host1"):
     """Return the exit status, and how often the restart of db1 is reported."""
-    text = f"db1 was restarted, because its live migration failed on {host} at"
+    text = f"db1 was restarted, because its live migration failed on {host};"
     outcome = site.type(command)
     return outcome.status, str(outcome.problems or outcome.answer).count(text)
 
@@ -32,6 +33,27 @@ def test_a_move_fails_and_leaves_nothing_to_repeat(site):
     (problem,) = site.type("move_vm db1 to=ha-host2").problems
     assert problem.startswith("db1 was restarted") and "repeat" not in problem
     assert site.type("move_vm db1 to=ha-host2").status == 0
+
+
+@pytest.mark.parametrize(
+    ("command", "status"), [("move_vm db1 to=ha-host1", 1), (f"{MAINTENANCE} end=True", 0)]
+)
+def test_a_command_with_nothing_left_tells_what_failed_while_it_waited(
+    site, monkeypatch, command, status
+):
+    look, host = Node.kvmha_observe__node, site.cluster.hosts["ha-host1"]
+
+    def busy(node, **options):
+        return look(node, **options) | {"busy": [] if host.failed_migrations else ["kvmha_job.act"]}
+
+    def activity(_node):
+        host.failed_migrations["db1"] = 60
+        return {"busy": []}
+
+    monkeypatch.setattr(simulated_world, "_ANSWERS", {})
+    monkeypatch.setattr(Node, "kvmha_observe__node", busy)
+    monkeypatch.setattr(Node, "kvmha_maintenance__activity", activity)
+    assert told(site, command) == (status, 1)
 
 
 def test_maintenance_tells_it_and_the_next_command_does_not(site):

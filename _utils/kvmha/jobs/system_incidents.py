@@ -63,8 +63,9 @@ def failed_migrations(master: Master) -> list[str]:
     return texts(
         Problem(
             "",
-            f"{vm} was restarted, because its live migration failed on {host} at {utc(when)}",
-            f"for the cause, run there: journalctl -u pacemaker -g {vm}",
+            f"{vm} was restarted, because its live migration failed on {host}; "
+            f"it was stopped at {utc(when)}",
+            f"for the cause, run on {host}: journalctl --since=-1d -g {vm}",
         )
         for vm, host, when in _new(master, FAILED_MIGRATIONS)
     )

@@ -81,8 +81,8 @@ def run(
     """
     job = Job.begin(master, title, test=test or bool(window), node=node, light=light)
     work = plan(job)
-    if not work.steps:
-        return Plan(notes=tuple(work.notes)).to_dict()
+    if not work.steps:  # an earlier run, which this one has waited for, may have had incidents
+        return Plan(notes=(*incidents.sentences(master), *work.notes)).to_dict()
     start = next_start(window, datetime.fromtimestamp(master.world.now()), work.seconds)
     when = [f"begins at {start:%Y-%m-%d %H:%M}, by the master's clock"] if window else []
     todo = preview(work.steps).noted(*work.notes, *when)

@@ -29,6 +29,7 @@ def apply(
 def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
     todo = job.ask(job.leader(), system_node.plan, vms, to)
     if not todo:
+        _fail_after_restart(job)  # in a killed run's move, which this one has waited for
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
     if not any(job.snapshot.transition(f"vm-{vm}") for vm in vms):
         refuse(failing_moves(job, todo))
@@ -39,14 +40,16 @@ def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
         job.find_power_cuts(hosts)
         return Plan(todo.changes, notes=done.notes)
 
-    def closing() -> tuple[()]:
-        if incidents.failed_migrations(job.master):
-            raise KvmhaError("\n".join(incidents.sentences(job.master)))
-        return ()
-
     return Work(
         [Step(todo, act, f"moving {', '.join(vms)} to {to}")],
         confirm=",".join(todo.interrupted),
         effect=f"restarts {', '.join(todo.interrupted)}",
-        closing=closing,
+        closing=partial(_fail_after_restart, job),
     )
+
+
+def _fail_after_restart(job: Job) -> tuple[()]:
+    """Raise KvmhaError if a live migration has failed, although its VM may have arrived."""
+    if incidents.failed_migrations(job.master):
+        raise KvmhaError("\n".join(incidents.sentences(job.master)))
+    return ()

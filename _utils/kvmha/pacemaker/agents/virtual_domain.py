@@ -21,7 +21,7 @@ _COMMON = r"""#!/bin/bash
 #  * Stop and monitor do not depend on the shared filesystem, or on an answer from libvirt.
 #  * A VM that has lost its storage is powered off at once.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
-#  * A migration first aborts a backup or a block job.
+#  * A migration first aborts a backup or a block job, and fails at once if QEMU has died.
 #  * A power cut, and the stop after a failed migration, are recorded for kvmha's reports.
 # Installed by kvmha, which overwrites changes.
 export LC_ALL=C
@@ -282,9 +282,16 @@ migrate_to() {
     "$stock" migrate_to
 }
 
-# A host without the link has received the TPM into a folder of its own.
+# The stock agent would wait until the timeout for a VM that has died since it arrived.
 migrate_from() {
-    "$stock" migrate_from || return
+    "$stock" migrate_from &
+    local waiting=$!
+    while [[ -d /proc/$waiting ]]; do
+        find_qemu || { kill -KILL $waiting; fail "QEMU of $name has ended since it arrived"; }
+        sleep 0.5
+    done
+    wait $waiting || return
+    # A host without the link has received the TPM into a folder of its own.
     ! has_unsaved_state || keep_in_background -n
     return 0
 }

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
-from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.serialize import from_dict
@@ -66,7 +66,7 @@ def facts(
 
 
 def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> None:
-    """Raise KvmhaError for options that virsh here does not know: each migration would fail.
+    """Raise Refused for options that virsh here does not know: each migration would fail.
 
     With ``--help`` at the end, virsh only reads them. If it is missing or broken, they pass.
     """
@@ -82,7 +82,8 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> None:
 
     for options in sorted(filter(None, used)):
         if (why := error(options).removeprefix("error: ")) and not error(""):
-            raise KvmhaError(
+            why = why if error(f"{options} --help") else "the last one lacks its value"
+            raise Refused(
                 f"virsh refuses the migration options {options!r}: {why}",
                 hint="correct libvirt.migration.options, or the VM's parameter migrate_options; "
                 "for a list, see: virsh help migrate",
