@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from kvmha.core import printable, serialize
@@ -31,15 +31,19 @@ def observe_cluster(
     ``publish`` and ``clock`` are those of ``call_minions_fast``, ``pillar`` the digest of the
     document that ``spec`` was loaded from, ``now`` the time by the master's clock, ``options``
     those of ``kvmha_observe.node``. A node that shows no sign of life is given up ``silent``
-    seconds after the others; with ``awaits_members``, one that is still a member gets longer.
+    seconds after the others; with ``awaits_members``, one that may be a member gets longer.
     """
 
-    def alive(answer: Mapping[str, Any]) -> Iterable[str]:
-        return _read_node("", answer).members if awaits_members else ()
+    def members(answers: Sequence[Mapping[str, Any]]) -> Iterable[str]:
+        if not awaits_members:
+            return ()
+        seen = {name for answer in answers for name in _read_node("", answer).members}
+        # A node that is out of service responds first, and knows nothing of the others.
+        return seen or [node.name for node in spec.nodes]
 
     arguments = {"spec": pillar, "seconds": round(silent * _OWN, 1), **options}
     answers = call_minions_fast(
-        publish, spec, "kvmha_observe.node", arguments, silent=silent, clock=clock, alive=alive
+        publish, spec, "kvmha_observe.node", arguments, silent=silent, clock=clock, awaited=members
     )
     return snapshot(spec, answers, now)
 

@@ -157,7 +157,7 @@ def _fencing(status: Status) -> Iterator[str]:
     every = {node.name for node in status.snapshot.nodes}
     for device in status.devices:
         fences = f"all {len(every)}" if every <= set(device.fences) else ", ".join(device.fences)
-        rows.append((f"  {device.name}", ", ".join(device.nodes) or "nowhere", fences))
+        rows.append((f"  {device.name}", _hosts(status, device.nodes), fences))
     yield from ["", *table(rows)]
     now = status.snapshot.time
     proofs = [("  last fenced", "", "")]
@@ -185,8 +185,8 @@ def _storage(status: Status) -> Iterator[str]:
     every = [node.name for node in status.snapshot.nodes]
     rows = [("storage", "", "")]
     for store in status.stores:
-        where = f"all {len(every)}" if list(store.nodes) == every else ", ".join(store.nodes)
-        rows.append((f"  {store.name}", store.kind, where or "nowhere"))
+        where = f"all {len(every)}" if list(store.nodes) == every else _hosts(status, store.nodes)
+        rows.append((f"  {store.name}", store.kind, where))
     spaces = {node.name: len(node.lockspaces) for node in status.snapshot.nodes if node.lockspaces}
     if spaces:
         counts = ", ".join(f"{name} {count}" for name, count in spaces.items())
@@ -244,11 +244,14 @@ def _backups(status: Status) -> list[str]:
 
 def _row(status: Status, place: Place, name: str) -> tuple[str, str, str]:
     hidden = not place.nodes and is_hidden(status, place)
-    return f"  {name}", "unknown" if hidden else _hosts(place.nodes), _hosts(place.believed)
+    seen = "unknown" if hidden else _hosts(status, place.nodes)
+    return f"  {name}", seen, _hosts(status, place.believed)
 
 
-def _hosts(nodes: Sequence[str]) -> str:
-    return ", ".join(nodes) or "nowhere"
+def _hosts(status: Status, nodes: Sequence[str]) -> str:
+    """Return where something is active. Only Pacemaker can tell that of a silent node."""
+    is_known = status.snapshot.trusted or all(node.answered for node in status.snapshot.nodes)
+    return ", ".join(nodes) or ("nowhere" if is_known else "unknown")
 
 
 def _drift(status: Status) -> list[str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
@@ -17,6 +17,7 @@ from kvmha.schema.fields import fields_of
 from kvmha.spec.cluster import ClusterSpec
 
 Answers = dict[str, dict[str, Any] | None]
+Awaited = Callable[[Sequence[Mapping[str, Any]]], Iterable[str]]  # answers so far -> nodes
 _Call = Callable[[list[str], str, dict[str, Any]], Mapping[str, Any]]
 
 # In the place of an answer that the minion has not signed: see ``signed_client``.
@@ -131,9 +132,9 @@ def call_minions_fast(
     *,
     silent: float,
     clock: Callable[[], float],
-    alive: Callable[[Mapping[str, Any]], Iterable[str]] = lambda _answer: (),
+    awaited: Awaited = lambda _answers: (),
 ) -> Answers:
-    """Call ``function``, which takes all nodes equally long; soon give up those that are silent.
+    """Call ``function`` on all nodes, and soon give up those that are silent.
 
     A node is given up that has not answered ``silent`` seconds after the last other one did, or
     as long again as that one took, if that is longer; when none answers, all are after three times
@@ -141,7 +142,8 @@ def call_minions_fast(
     by asking after the job (``saltutil.find_job``): that takes a node as long as the answer.
     ``publish`` is given ids of minions, function and arguments, and yields what minions say as it
     comes, None at least once a second while nothing does; UNSIGNED is no answer yet. ``clock``
-    tells seconds. Nodes that an answer shows to be ``alive`` get three times ``silent``, too.
+    tells seconds. Nodes that are ``awaited`` get three times ``silent``, too: those that may have
+    more to do than the ones that have answered.
     """
 
     def call(minions: list[str], function: str, kwargs: dict[str, Any]) -> Mapping[str, Any]:
@@ -149,9 +151,9 @@ def call_minions_fast(
         doubtful: dict[str, dict[str, Any]] = {}
 
         def patience(taken: float) -> float:
-            seen = (alive(_parse_return(answer) or {}) for answer in returned.values())
+            answers = [_parse_return(answer) or {} for answer in returned.values()]
             missing = {cluster.name_of_minion(minion) for minion in {*minions} - {*returned}}
-            is_expected = not returned or any(missing.intersection(names) for names in seen)
+            is_expected = not returned or missing.intersection(awaited(answers))
             return max(3 * silent if is_expected else silent, taken if returned else 0)
 
         last = began = clock()

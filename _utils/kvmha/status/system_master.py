@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -13,7 +14,7 @@ from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import status as status_of
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs import system_silence as silence
-from kvmha.salt_adapter.call_minions import Answers, call_minions_fast, doubtful
+from kvmha.salt_adapter.call_minions import Answers, Awaited, call_minions_fast, doubtful
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.status.figures import Figures
@@ -80,10 +81,15 @@ def explain(
     The DC is asked; where partitions have one each, all of them, the quorate one first.
     """
     pillar, cluster = master.cluster(spec)
+
+    def dcs(answers: Sequence[Mapping[str, Any]]) -> Iterable[str]:
+        """The DC runs the scheduler, while the others only name it."""
+        named = {str(answer["dc"]) for answer in answers if answer.get("dc")}
+        return named or [node.name for node in cluster.nodes]
+
     for always in (False, True):
-        answers = _ask(
-            master, cluster, "kvmha_observe.explain", silent, spec=pillar, vm=vm, always=always
-        )
+        arguments = {"spec": pillar, "vm": vm, "always": always}
+        answers = _ask(master, cluster, "kvmha_observe.explain", silent, arguments, awaited=dcs)
         if any(answer and answer.get("headline") for answer in answers.values()):
             break
     return explain_text.joined(vm, answers)
@@ -94,7 +100,7 @@ def support(
 ) -> dict[str, Any]:
     """Return what the support report tells beside plan and status: see ``kvmha.health.support``."""
     cluster = master.cluster(spec)[1]
-    answers = _ask(master, cluster, "kvmha_observe.versions", silent)
+    answers = _ask(master, cluster, "kvmha_observe.versions", silent, {})
     return health_support.facts(cluster, master.document(spec), answers)
 
 
@@ -102,7 +108,7 @@ def host_figures(master: Master) -> dict[str, Figures]:
     """Return the figures of the nodes that respond; the status reports those that do not."""
     pillar, cluster = master.cluster(None)
     entry, request = node_calls.request(figures)
-    answers = _ask(master, cluster, entry, system_gather.SILENT, spec=pillar, **request)
+    answers = _ask(master, cluster, entry, system_gather.SILENT, {"spec": pillar, **request})
     found = {}
     for node, answer in answers.items():
         with suppress(KvmhaError):
@@ -111,10 +117,17 @@ def host_figures(master: Master) -> dict[str, Figures]:
 
 
 def _ask(
-    master: Master, cluster: ClusterSpec, function: str, silent: float, **kwargs: Any
+    master: Master,
+    cluster: ClusterSpec,
+    function: str,
+    silent: float,
+    kwargs: dict[str, Any],
+    *,
+    awaited: Awaited = lambda _answers: (),
 ) -> Answers:
+    publish, clock = master.publish, master.world.clock
     return call_minions_fast(
-        master.publish, cluster, function, kwargs, silent=float(silent), clock=master.world.clock
+        publish, cluster, function, kwargs, silent=float(silent), clock=clock, awaited=awaited
     )
 
 

@@ -8,17 +8,22 @@ node, then for each node by its name (null: silent). Keys replace whole keys of 
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
+from types import SimpleNamespace
 
 import pytest
 import yaml
 
 from kvmha.core import serialize
+from kvmha.core.errors import KvmhaError
 from kvmha.core.values import timestamp
 from kvmha.health import fencing_history, system_gather
+from kvmha.health.explain import Explanation
 from kvmha.health.status import Status, status
 from kvmha.health.text import WIDTH, text
 from kvmha.pillar import load
 from kvmha.salt_adapter import call_minions as ask
+from kvmha.status import system_master
 from tests.conftest import ROOT
 
 FOLDER = ROOT / "tests/cases/status"
@@ -138,7 +143,12 @@ def test_a_silent_node_costs_no_more_than_was_said(after, seconds, silent):
 
 @pytest.mark.parametrize(
     ("members", "delay", "is_heard", "seconds"),
-    [(["ha-host3"], 12, True, 12), (["ha-host3"], 99, False, 16.25), ([], 12, False, 6.25)],
+    [
+        (["ha-host1", "ha-host3"], 12, True, 12),
+        (["ha-host1", "ha-host3"], 99, False, 16.25),
+        (["ha-host1"], 12, False, 6.25),
+        ([], 12, True, 12),  # those that have responded are out of service
+    ],
 )
 def test_the_status_waits_longer_for_a_busy_member(members, delay, is_heard, seconds):
     master = Master(n1=1, n2=1, n3=delay)
@@ -151,6 +161,32 @@ def test_the_status_waits_longer_for_a_busy_member(members, delay, is_heard, sec
         publish, lambda: master.now, SPEC, "", 0.0, awaits_members=True
     )
     assert (snapshot.node("ha-host3").answered, master.now) == (is_heard, seconds)
+
+
+@pytest.mark.parametrize(
+    ("early", "is_heard"),
+    [({"dc": "ha-host3"}, True), ({"error": "no Pacemaker"}, True), ({"dc": "ha-host2"}, False)],
+)
+def test_an_explanation_waits_longer_for_the_dc(early, is_heard):
+    nodes = Master(n1=1, n2=1, n3=12)
+    late = serialize.to_dict(Explanation("web1", "web1 runs on ha-host3"))
+
+    def publish(minions, *_):
+        nodes.now = 0.0
+        for more in nodes.publish(minions, "test.ping", {}):
+            yield more and {name: {"ret": late if name == "ha-host3" else early} for name in more}
+
+    world = SimpleNamespace(clock=lambda: nodes.now)
+    master = SimpleNamespace(publish=publish, world=world, cluster=lambda _: ("", SPEC))
+    with nullcontext() if is_heard else pytest.raises(KvmhaError, match="ha-host3: no response"):
+        assert "runs on ha-host3" in system_master.explain(master, "web1")["text"]
+
+
+@pytest.mark.parametrize(("responding", "word"), [(1, "unknown"), (3, "nowhere")])
+def test_without_pacemaker_nothing_is_known_to_be_down_while_a_node_is_silent(responding, word):
+    answers = {node.name: {"answered": True} for node in SPEC.nodes[:responding]}
+    words = text(status(SPEC, system_gather.snapshot(SPEC, answers, 0.0))).split()
+    assert {"unknown", "nowhere"}.intersection(words) == {word}
 
 
 def test_the_ledger_outlives_the_history_of_the_cluster():
