@@ -170,6 +170,14 @@ def test_the_stop_after_a_failed_migration_is_recorded_once(host, action, outcom
     assert not list(record.glob("*"))
 
 
+def test_a_failed_migration_that_was_cleaned_up_is_not_recorded(host):
+    """Pacemaker then probes the VM, and leaves it running."""
+    agent = host.folder / "agents/VirtualDomain"
+    agent.write_text(agent.read_text().replace('"$stock" migrate_to', "false"))
+    assert [host.act(action) for action in ("migrate_to", "monitor", "stop")] == [1, 0, 0]
+    assert not (host.folder / "run/failed-migration").exists()
+
+
 def test_a_vm_that_has_died_since_it_arrived_is_not_waited_for(host):
     assert host.act("migrate_from", CRM_meta_migrate_source="elsewhere") == 0
     assert host.act("stop", shutdown_timeout=0) == 0

@@ -276,6 +276,9 @@ migrate() {
     return 0
 }
 
+# After a failed migration Pacemaker stops the VM next, unless the failure has been cleaned up.
+forget_migration() { [[ ! -e $migrating ]] || rm -f "$migrating"; }
+
 migrate_to() {
     ! storage_is_lost || fail "$name cannot migrate: this host has lost $lost"
     abort_jobs
@@ -299,7 +302,8 @@ migrate_from() {
 pids=()
 case $1 in
     meta-data) meta_data ;;
-    start | stop | monitor) "$1" ;;
+    stop) stop ;;
+    start | monitor) forget_migration; "$1" ;;
     migrate_to | migrate_from) migrate "$1" ;;
     # For kvmha itself:
     flush-state) flush_state ;;
