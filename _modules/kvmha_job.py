@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.health.system import power_cuts
+from kvmha.health.system_incidents import incidents
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
@@ -37,7 +37,9 @@ def look(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
 @user_errors
 @disruptive("performs the step {name}")
 def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> dict[str, Any]:
-    """Perform the step ``name``, and return its ``result`` and this host's ``power_cuts``.
+    """Perform the step ``name``, and return its ``result``.
+
+    ``power_cuts`` and ``failed_migrations`` have the epoch time of each VM's last one on this host.
 
     CLI Example:
 
@@ -46,7 +48,7 @@ def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> d
         salt ha-host1 kvmha_job.act operations.vm_power.system_node.start confirm=alpha
     """
     answer = node_calls.answer(_here(spec), "act", name, arguments or {})
-    return answer | {"power_cuts": power_cuts()}
+    return answer | incidents()
 
 
 def _here(spec: str) -> node_calls.Here:

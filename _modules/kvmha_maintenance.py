@@ -15,7 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.fencing.system_start_delay import start_delay
 from kvmha.fencing.system_watchdog import nowayout
 from kvmha.health.gates import gate
-from kvmha.health.system import failed_migrations, power_cuts
+from kvmha.health.system_incidents import incidents
 from kvmha.host import system_packages as packages
 from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
@@ -79,7 +79,7 @@ def restart_vm_apply(
     began = time.monotonic()
     host = vm_restart.apply(Runner(), vm, plan, limit, force=force)
     done = plan.noted(f"{vm} runs on {host} after {time.monotonic() - began:.0f} s")
-    return done.to_dict() | {"power_cuts": power_cuts()}
+    return done.to_dict() | incidents()
 
 
 @user_errors
@@ -283,7 +283,7 @@ def leave_plan(cluster: str) -> dict[str, Any]:
     """Return the plan to remove this host from ``cluster``. Changes nothing; needs no pillar.
 
     ``nowayout`` is the driver of SBD's watchdog if that would reset the host when SBD stops.
-    ``failed_migrations`` has the epoch time of each VM's last failed migration on this host.
+    ``power_cuts`` and ``failed_migrations`` have the epoch time of each VM's last one on this host.
 
     CLI Example:
 
@@ -292,7 +292,7 @@ def leave_plan(cluster: str) -> dict[str, Any]:
         salt ha-host1 kvmha_maintenance.leave_plan alpha
     """
     plan = removal.plan_leave(cluster, platform.node())
-    return plan.to_dict() | {"nowayout": nowayout(), "failed_migrations": failed_migrations()}
+    return plan.to_dict() | {"nowayout": nowayout()} | incidents()
 
 
 @user_errors
@@ -301,7 +301,7 @@ def leave_apply(
 ) -> dict[str, Any]:
     """Apply ``leave_plan``. Refused while resources are active on this node.
 
-    The result has ``failed_migrations``, as the plan has.
+    The result has ``power_cuts`` and ``failed_migrations``, as the plan has.
 
     :param str migration_user: The pillar's ``libvirt.migration.user``. Default: root.
 
@@ -313,7 +313,7 @@ def leave_apply(
     """
     plan = removal.plan_leave(cluster, platform.node())
     plan.carry_out(expect, lambda: removal.leave(Runner(), plan.base, migration_user))
-    return plan.to_dict() | {"failed_migrations": failed_migrations()}
+    return plan.to_dict() | incidents()
 
 
 @user_errors

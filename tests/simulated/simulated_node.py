@@ -342,16 +342,17 @@ class Node:
     def sls_fencing(self) -> Answer:
         return state_result("fencing", self._forget())
 
+    def incidents(self) -> Answer:
+        return {"power_cuts": {}, "failed_migrations": dict(self.host.failed_migrations)}
+
     # Nodes that leave
 
     def kvmha_maintenance__leave_plan(self, **_: Any) -> Answer:
         name = self.host.name
         change = Change(Action.RUN, f"cluster:{name}.leave", None, "leave", _STOP, (name,))
         todo = Plan((change,) if self.host.written else (), name)
-        return todo.to_dict() | {
-            "nowayout": self.host.nowayout if self.host.running else "",
-            "failed_migrations": dict(self.host.failed_migrations),
-        }
+        nowayout = self.host.nowayout if self.host.running else ""
+        return todo.to_dict() | {"nowayout": nowayout} | self.incidents()
 
     def kvmha_maintenance__leave_apply(self, **_: Any) -> Answer:
         done = self.kvmha_maintenance__leave_plan()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from tests.simulated import simulated_world
+from tests.simulated import real_modules, simulated_world
 from tests.simulated.simulated_node import Node
 
 MAINTENANCE = "maintenance ha-host1 confirm=ha-host1 allow=resource_restart"
@@ -66,6 +66,19 @@ def test_a_later_error_does_not_hide_it(site, monkeypatch):
         raise KvmhaError("corosync does not stop")
 
     monkeypatch.setattr(Node, "kvmha_maintenance__hold", hold)
+    assert told(site, MAINTENANCE) == (1, 1)
+
+
+def test_an_error_of_the_same_step_does_not_hide_it(site, monkeypatch):
+    call = real_modules.call
+
+    def times_out(node, function, **arguments):
+        answer = call(node, function, **arguments)
+        if function.endswith("standby_apply"):
+            raise KvmhaError("db1 does not start")
+        return answer
+
+    monkeypatch.setattr(real_modules, "call", times_out)
     assert told(site, MAINTENANCE) == (1, 1)
 
 

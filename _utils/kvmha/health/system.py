@@ -43,6 +43,7 @@ from kvmha.health.snapshot import (
     slots_of,
     storage_at,
 )
+from kvmha.health.system_incidents import failed_migrations, power_cuts
 from kvmha.health.system_scheduled import scheduled
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
@@ -71,7 +72,6 @@ _EXAMINE_SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
 _VERIFY, _FENCING = "crm_verify", "fencing devices"
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
 LOG = Path("/var/log/pacemaker/pacemaker.log")
-RECORDS = Path("/run/kvmha")  # see ``record`` in the agent VirtualDomain
 _TAIL = 4 << 20  # bytes
 
 
@@ -361,21 +361,6 @@ def _monitored(spec: ClusterSpec) -> list[str]:
     scripts = {vm.name: vm_monitor.path(spec, vm) for vm in spec.vms if vm.monitor}
     cib = host.cib() if scripts else ""
     return [name for name, script in scripts.items() if f'"{script}"' in cib]
-
-
-def power_cuts() -> dict[str, int]:
-    """Return the VMs whose last stop on this host was forced, each with the epoch time."""
-    return _recorded("power-cut")
-
-
-def failed_migrations() -> dict[str, int]:
-    """Return the VMs that this host has stopped after a failed migration, with the last time."""
-    return _recorded("failed-migration")
-
-
-def _recorded(kind: str) -> dict[str, int]:
-    times = {path.name: (files.read(path) or "").strip() for path in RECORDS.glob(f"{kind}/*")}
-    return {vm: int(time) for vm, time in times.items() if time.isdecimal()}
 
 
 def _serial(spec: ClusterSpec) -> dict[str, int]:

@@ -7,10 +7,11 @@ needs no comparison of clocks, and survives the reboot of a host.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any
 
 from kvmha.core import printable, serialize
-from kvmha.core.errors import KvmhaError, Problem, texts
+from kvmha.core.errors import KvmhaError, Problem, Refused, texts
 from kvmha.core.values import utc
 from kvmha.health import guests
 from kvmha.health.snapshot import FAILED_MIGRATIONS, POWER_CUTS, Snapshot
@@ -28,13 +29,15 @@ def remember(master: Master, snapshot: Snapshot) -> None:
                 _remember(master, kind, node.name, times)
 
 
-def remember_answer(master: Master, kind: str, node: str, answer: Any) -> bool:
-    """Record the incidents of one ``kind`` in another ``answer``; return False if it omits them."""
+def remember_answer(master: Master, node: str, answer: Any) -> bool:
+    """Record the incidents in the result of a step; return False if it omits them."""
     try:
-        times = serialize.load(Mapping[str, int], answer[kind.replace(" ", "_")])
+        kinds = {POWER_CUTS: answer["power_cuts"], FAILED_MIGRATIONS: answer["failed_migrations"]}
+        kinds = serialize.load(Mapping[str, Mapping[str, int]], kinds)
     except (AttributeError, LookupError, TypeError, ValueError):
         return False
-    _remember(master, kind, node, printable.data(times, printable.line))
+    for kind, times in kinds.items():
+        _remember(master, kind, node, printable.data(times, printable.line))
     return True
 
 
@@ -73,9 +76,21 @@ def failed_migrations(master: Master) -> list[str]:
 
 def stop_after_failed_migration(master: Master, node: str) -> None:
     """Raise KvmhaError if a migration has failed: those from ``node`` could fail, too."""
-    if failed := failed_migrations(master):
+    if failed_migrations(master):
         text = f"{node} keeps its VMs, since they could be restarted too: correct the cause first"
-        raise KvmhaError("\n".join([*failed, text]))
+        raise KvmhaError(text)
+
+
+@contextmanager
+def told_with_errors(master: Master) -> Iterator[None]:
+    """Put the incidents of this run above the message of an error."""
+    try:
+        yield
+    except KvmhaError as error:
+        if not (lines := sentences(master)):
+            raise
+        kind = Refused if isinstance(error, Refused) else KvmhaError
+        raise kind("\n".join([*lines, error.message]), hint=error.hint) from None
 
 
 def _new(master: Master, kind: str) -> Iterator[tuple[str, str, int]]:

@@ -13,7 +13,7 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Disruption, Plan
 from kvmha.health import gates
 from kvmha.health.leader import leader
-from kvmha.health.snapshot import POWER_CUTS, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_node_calls as node_calls
@@ -137,7 +137,7 @@ class Job:
         self._told_cuts = {
             node
             for node, answer in answers.items()
-            if incidents.remember_answer(self.master, POWER_CUTS, node, answer)
+            if incidents.remember_answer(self.master, node, answer)
         }
         return answers
 

@@ -102,21 +102,16 @@ def run(
         )
     gaps = around_change(master, work.backup, prune=work.prunes_backups) if work.backup else Plan()
     try:
-        done = perform(job, work.steps)
-    except Refused as error:
-        raise Refused(_with_incidents(master, error.message), hint=error.hint) from None
+        with incidents.told_with_errors(master):
+            done = perform(job, work.steps)
+    except Refused:
+        raise
     except KvmhaError as error:
-        with suppress(KvmhaError):
-            job.look(light=True)
         advice = "See salt-run kvmha.status, and repeat the command to continue."
-        raise KvmhaError(f"{_with_incidents(master, str(error))}\n{advice}") from None
+        raise KvmhaError(f"{error}\n{advice}") from None
     closing = tuple(work.closing())  # first, since it may look at the nodes again
     notes = (*gaps.notes, *done.notes, *incidents.sentences(master), *closing)
     return replace(done, base=todo.base, notes=notes).to_dict()
-
-
-def _with_incidents(master: Master, text: str) -> str:
-    return "\n".join([*(line for line in incidents.sentences(master) if line not in text), text])
 
 
 def preview(steps: Sequence[Step]) -> Plan:
@@ -136,8 +131,11 @@ def perform(job: Job, steps: Iterable[Step]) -> Plan:
             if step.gate:
                 job.wait(step.gate)
             elif any(move.is_live for move in moves(step.plan, job.snapshot)):
-                job.look(light=True)  # a migration may have failed
+                job.look(light=True)  # either host of a migration may have recorded its failure
         except KvmhaError as error:
+            if step.plan.placement or step.plan.interrupted:
+                with suppress(KvmhaError):
+                    job.look(light=True)  # for what has happened to its VMs
             if not step.if_failed:
                 raise
             raise KvmhaError(f"{error}\n{step.if_failed}") from None

@@ -11,7 +11,7 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.fencing import system_sbd as sbd
-from kvmha.health import gates, system, system_gather
+from kvmha.health import gates, system, system_gather, system_incidents
 from kvmha.health.status import status
 from kvmha.monitoring import system as monitoring
 from kvmha.monitoring.desired import MetricsSettings
@@ -50,7 +50,7 @@ def host(tmp_path, monkeypatch):
     (tmp_path / "failed-migration/db1").write_text("1798259200\n")
     monkeypatch.setattr(system_health, "BLOCK", tmp_path)
     monkeypatch.setattr(system_health, "UNREACHABLE", tmp_path / "unreachable")
-    monkeypatch.setattr(system, "RECORDS", tmp_path)
+    monkeypatch.setattr(system_incidents, "RECORDS", tmp_path)
     return tmp_path
 
 

@@ -79,7 +79,8 @@ class Restarting:
     def cmd(self, minions, function, **_options):
         plan = Plan((Change(Action.RUN, "vm:web1", None, "restart"),)).to_dict()
         if function.endswith("restart_vm_apply"):
-            (plan if self.tells else self.healthy["ha-host1"])["power_cuts"] = self.cuts
+            incidents = {"power_cuts": self.cuts, "failed_migrations": {}}
+            (plan if self.tells else self.healthy["ha-host1"]).update(incidents)
         answers = self.healthy if function == "kvmha_observe.node" else dict.fromkeys(minions, plan)
         return {name: {"ret": answers[name], "retcode": 0} for name in minions}
 

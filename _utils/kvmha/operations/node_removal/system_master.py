@@ -14,7 +14,7 @@ from kvmha.core import records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
-from kvmha.health.snapshot import FAILED_MIGRATIONS, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.stopping import reset
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.absence import is_fenced
@@ -219,7 +219,7 @@ def _call(job: Job, minions: list[str], function: str, **kwargs: Any) -> dict[st
         job.master.cmd, names, f"kvmha_maintenance.{function}", kwargs, timeout=seconds
     )
     for minion, answer in answers.items():
-        incidents.remember_answer(job.master, FAILED_MIGRATIONS, minion, answer)
+        incidents.remember_answer(job.master, minion, answer)
     return answers
 
 

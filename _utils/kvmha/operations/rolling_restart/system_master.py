@@ -134,7 +134,8 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
     steps = [
         Step(todo, partial(restart, node), f"  {todo.impact[0]}") for node, todo in nodes.items()
     ]
-    perform(job, steps)
+    with incidents.told_with_errors(master):
+        perform(job, steps)
     if cluster.corosync.quorum.device.model:  # what had to wait for the longer watchdog
         job.call([node.name for node in cluster.nodes], "corosync.apply")
 

@@ -23,13 +23,15 @@ def apply(
     """Move ``vms`` to the node ``to``; see ``salt-run kvmha.move_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work, title = partial(_work, vms=tuple(vms), to=to), f"the move of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, test=test, node=to or "?", light=True)
+    result = run(master, title, work, confirm=confirm, test=test, node=to or "?", light=True)
+    if incidents.failed_migrations(master):  # although the VM may have arrived, after a restart
+        raise KvmhaError("\n".join(incidents.sentences(master)))
+    return result
 
 
 def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
     todo = job.ask(job.leader(), system_node.plan, vms, to)
     if not todo:
-        _fail_after_restart(job)  # in a killed run's move, which this one has waited for
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
     if not any(job.snapshot.transition(f"vm-{vm}") for vm in vms):
         refuse(failing_moves(job, todo))
@@ -44,12 +46,4 @@ def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
         [Step(todo, act, f"moving {', '.join(vms)} to {to}")],
         confirm=",".join(todo.interrupted),
         effect=f"restarts {', '.join(todo.interrupted)}",
-        closing=partial(_fail_after_restart, job),
     )
-
-
-def _fail_after_restart(job: Job) -> tuple[()]:
-    """Raise KvmhaError if a live migration has failed, although its VM may have arrived."""
-    if incidents.failed_migrations(job.master):
-        raise KvmhaError("\n".join(incidents.sentences(job.master)))
-    return ()
