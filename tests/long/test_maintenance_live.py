@@ -137,4 +137,5 @@ def test_a_host_comes_back_when_another_has_died_and_quorum_is_lost(story: Story
     story.until(lambda: not story.succeeds("ha-host3", "corosync-quorumtool -s | grep 'e: *Yes'"))
     run(story, "maintenance ha-host1 end=True confirm=ha-host1 allow='{cluster_stop: [ha-host2]}'")
     assert story.host_of("web1") and story.host_of("db1")
+    assert not story.succeeds("ha-host3", "crm_mon -1 | grep -i failed"), "a VM was started twice"
     story.lab.on("ha-host2")

@@ -10,14 +10,22 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, limits, secrets, xml_text
+from kvmha.core import files, limits, xml_text
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError, Refused
 from kvmha.core.memo import once
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import consequences, desired_xml, retries, services, steering, system_archive
+from kvmha.pacemaker import (
+    consequences,
+    desired_xml,
+    retries,
+    services,
+    steering,
+    system_archive,
+    system_patch,
+)
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system_simulation as simulation
@@ -26,7 +34,6 @@ from kvmha.pacemaker.cib import about as cib_about
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import masking
 from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.cib import patch as cib_patch
 from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pacemaker.consequences import Consequence
 from kvmha.pacemaker.system_domains import refuse_second
@@ -38,13 +45,12 @@ from kvmha.pacemaker.system_verify import check_faults, find_faults
 # 75 ms) nine tries in ten are lost, each in a fifth of a second: this many give one failure
 # in 30 000.
 TRIES = 100
+_STARTS_SECONDS = 600.0  # that a patch waits: see ``election``
 NOT_RUNNING_HERE = "Pacemaker does not run on this node"
 _START_HINT = "start it: salt NODE state.apply kvmha.node.running, or systemctl start pacemaker"
 
 # Exit codes of Pacemaker's tools (crm_exit_t, results.h).
 NOT_CONNECTED = (102, 107, 127)  # 107: ENOTCONN from Pacemaker 1.1; 127: not installed
-TOO_OLD = 103  # CRM_EX_OLD: the CIB is no longer the one the patch was made from
-_PROTOCOL = 76  # cibadmin knows no such feature set
 _TIMED_OUT = 124
 _NO_INPUT = 66  # what crm_verify says when it cannot ask for the CIB
 
@@ -339,18 +345,9 @@ def _with_costs(
 
 def _patch(runner: Runner, base: str, new: str, cib_file: str | None) -> bool:
     """Change the CIB from ``base`` to ``new``; return False when it is ``base`` no longer."""
-    argv, patch = ["cibadmin", "--patch", "--xml-pipe"], cib_patch.between(base, new)
-    try:
-        done = runner.run(argv, ok=(0, TOO_OLD), stdin=patch, env=_env(cib_file))
-    except CommandFailed as error:
-        output = secrets.scrubbed(error.output, cib.parse(new))
-        hint = "nothing was changed: patches are atomic"
-        if error.returncode in (None, _TIMED_OUT):
-            hint = "the atomic patch may still take effect: plan again"
-        elif error.returncode == _PROTOCOL:
-            hint = "the CIB needs a newer Pacemaker than this node has: use an upgraded node"
-        raise CommandFailed(argv, error.returncode, output, hint=hint) from None
-    return done.returncode == 0
+    if not cib_file and system_patch.must_wait(runner, base, new):
+        settle(runner, _STARTS_SECONDS)
+    return system_patch.send(runner, base, new, _env(cib_file))
 
 
 def _env(cib_file: str | None) -> Mapping[str, str] | None:

@@ -15,6 +15,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import patch as cib_patch
 from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pacemaker.cib.marks import HOLD
+from kvmha.pacemaker.system_patch import TOO_OLD
 
 _HOLD_SECONDS, _HOLD_SECONDS_PER_VM = 180, 3
 _CHECK_SECONDS, _BUSY_SECONDS = 120.0, 600.0
@@ -93,7 +94,7 @@ def run(runner: Runner, desired: DesiredCib) -> None:
     runner.run(
         [*detached, *arguments],
         stdin=cib_patch.between(base, xml_text.text_of(root)),
-        ok=(0, pacemaker.TOO_OLD),
+        ok=(0, TOO_OLD),
         timeout=seconds + 10,
         hint="salt-run kvmha.deploy continues the change",
     )
