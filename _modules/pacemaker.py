@@ -157,7 +157,9 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
         desired, waiting = desired_cib.of_document(__pillar__, __grains__, spec, part), ()
     desired = replace(desired, shorten_wait=shorten_wait)
     switch = None if cib_file else partial(system_switch.apply, runner, desired, _progress)
-    done, left = pacemaker.apply(runner, desired, expect, cib_file, allowed, switch_agents=switch)
+    done, left = pacemaker.apply(
+        runner, desired, expect, cib_file, allowed, switch_agents=switch, on_progress=_progress
+    )
     done = done.noted(*(f"{vm} gets no resource: its domain XML is missing" for vm in waiting))
     if done and seconds:
         (pacemaker.settle if cib_file else system_moves.finish)(runner, seconds, _progress)

@@ -71,6 +71,18 @@ unset VIRTUAL_DOMAIN STORAGE_WATCH
 pacemakerd > /var/log/pacemakerd.log 2>&1 &
 wait $!  # and for whatever else loses its parent
 """
+_DUMMY = "/usr/lib/ocf/resource.d/pacemaker/Dummy"
+# As ``first``: the agent Dummy waits in an action for as long as /run/hold-ACTION exists.
+SLOW_DUMMY = f"""\
+cp {_DUMMY} /run/Dummy
+cat > /run/slow <<'END'
+#!/bin/sh
+while [ -e "/run/hold-$1" ]; do sleep 0.5; done
+exec /run/Dummy "$@"
+END
+chmod +x /run/slow
+mount --bind /run/slow {_DUMMY}
+"""
 
 
 def inside(pid: int) -> list[str]:

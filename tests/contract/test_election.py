@@ -5,60 +5,133 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
+from kvmha.core.errors import CommandFailed, Refused, TimedOut
+from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from tests.contract.cluster_of_one import Inside, started
+from kvmha.pillar import load_part
+from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
-SLOW = """
-<primitive id="slow" class="ocf" provider="heartbeat" type="Delay">
-  <instance_attributes id="delays">
-    <nvpair id="start" name="startdelay" value="10"/>
-    <nvpair id="stop" name="stopdelay" value="10"/>
-    <nvpair id="monitor" name="mondelay" value="0"/>
-  </instance_attributes>
-  <meta_attributes id="meta">
-    <nvpair id="role" name="target-role" value="Stopped"/>
-  </meta_attributes>
-</primitive>
-"""
+OPERATIONS = [{"name": name, "interval": "0", "timeout": "10min"} for name in ("start", "stop")]
+
+
+def desired(**cib):
+    return build.of_words(load_part({"cib": cib}).cib, unmanaged="keep")
 
 
 @pytest.fixture(scope="module")
-def node():
-    with started() as pid:
+def cluster():
+    vm = {"id": "vm-db1", "agent": "ocf:pacemaker:Dummy", "ops": OPERATIONS}
+    with started(first=SLOW_DUMMY) as pid:
         inside = Inside(pid)
-        inside.run(["crm_attribute", "--name=stonith-enabled", "--update=false"])
-        inside.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=SLOW)
+        pacemaker.apply(inside, desired(properties={"stonith-enabled": False}, resources=[vm]))
         yield inside
 
 
-def doing(node):
-    return pacemaker.status(node)["transitions"].get("slow", {}).get("state", "")
+@pytest.fixture
+def node(cluster, monkeypatch):
+    """Return the node with db1 stopped; a change gives up its wait at once."""
+    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 0.1)
+    cluster.run(["rm", "-f", "/run/hold-start", "/run/hold-stop"])
+    set_role(cluster, "Stopped")
+    pacemaker.settle(cluster, 120)
+    return cluster
 
 
-def begin(node, role, state):
-    pacemaker.settle(node, 60)
-    node.run(["crm_resource", "-r", "slow", "--meta", "-p", "target-role", "-v", role])
-    eventually(lambda: "" if doing(node) == state else f"not {state}", timeout=60, interval=0.2)
+def set_role(node, role):
+    node.run(["crm_resource", "-r", "vm-db1", "--meta", "-p", "target-role", "-v", role])
 
 
-def change(node, owner, tag, name):
+def until(node, state):
+    def now():
+        return pacemaker.status(node)["transitions"].get("vm-db1", {}).get("state")
+
+    eventually(lambda: "" if now() == state else f"not {state}", timeout=120, interval=0.2)
+
+
+def begin_start(node):
+    node.run(["touch", "/run/hold-start"])
+    set_role(node, "Started")
+    until(node, "starting")
+
+
+def run_with_slow_stop(node):
+    set_role(node, "Started")
+    pacemaker.settle(node, 120)
+    node.run(["touch", "/run/hold-stop"])
+
+
+def add(runner, name, owner="nodes/node", tag="instance_attributes"):
     values = E(tag, E.nvpair(id=f"{name}-value", name=name, value="true"), id=name)
-    pacemaker.edit(node, lambda root: root.find(f"configuration/{owner}").append(values))
+    pacemaker.edit(runner, lambda root: root.find(f"configuration/{owner}").append(values))
+    assert f'id="{name}"' in pacemaker.require_cib(runner)
 
 
-def test_a_change_of_a_node_waits_for_a_start_but_not_for_a_stop(node):
-    begin(node, "Started", "starting")
-    change(node, "crm_config", "cluster_property_set", "first")
-    assert doing(node) == "starting"
-    change(node, "nodes/node", "instance_attributes", "second")
-    assert history(node, "start") == ["0"]
-    begin(node, "Stopped", "stopping")
-    change(node, "nodes/node", "instance_attributes", "third")
-    assert history(node, "stop") != ["0"]
+def refusal(runner):
+    with pytest.raises(TimedOut, match="not changed: changing a node now could start") as raised:
+        add(runner, "refused")
+    assert 'id="refused"' not in pacemaker.require_cib(runner)
+    return raised.value.message
 
 
-def history(node, action):
-    root = cib.parse(pacemaker.require_cib(node))
-    return root.xpath("//lrm_resource[@id='slow']/*[@operation=$op]/@op-status", op=action)
+def test_a_start_holds_up_a_change_of_a_node_and_no_other(node):
+    begin_start(node)
+    add(node, "property", "crm_config", "cluster_property_set")
+    assert "vm-db1 is starting on ha-host1 since" in refusal(node)
+
+
+def test_a_stop_holds_up_nothing(node):
+    run_with_slow_stop(node)
+    set_role(node, "Stopped")
+    until(node, "stopping")
+    add(node, "stopping")
+
+
+def test_a_start_that_has_not_begun_holds_it_up(node):
+    run_with_slow_stop(node)
+    node.run(["crm_resource", "-r", "vm-db1", "--set-parameter=state", "-v", "/run/db1"])
+    until(node, "stopping")
+    assert "vm-db1 is about to" in refusal(node)
+
+
+def test_a_migration_holds_it_up(node, tmp_path, monkeypatch):
+    """One node cannot migrate: the programs read a pending stop as a migration, from a file."""
+    run_with_slow_stop(node)
+    set_role(node, "Stopped")
+    until(node, "stopping")
+    text = pacemaker.require_cib(node).replace('operation="stop"', 'operation="migrate_to"')
+    (tmp_path / "cib.xml").write_text(text.replace("_stop_0", "_migrate_to_0"))
+    monkeypatch.setenv("CIB_file", str(tmp_path / "cib.xml"))
+    assert "vm-db1 is migrating" in refusal(Runner())
+
+
+def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
+    class Busy(Inside):
+        def run(self, argv, **options):
+            if argv[0] == "crm_simulate":
+                begin_start(node)
+                raise CommandFailed(argv, None, "")
+            return super().run(argv, **options)
+
+    assert "vm-db1 is starting" in refusal(Busy(node.pid))
+
+
+def test_a_change_is_planned_again_after_the_wait(node, monkeypatch):
+    """The standby stops no VM while db1 waits for its turn, but does when db1 runs."""
+    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 120)
+    first = {"id": "first", "agent": "ocf:pacemaker:Dummy", "ops": OPERATIONS}
+    order = {"kind": "order", "id": "order", "first": "first", "then": "vm-db1"}
+    node.run(["touch", "/run/hold-start"])
+    pacemaker.apply(node, desired(resources=[first], constraints=[order]))
+    set_role(node, "Started")
+    lines = []
+
+    def release(line):
+        lines.append(line)
+        node.run(["rm", "-f", "/run/hold-start"])
+
+    standby = desired(nodes=[{"name": "ha-host1", "attributes": {"standby": "on"}}])
+    with pytest.raises(Refused, match="db1"):
+        pacemaker.apply(node, standby, allow={"resource_restart": ["first"]}, on_progress=release)
+    assert lines[0].startswith("waiting: first is starting on ha-host1")

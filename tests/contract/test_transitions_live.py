@@ -19,20 +19,9 @@ from kvmha.operations.vm_restart import system_node as restart
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load, load_part
-from tests.contract.cluster_of_one import Inside, started
+from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
 DISK = {"file": "disk0.raw", "size": "1GiB"}
-AGENT = "/usr/lib/ocf/resource.d/pacemaker/Dummy"
-SLOW = f"""\
-cp {AGENT} /run/Dummy
-cat > /run/slow <<'END'
-#!/bin/sh
-while [ -e "/run/hold-$1" ]; do sleep 0.5; done
-exec /run/Dummy "$@"
-END
-chmod +x /run/slow
-mount --bind /run/slow {AGENT}
-"""
 
 
 @pytest.fixture(scope="module")
@@ -48,7 +37,7 @@ def node():
         ],
         "constraints": [{"kind": "order", "id": "order", "first": "vm-db1", "then": "vm-web1"}],
     }
-    with started(first=SLOW) as pid:
+    with started(first=SLOW_DUMMY) as pid:
         inside = Inside(pid)
         pacemaker.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(inside, 120)

@@ -35,6 +35,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
 from kvmha.pacemaker.resources import owners
 from kvmha.pacemaker.resources.vms import on_filesystem
+from kvmha.pacemaker.system_impact import with_impact
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_move as moves
@@ -195,9 +196,7 @@ def _cib(runner: Runner, here: Here, saved: str, only: str) -> Plan:
         etree.strip_elements(root, "lrm_resource", "transient_attributes")
     base = xml_text.text_of(root)
     _edit(root, saved, only)
-    todo = pacemaker.with_impact(
-        runner, Plan(changes), base, xml_text.text_of(root), owners(here.spec)
-    )
+    todo = with_impact(runner, Plan(changes), base, xml_text.text_of(root), owners(here.spec))
     _refuse_orphans(runner, root)
     return todo
 

@@ -7,25 +7,19 @@ start that is under way, and may start the resource on a second node. A stop is 
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Mapping
 
 from kvmha.core import xml_text
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import transitions
 from kvmha.pacemaker.cib import document as cib
-
-_STARTS = ("start", "restart", "recover", "move", "migrate")
+from kvmha.pacemaker.transitions import Transition
 
 
 def follows(base: str, new: str) -> bool:
-    """Tell whether the patch from the CIB ``base`` to ``new`` causes an election."""
+    """Tell whether the patch from the CIB ``base`` to ``new`` can cause an election."""
     before, after = (cib.parse(text).find("configuration/nodes") for text in (base, new))
     return xml_text.text_of(before) != xml_text.text_of(after)
 
 
-def is_unsafe(simulation: Any) -> bool:
-    """Tell whether a resource starts or migrates in ``simulation``, or is about to."""
-    begun = transitions.begun(simulation).values()
-    return any(item.state in ("starting", "migrating") for item in begun) or any(
-        action.verb in _STARTS for action in crm_simulate.actions(simulation)
-    )
+def obstacles(transitions: Mapping[str, Transition]) -> str:
+    """Return those of ``transitions`` that an election must not meet, as text."""
+    return "; ".join(item.text(name) for name, item in transitions.items() if not item.is_stop)

@@ -4,40 +4,38 @@ from __future__ import annotations
 
 import bz2
 import time
-from collections.abc import Callable, Collection, Mapping
-from concurrent.futures import Future, ThreadPoolExecutor
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, limits, xml_text
 from kvmha.core.allowance import AllowanceLike
-from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError, Refused
+from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError, TimedOut
 from kvmha.core.memo import once
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import (
-    consequences,
     desired_xml,
+    election,
     retries,
-    services,
     steering,
     system_archive,
     system_patch,
+    transitions,
 )
 from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
-from kvmha.pacemaker.cib import about as cib_about
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import masking
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.consequences import Consequence
 from kvmha.pacemaker.system_domains import refuse_second
-from kvmha.pacemaker.system_verify import check_faults, find_faults
+from kvmha.pacemaker.system_impact import with_impact
+from kvmha.pacemaker.system_verify import find_faults
 
 # Each lost try means that another's change went in, so somebody always gets on, and a pause
 # would only leave the field to the others. Many nodes at once lose to each other as often as
@@ -45,13 +43,12 @@ from kvmha.pacemaker.system_verify import check_faults, find_faults
 # 75 ms) nine tries in ten are lost, each in a fifth of a second: this many give one failure
 # in 30 000.
 TRIES = 100
-_STARTS_SECONDS = 600.0  # that a patch waits: see ``election``
+BUSY_SECONDS = 600.0  # that a change waits for actions which it must not meet
 NOT_RUNNING_HERE = "Pacemaker does not run on this node"
 _START_HINT = "start it: salt NODE state.apply kvmha.node.running, or systemctl start pacemaker"
 
 # Exit codes of Pacemaker's tools (crm_exit_t, results.h).
 NOT_CONNECTED = (102, 107, 127)  # 107: ENOTCONN from Pacemaker 1.1; 127: not installed
-_TIMED_OUT = 124
 _NO_INPUT = 66  # what crm_verify says when it cannot ask for the CIB
 
 
@@ -171,6 +168,7 @@ def apply(
     allow: AllowanceLike = Disruption.DATA_LOSS,
     *,
     switch_agents: Callable[[], None] | None = None,
+    on_progress: Callable[[str], None] = lambda _: None,
 ) -> tuple[Plan, Plan]:
     """Bring the CIB to ``desired`` with one patch; return what was changed, and what is left.
 
@@ -182,11 +180,12 @@ def apply(
     CIB does no harm. Raises Refused for a plan above ``allow``, and KvmhaError when Pacemaker
     does not run here. One program when nothing is to change, else three, or four where
     something runs; one more before a plan is refused, or with ``expect``. A live cluster with VMs
-    needs ``switch_agents``: see ``agents.system_switch``.
+    needs ``switch_agents``: see ``agents.system_switch``. A change of a node waits for starts: see
+    ``election``.
     """
-    proposal = None
+    lost = None
     for _ in range(TRIES):
-        proposal = _propose(runner, desired, cib_file, lost=proposal)
+        lost = proposal = _propose(runner, desired, cib_file, lost=lost)
         if proposal.base is None:
             raise KvmhaError(NOT_RUNNING_HERE, hint=_START_HINT)
         proposal.plan.refuse_stale(expect)
@@ -195,11 +194,16 @@ def apply(
             return _with_marks(proposal, desired, cib_file), proposal.plan
         if proposal.switches and switch_agents:
             switch_agents()
-            _, left = apply(runner, desired, allow=allow, switch_agents=switch_agents)
+            _, left = apply(
+                runner, desired, allow=allow, switch_agents=switch_agents, on_progress=on_progress
+            )
             return proposal.plan, left
+        if not cib_file and _waited_for_starts(runner, proposal.base, proposal.new, on_progress):
+            lost = None  # VMs are elsewhere now, so the same edits may cost more
+            continue
         new = cib.parse(proposal.new)
         steering.keep_targets(new, {} if cib_file else proposal.plan.placement, time.time())
-        if _patch(runner, proposal.base, xml_text.text_of(new), cib_file):
+        if system_patch.send(runner, proposal.base, xml_text.text_of(new), _env(cib_file)):
             left = Plan(cib_merge.edit(proposal.new, desired)[1], "cib")
             return _with_marks(proposal, desired, cib_file), left
     raise KvmhaError(
@@ -214,7 +218,9 @@ def edit(runner: Runner, change: Callable[[Any], None]) -> None:
         root = cib.parse(require_cib(runner))
         base = xml_text.text_of(root)
         change(root)
-        if (new := xml_text.text_of(root)) == base or _patch(runner, base, new, None):
+        if (new := xml_text.text_of(root)) == base:
+            return
+        if not _waited_for_starts(runner, base, new) and system_patch.send(runner, base, new, None):
             return
     raise KvmhaError(f"the CIB was changed by other clients {TRIES} times during this update")
 
@@ -226,11 +232,15 @@ def settle(
 
     ``on_progress`` gets a line whenever that changes.
     """
+    _wait(partial(pending, runner), seconds, on_progress)
+
+
+def _wait(look: Callable[[], str], seconds: float, on_progress: Callable[[str], None]) -> None:
     last = ""
 
     def missing() -> str:
         nonlocal last
-        now = pending(runner)
+        now = look()
         if now and now != last:
             on_progress(now)
         last = now
@@ -244,7 +254,7 @@ def pending(runner: Runner) -> str:
     done = runner.run(["crm_resource", "--wait", "--timeout=5s"], ok=None, timeout=60)
     at = [line.strip().lstrip("* ") for line in done.output.splitlines() if "\t" in line]
     # An action that has begun: Pacemaker 2.1.5 does not wait for it, and 3.0 does not name it.
-    if done.returncode == 0 or (done.returncode == _TIMED_OUT and not at):
+    if done.returncode == 0 or (done.returncode == system_patch.TIMED_OUT and not at):
         at = [f"{name} {item['state']}" for name, item in status(runner)["transitions"].items()]
     if done.returncode == 0 and not at:
         return ""
@@ -291,19 +301,6 @@ def _propose(
     return Proposal(plan, base, new, changes, bool(edited.switched))
 
 
-def with_impact(
-    runner: Runner, plan: Plan, base: str, new: str, owners: Mapping[str, str] | None
-) -> Plan:
-    """Verify the CIB ``new``; with ``owners``, add to ``plan`` what the way from ``base`` costs."""
-    # The scheduler needs seconds for a large CIB, once to verify and twice to simulate it.
-    with ThreadPoolExecutor(max_workers=1) as pool:
-        preview = None if owners is None else pool.submit(simulation.preview, runner, base, new)
-        plan = plan.noted(*check_faults(runner, new, base))
-        before = cib.parse(base)
-        about = cib_about.resources_of(before, cib.parse(new))
-    return _with_costs(plan, preview, before, about, owners or {}) if preview else plan
-
-
 def _with_marks(proposal: Proposal, desired: DesiredCib, cib_file: str | None) -> Plan:
     """Return the plan with notes about operators' marks; not before a patch, since it reads."""
     if proposal.base is None:
@@ -314,40 +311,36 @@ def _with_marks(proposal: Proposal, desired: DesiredCib, cib_file: str | None) -
     )
 
 
-def _with_costs(
-    plan: Plan,
-    preview: Future[tuple[Any, tuple[Consequence, ...]]],
-    before: Any,
-    about: Mapping[str, Collection[str]],
-    owners: Mapping[str, str],
-) -> Plan:
-    """Return ``plan`` with what the cluster of the CIB ``before`` would do, and what that costs.
-
-    What it would do without the change too is no cost of the change. A preview that cannot be
-    had is a note: the change itself is as good without.
-    """
+def _waited_for_starts(
+    runner: Runner, base: str, new: str, on_progress: Callable[[str], None] = lambda _: None
+) -> bool:
+    """Wait until the patch from ``base`` to ``new`` is safe; tell whether that took a wait."""
+    if not election.follows(base, new) or not _starts(runner):
+        return False
     try:
-        root, expected = preview.result()
-    except Refused:
-        raise
-    except KvmhaError as error:
-        return plan.noted(f"cannot predict the cluster's actions: {error}")
-    expected = masking.caused(expected, plan.changes)
-    changes = consequences.with_costs(plan.changes, expected, about, owners)
-    costed = replace(
-        plan,
-        changes=changes,
-        placement=crm_simulate.placement(root),
-        impact=consequences.impact(expected, services.of_cib(before)),
-    )
-    return costed.noted(*consequences.lines(expected))
+        _wait(partial(_starts, runner), BUSY_SECONDS, lambda now: on_progress(f"waiting: {now}"))
+    except TimedOut as error:
+        raise TimedOut(
+            f"the CIB was not changed: changing a node now could start a VM twice; {error}",
+            hint="repeat the command when that has ended; on a node, crm_mon -1 shows it",
+        ) from None
+    return True
 
 
-def _patch(runner: Runner, base: str, new: str, cib_file: str | None) -> bool:
-    """Change the CIB from ``base`` to ``new``; return False when it is ``base`` no longer."""
-    if not cib_file and system_patch.must_wait(runner, base, new):
-        settle(runner, _STARTS_SECONDS)
-    return system_patch.send(runner, base, new, _env(cib_file))
+def _starts(runner: Runner) -> str:
+    """Return what starts or migrates, or is about to."""
+
+    def begun() -> str:
+        return election.obstacles(transitions.of_status(status(runner)))
+
+    def scheduled() -> str:
+        text = require_cib(runner)
+        try:
+            return election.obstacles(transitions.scheduled(simulation.simulate(runner, text)))
+        except KvmhaError:  # as from a CIB with faults, which the patch may correct
+            return ""
+
+    return begun() or scheduled() or begun()  # the scheduler can take long
 
 
 def _env(cib_file: str | None) -> Mapping[str, str] | None:

@@ -5,28 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.core import secrets
-from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import election
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import patch as cib_patch
 
-# Exit codes of cibadmin (crm_exit_t, results.h).
+# Exit codes of Pacemaker's tools (crm_exit_t, results.h).
 TOO_OLD = 103  # the CIB is no longer the one the patch was made from
-_PROTOCOL = 76  # it knows no such feature set
-_TIMED_OUT = 124
-
-
-def must_wait(runner: Runner, base: str, new: str) -> bool:
-    """Tell whether the patch from ``base`` to ``new`` could start a VM twice: see ``election``."""
-    if not election.follows(base, new):
-        return False
-    now = runner.run(["cibadmin", "--query"]).stdout  # ``base`` may be seconds old
-    try:
-        return election.is_unsafe(simulation.simulate(runner, now))
-    except KvmhaError:  # nothing is scheduled from a CIB with faults, which the patch may correct
-        return False
+_PROTOCOL = 76  # cibadmin knows no such feature set
+TIMED_OUT = 124
 
 
 def send(runner: Runner, base: str, new: str, env: Mapping[str, str] | None) -> bool:
@@ -37,7 +24,7 @@ def send(runner: Runner, base: str, new: str, env: Mapping[str, str] | None) -> 
     except CommandFailed as error:
         output = secrets.scrubbed(error.output, cib.parse(new))
         hint = "nothing was changed: patches are atomic"
-        if error.returncode in (None, _TIMED_OUT):
+        if error.returncode in (None, TIMED_OUT):
             hint = "the atomic patch may still take effect: plan again"
         elif error.returncode == _PROTOCOL:
             hint = "the CIB needs a newer Pacemaker than this node has: use an upgraded node"

@@ -31,6 +31,11 @@ class Transition:
     node: str = ""
     since: float = 0.0
 
+    @property
+    def is_stop(self) -> bool:
+        """Tell whether the resource is stopping, or about to."""
+        return self.state in ("stopping", _SCHEDULED["stop"])
+
     def text(self, name: str) -> str:
         """Return ``web1 is stopping on ha-host1 since ...``, the same for as long as it lasts."""
         where = f" on {self.node}" if self.node and self.state != "migrating" else ""
@@ -49,12 +54,16 @@ def of_status(status: Mapping[str, Any]) -> dict[str, Transition]:
 
 def of_simulation(root: Any) -> dict[str, Transition]:
     """Return the transitions that are scheduled or have begun, by resource, from a simulation."""
-    scheduled = {
+    return scheduled(root) | begun(root)
+
+
+def scheduled(simulation: Any) -> dict[str, Transition]:
+    """Return what the scheduler wants in ``simulation``, by resource; some may have begun."""
+    return {
         action.resource: Transition(_SCHEDULED[action.verb])
-        for action in crm_simulate.actions(root)
+        for action in crm_simulate.actions(simulation)
         if action.verb in _SCHEDULED and not action.of_node
     }
-    return scheduled | begun(root)
 
 
 def begun(simulation: Any) -> dict[str, Transition]:

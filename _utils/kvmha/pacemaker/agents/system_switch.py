@@ -18,7 +18,7 @@ from kvmha.pacemaker.cib.marks import HOLD
 from kvmha.pacemaker.system_patch import TOO_OLD
 
 _HOLD_SECONDS, _HOLD_SECONDS_PER_VM = 180, 3
-_CHECK_SECONDS, _BUSY_SECONDS = 120.0, 600.0
+_CHECK_SECONDS = 120.0
 
 # In a session of its own, so that it runs to its end when the job is killed. Only if this host dies
 # meanwhile do the holds stay, until they expire. Arguments: the XPath of the holds, then each
@@ -46,14 +46,14 @@ def apply(runner: Runner, desired: DesiredCib, on_progress: Callable[[str], None
     every node has kvmha's.
     """
     for _ in range(pacemaker.TRIES):
-        pacemaker.settle(runner, _BUSY_SECONDS, on_progress)
+        pacemaker.settle(runner, pacemaker.BUSY_SECONDS, on_progress)
         text = pacemaker.require_cib(runner)
         edited = switch.edit(text, desired)
         if not edited.switched:
             return
         if switch.changes_agent(cib.parse(text), edited):
             _require_agent(runner)
-            pacemaker.settle(runner, _BUSY_SECONDS, on_progress)
+            pacemaker.settle(runner, pacemaker.BUSY_SECONDS, on_progress)
         on_progress(f"changing {', '.join(edited.switched)} without a restart")
         run(runner, desired)
     raise KvmhaError(f"the CIB was changed by other clients {pacemaker.TRIES} times")
