@@ -35,15 +35,12 @@ def observe_cluster(
     """
 
     def members(answers: Sequence[Mapping[str, Any]]) -> Iterable[str]:
-        if not awaits_members:
-            return ()
-        seen = {name for answer in answers for name in _read_node("", answer).members}
-        # A node that is out of service responds first, and knows nothing of the others.
-        return seen or [node.name for node in spec.nodes]
+        return {name for answer in answers for name in _read_node("", answer).members}
 
+    awaited = members if awaits_members else None
     arguments = {"spec": pillar, "seconds": round(silent * _OWN, 1), **options}
     answers = call_minions_fast(
-        publish, spec, "kvmha_observe.node", arguments, silent=silent, clock=clock, awaited=members
+        publish, spec, "kvmha_observe.node", arguments, silent=silent, clock=clock, awaited=awaited
     )
     return snapshot(spec, answers, now)
 

@@ -132,7 +132,7 @@ def call_minions_fast(
     *,
     silent: float,
     clock: Callable[[], float],
-    awaited: Awaited = lambda _answers: (),
+    awaited: Awaited | None = None,
 ) -> Answers:
     """Call ``function`` on all nodes, and soon give up those that are silent.
 
@@ -143,7 +143,8 @@ def call_minions_fast(
     ``publish`` is given ids of minions, function and arguments, and yields what minions say as it
     comes, None at least once a second while nothing does; UNSIGNED is no answer yet. ``clock``
     tells seconds. Nodes that are ``awaited`` get three times ``silent``, too: those that may have
-    more to do than the ones that have answered.
+    more to do than the ones that have answered. While it names none, all are: a node that is out
+    of service responds first, and knows nothing of the others.
     """
 
     def call(minions: list[str], function: str, kwargs: dict[str, Any]) -> Mapping[str, Any]:
@@ -153,7 +154,8 @@ def call_minions_fast(
         def patience(taken: float) -> float:
             answers = [_parse_return(answer) or {} for answer in returned.values()]
             missing = {cluster.name_of_minion(minion) for minion in {*minions} - {*returned}}
-            is_expected = not returned or missing.intersection(awaited(answers))
+            busy = ({*awaited(answers)} or missing) if awaited else set()
+            is_expected = not returned or missing & busy
             return max(3 * silent if is_expected else silent, taken if returned else 0)
 
         last = began = clock()

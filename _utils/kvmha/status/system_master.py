@@ -84,8 +84,7 @@ def explain(
 
     def dcs(answers: Sequence[Mapping[str, Any]]) -> Iterable[str]:
         """The DC runs the scheduler, while the others only name it."""
-        named = {str(answer["dc"]) for answer in answers if answer.get("dc")}
-        return named or [node.name for node in cluster.nodes]
+        return {str(answer["dc"]) for answer in answers if answer.get("dc")}
 
     for always in (False, True):
         arguments = {"spec": pillar, "vm": vm, "always": always}
@@ -123,7 +122,7 @@ def _ask(
     silent: float,
     kwargs: dict[str, Any],
     *,
-    awaited: Awaited = lambda _answers: (),
+    awaited: Awaited | None = None,
 ) -> Answers:
     publish, clock = master.publish, master.world.clock
     return call_minions_fast(
