@@ -50,12 +50,6 @@ def until(node, state):
     eventually(lambda: "" if now() == state else f"not {state}", timeout=120, interval=0.2)
 
 
-def begin_start(node):
-    node.run(["touch", "/run/hold-start"])
-    set_role(node, "Started")
-    until(node, "starting")
-
-
 def run_with_slow_stop(node):
     set_role(node, "Started")
     pacemaker.settle(node, 120)
@@ -76,7 +70,9 @@ def refusal(runner):
 
 
 def test_a_start_holds_up_a_change_of_a_node_and_no_other(node):
-    begin_start(node)
+    node.run(["touch", "/run/hold-start"])
+    set_role(node, "Started")
+    until(node, "starting")
     add(node, "property", "crm_config", "cluster_property_set")
     assert "vm-db1 is starting on ha-host1 since" in refusal(node)
 
@@ -107,10 +103,16 @@ def test_a_migration_holds_it_up(node, tmp_path, monkeypatch):
 
 
 def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
+    """The start comes from no change of the configuration, which alone would fail the patch."""
+    set_role(node, "Started")
+    pacemaker.settle(node, 120)
+
     class Busy(Inside):
         def run(self, argv, **options):
             if argv[0] == "crm_simulate":
-                begin_start(node)
+                node.run(["touch", "/run/hold-start"])
+                node.run(["crm_resource", "-r", "vm-db1", "--fail", "--node=ha-host1"])
+                until(node, "starting")
                 raise CommandFailed(argv, None, "")
             return super().run(argv, **options)
 
