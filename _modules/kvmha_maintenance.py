@@ -7,6 +7,7 @@
 import platform
 import time
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from kvmha.core.errors import Refused
@@ -27,6 +28,7 @@ from kvmha.pacemaker.resources import migration_time
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import at_work, disruptive, user_errors
+from kvmha.salt_adapter.progress_events import tell
 from kvmha.vms import stop_time
 
 __grains__: dict[str, Any]
@@ -354,7 +356,7 @@ def _switch(
 ) -> dict[str, Any]:
     """Apply ``switches``; wait even where they are set, since a killed run may have set them."""
     cluster, runner = load_own(__pillar__, spec), Runner()
-    plan = standby.plan(runner, switches)
+    plan = standby.plan_to_apply(runner, switches, partial(tell, __salt__, __opts__))
     plan.refuse_stale(expect)
     moving = sum(
         max(stop_time.of_vm(vm), migration_time.to_target(cluster, vm) if vm.migrate else 0)

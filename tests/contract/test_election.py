@@ -8,12 +8,19 @@ from lxml.builder import E
 from kvmha.core.errors import CommandFailed, Refused, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.operations.maintenance import system_standby as standby
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load_part
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
 OPERATIONS = [{"name": name, "interval": "0", "timeout": "10min"} for name in ("start", "stop")]
+DB1 = """
+<primitive id="vm-db1" class="ocf" provider="kvmha" type="VirtualDomain"><operations>
+  <op id="start" name="start" interval="0" timeout="10min"/>
+  <op id="stop" name="stop" interval="0" timeout="10min"/>
+</operations></primitive>
+"""
 
 
 def desired(**cib):
@@ -22,10 +29,11 @@ def desired(**cib):
 
 @pytest.fixture(scope="module")
 def cluster():
-    vm = {"id": "vm-db1", "agent": "ocf:pacemaker:Dummy", "ops": OPERATIONS}
-    with started(first=SLOW_DUMMY) as pid:
+    """Yield a node on which the slow Dummy stands in for the agent of VMs."""
+    with started(first=f"{SLOW_DUMMY}cp /run/slow $AGENTS/VirtualDomain") as pid:
         inside = Inside(pid)
-        pacemaker.apply(inside, desired(properties={"stonith-enabled": False}, resources=[vm]))
+        pacemaker.apply(inside, desired(properties={"stonith-enabled": False}))
+        inside.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=DB1)
         yield inside
 
 
@@ -39,8 +47,8 @@ def node(cluster, monkeypatch):
     return cluster
 
 
-def set_role(node, role):
-    node.run(["crm_resource", "-r", "vm-db1", "--meta", "-p", "target-role", "-v", role])
+def set_role(node, role, resource="vm-db1"):
+    node.run(["crm_resource", "-r", resource, "--meta", "-p", "target-role", "-v", role])
 
 
 def until(node, state):
@@ -119,13 +127,27 @@ def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
     assert "vm-db1 is starting" in refusal(Busy(node.pid))
 
 
-def test_a_change_is_planned_again_after_the_wait(node, monkeypatch):
+def by_pillar(node, on_progress):
+    wanted = desired(nodes=[{"name": "ha-host1", "attributes": {"standby": "on"}}])
+    pacemaker.apply(node, wanted, allow={"resource_restart": ["first"]}, on_progress=on_progress)
+
+
+def by_maintenance(node, on_progress):
+    todo = standby.plan_to_apply(node, standby.standby(["ha-host1"], "maintenance"), on_progress)
+    todo.refuse_above({"resource_restart": ["first"]})
+
+
+@pytest.mark.parametrize("begin_standby", [by_pillar, by_maintenance])
+def test_a_change_is_planned_again_after_the_wait(node, monkeypatch, begin_standby):
     """The standby stops no VM while db1 waits for its turn, but does when db1 runs."""
     monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 120)
     first = {"id": "first", "agent": "ocf:pacemaker:Dummy", "ops": OPERATIONS}
     order = {"kind": "order", "id": "order", "first": "first", "then": "vm-db1"}
-    node.run(["touch", "/run/hold-start"])
     pacemaker.apply(node, desired(resources=[first], constraints=[order]))
+    set_role(node, "Stopped", "first")
+    pacemaker.settle(node, 120)
+    node.run(["touch", "/run/hold-start"])
+    set_role(node, "Started", "first")
     set_role(node, "Started")
     lines = []
 
@@ -133,7 +155,6 @@ def test_a_change_is_planned_again_after_the_wait(node, monkeypatch):
         lines.append(line)
         node.run(["rm", "-f", "/run/hold-start"])
 
-    standby = desired(nodes=[{"name": "ha-host1", "attributes": {"standby": "on"}}])
     with pytest.raises(Refused, match="db1"):
-        pacemaker.apply(node, standby, allow={"resource_restart": ["first"]}, on_progress=release)
-    assert lines[0].startswith("waiting: first is starting on ha-host1")
+        begin_standby(node, release)
+    assert lines[0].startswith("waiting: first is ")

@@ -190,7 +190,8 @@ class Job:
         """Have ``node`` carry out ``todo``, which ``plan`` has returned for the same arguments."""
         for line in todo.impact:
             self.master.progress(f"  {line}")
-        done = self.call([node], f"{noun}_apply", expect=todo.digest, **kwargs)
+        with self.master.showing_progress():
+            done = self.call([node], f"{noun}_apply", expect=todo.digest, **kwargs)
         return plan_of(node, done[node])
 
     def allowance(self, allow: AllowanceLike) -> Allowance:

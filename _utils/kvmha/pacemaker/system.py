@@ -198,7 +198,7 @@ def apply(
                 runner, desired, allow=allow, switch_agents=switch_agents, on_progress=on_progress
             )
             return proposal.plan, left
-        if not cib_file and _waited_for_starts(runner, proposal.base, proposal.new, on_progress):
+        if not cib_file and waited_for_starts(runner, proposal.base, proposal.new, on_progress):
             lost = None  # VMs are elsewhere now, so the same edits may cost more
             continue
         new = cib.parse(proposal.new)
@@ -220,7 +220,7 @@ def edit(runner: Runner, change: Callable[[Any], None]) -> None:
         change(root)
         if (new := xml_text.text_of(root)) == base:
             return
-        if not _waited_for_starts(runner, base, new) and system_patch.send(runner, base, new, None):
+        if not waited_for_starts(runner, base, new) and system_patch.send(runner, base, new, None):
             return
     raise KvmhaError(f"the CIB was changed by other clients {TRIES} times during this update")
 
@@ -311,7 +311,7 @@ def _with_marks(proposal: Proposal, desired: DesiredCib, cib_file: str | None) -
     )
 
 
-def _waited_for_starts(
+def waited_for_starts(
     runner: Runner, base: str, new: str, on_progress: Callable[[str], None] = lambda _: None
 ) -> bool:
     """Wait until the patch from ``base`` to ``new`` is safe; tell whether that took a wait."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -54,6 +54,16 @@ def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
     where a node would not get empty, a VM would find no other place, or a node would be fenced.
     """
     return _plan(runner, pacemaker.require_cib(runner), switches)[0]
+
+
+def plan_to_apply(
+    runner: Runner, switches: Sequence[Switch], on_progress: Callable[[str], None]
+) -> Plan:
+    """Return ``plan`` after any starts that ``apply`` would wait for: they can change its cost."""
+    base = pacemaker.require_cib(runner)
+    todo, new = _plan(runner, base, switches)
+    is_outdated = pacemaker.waited_for_starts(runner, base, new, on_progress)
+    return plan(runner, switches) if is_outdated else todo
 
 
 def plan_turns(runner: Runner, nodes: Sequence[str]) -> dict[str, Plan]:
