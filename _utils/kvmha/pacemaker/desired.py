@@ -15,6 +15,7 @@ from kvmha.core.plan import Change
 from kvmha.pacemaker.cib.address import address
 from kvmha.pacemaker.cib.document import DesiredCib, Former
 from kvmha.pacemaker.cib.ids import repeated
+from kvmha.pacemaker.cib.nodes import with_ids
 from kvmha.pacemaker.cib.types import Exact, Types
 from kvmha.pacemaker.desired_xml import encode
 from kvmha.pacemaker.overlay import flatten, merge
@@ -52,8 +53,9 @@ def build(
         raise KvmhaError(f"part: {part!r} is not a part of the CIB", hint=", ".join(PARTS))
     whole = part == PARTS[-1]
     own = shorthand(spec, fencing_agent, PARTS[: PARTS.index(part) + 1], sctp=sctp)
+    explicit = with_ids(spec.cib, {node.name: str(node.id) for node in spec.nodes})
     desired = of_words(
-        merge(own, spec.cib, whole=whole),
+        merge(own, explicit, whole=whole),
         former=(*_former_fencing(spec), *(_former_params(spec) if whole else ())),
         families=_families(spec) if whole else (),
         unmanaged=spec.unmanaged if whole else "keep",

@@ -32,6 +32,7 @@ from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import masking
 from kvmha.pacemaker.cib import merge as cib_merge
+from kvmha.pacemaker.cib import nodes as cib_nodes
 from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pacemaker.system_domains import refuse_second
 from kvmha.pacemaker.system_impact import with_impact
@@ -287,8 +288,9 @@ def _propose(
     plan = Plan(changes, "cib", edited.notes)
     if changes:
         refuse_second(base or "", new)
-        problems, notes = desired.types.check(cib.parse(new), changes)
-        if problems:
+        root = cib.parse(new)
+        problems, notes = desired.types.check(root, changes)
+        if problems := problems + (() if base is None else cib_nodes.unknown(root)):
             raise InvalidInput("pillar kvmha:cib", problems)
         plan = plan.noted(*notes)
     if base is None:

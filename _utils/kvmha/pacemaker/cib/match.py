@@ -40,7 +40,9 @@ def match_elements(
     unnamed = [
         element
         for element in desired
-        if id(element) not in matches and (element.tag == "nvpair" or not element.get("id"))
+        if id(element) not in matches
+        and element.tag != "node"  # no other node is like it
+        and (element.tag == "nvpair" or not element.get("id"))
     ]
     if unnamed:
         unclaimed: dict[Any, list[Any]] = {}

@@ -1,0 +1,50 @@
+"""An entry of ``cib.nodes`` changes the node that it names, and never another."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import InvalidInput
+from kvmha.core.runner import Runner
+from kvmha.pacemaker import desired as build
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pillar import load
+
+NODES = '<nodes><node id="1" uname="ha-host1"/><node id="2" uname="ha-host2"/></nodes>'
+
+
+@pytest.fixture
+def apply(example, changed, tmp_path):
+    """Return a function that gives one node a rack; ha-host3 of the pillar is yet to join."""
+    path = tmp_path / "cib.xml"
+    path.write_text(cib.EMPTY.replace("<nodes/>", NODES))
+
+    def run(node):
+        nodes = [node | {"attributes": {"rack": "b"}}]
+        spec = load(changed(example("lab"), {"cib": {"nodes": nodes}}))
+        pacemaker.apply(Runner(), build.build(spec, "external/sbd"), cib_file=str(path))
+        found = cib.parse(path.read_text()).iterfind("configuration/nodes/node")
+        return {item.get("uname"): (item.get("id"), *item.xpath("*/*/@value")) for item in found}
+
+    return run
+
+
+@pytest.mark.parametrize(
+    "node", [{"name": "ha-host9"}, {"name": "HA-host2"}, {"name": "far", "type": "remote"}, {}]
+)
+def test_an_unknown_node_is_refused(apply, node):
+    with pytest.raises(InvalidInput, match=r"no node .*known nodes: ha-host1, ha-host2;"):
+        apply(node)
+
+
+@pytest.mark.parametrize(
+    ("node", "expected"),
+    [
+        ({"name": "ha-host2"}, {"ha-host2": ("2", "b")}),
+        ({"name": "ha-host3"}, {"ha-host3": ("3", "b")}),
+        ({"name": "far", "id": "far", "type": "remote"}, {"far": ("far", "b")}),
+    ],
+)
+def test_the_other_nodes_keep_their_names(apply, node, expected):
+    assert apply(node) == {"ha-host1": ("1",), "ha-host2": ("2",)} | expected
