@@ -31,5 +31,5 @@ kvmha:
       interfaces:
         # This guest takes its IP address from the last byte: 192.168.56.201.
         - {network: lan, mac: "52:54:00:56:02:c9"}
-  deadlines: {heartbeat: 3min}
+  deadlines: {heartbeat: 3min, check: 30s}  # the hosts and the emulated guest share few cores
   validate: {failover: true}
