@@ -34,7 +34,8 @@ def apply(example, changed, tmp_path):
     "node", [{"name": "ha-host9"}, {"name": "HA-host2"}, {"name": "far", "type": "remote"}, {}]
 )
 def test_an_unknown_node_is_refused(apply, node):
-    with pytest.raises(InvalidInput, match=r"no node .*known nodes: ha-host1, ha-host2;"):
+    cause = f"there is no node '{node['name']}'" if node else "an entry has no name"
+    with pytest.raises(InvalidInput, match=f"{cause} .*known nodes: ha-host1, ha-host2;"):
         apply(node)
 
 

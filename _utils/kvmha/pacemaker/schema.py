@@ -105,7 +105,10 @@ class CibNode:
 
     name: str | None = xml_attribute("Node name.", "@uname", "ha-host1")
     id: str | None = xml_attribute(
-        "Node id in the CIB. Default: the id of the existing node with this name.", "@id", "1"
+        "Node id in the CIB. Default: the id of the node with this name, in the cluster or in "
+        "`nodes`. If there is none, the plan is refused.",
+        "@id",
+        "1",
     )
     type: str | None = xml_attribute("Node type: member, remote or ping.", "@type", "member")
     description: str | None = xml_attribute(

@@ -20,7 +20,6 @@ def unknown(root: Any) -> tuple[Problem, ...]:
     """Return a problem for each node in the planned CIB ``root`` that has found no id."""
     known = ", ".join(root.xpath("configuration/nodes/node[@id]/@uname")) or "none"
     hint = f"known nodes: {known}; a remote node that is not among them needs its name as id"
-    return tuple(
-        Problem("cib.nodes", f"there is no node '{node.get('uname', '')}'", hint, "NODE_UNKNOWN")
-        for node in root.xpath("configuration/nodes/node[not(@id)]")
-    )
+    names = [node.get("uname") for node in root.xpath("configuration/nodes/node[not(@id)]")]
+    texts = (f"there is no node '{name}'" if name else "an entry has no name" for name in names)
+    return tuple(Problem("cib.nodes", text, hint, "NODE_UNKNOWN") for text in texts)
