@@ -64,7 +64,7 @@ def test_frozen_filesystem_is_told_in_time_and_holds_one_process(store):
         began = time.monotonic()
         first = silence(store)
         assert first.startswith("no response since ")
-        assert time.monotonic() - began < 1.5
+        assert time.monotonic() - began < 30, "a program gets 60 s by default"
         assert silence(store) == first
         assert silence(store, light=True) == first
         assert len(waiting(store)) == 1

@@ -69,6 +69,7 @@ from kvmha.vms.system_processes import guests
 
 _POLL_SECONDS = 5.0
 _EXAMINE_SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
+_IF_LATE = "; if the host is only busy, raise deadlines.check, or silent= where a command has it"
 _VERIFY, _FENCING = "crm_verify", "fencing devices"
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
 LOG = Path("/var/log/pacemaker/pacemaker.log")
@@ -136,7 +137,7 @@ def observe(
         readers["multipath"] = lambda: storage_health.paths(runner, seconds)
         if selinux.is_enabled():
             readers["labels"] = lambda: selinux.mislabelled(runner, spec)
-    results, errors = at_once(readers, seconds + 0.5)
+    results, errors = at_once(readers, seconds + 0.5, _IF_LATE)
     links = tuple(Link(*link) for link in results.get("links", ()))
     domains = results.get("libvirt", {})
     used = {item.mount: results.get(storage_at(item.mount)) for item in spec.storage.filesystems}
@@ -207,7 +208,7 @@ def await_transitions(runner: Runner, seconds: float) -> None:
 def _with_scheduled(runner: Runner, spec: ClusterSpec, dc: ObservedNode) -> ObservedNode:
     seconds = spec.deadlines.check / 1000
     ask = partial(scheduled, runner, dc.name, seconds)
-    results, errors = at_once({SCHEDULED: ask}, 3 * seconds)  # up to three programs
+    results, errors = at_once({SCHEDULED: ask}, 3 * seconds, _IF_LATE)  # up to three programs
     return replace(
         dc,
         transitions={**results.get(SCHEDULED, {}), **dc.transitions},

@@ -89,7 +89,7 @@ class Job:
             if "pacemaker" in node.errors
         ]
         if reasons and not self.snapshot.trusted:
-            refuse([*reasons, "If the hosts are only busy, try again or raise deadlines.check."])
+            refuse(reasons)
 
     def look(self, *, light: bool = False) -> Snapshot:
         """Ask the nodes for a new ``snapshot``, and return it."""
