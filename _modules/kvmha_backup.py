@@ -5,6 +5,8 @@ Data is encrypted between the minion and its master, so callers and the job cach
 ``expect`` (str) is the digest of a reviewed plan: the call fails if the plan has changed.
 """
 
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from kvmha.backup import system as backup
@@ -17,10 +19,12 @@ from kvmha.pillar import inline_secrets, load_own
 from kvmha.pillar.document import secrets_of
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
+from kvmha.salt_adapter.progress_events import tell
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
+__salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
 
 
@@ -67,7 +71,9 @@ def restore_apply(
     """
     runner, here, content = Runner(), _here(spec), Keys.with_master(__opts__).unseal_order(sealed)
     plan = restore.plan(runner, here, **content)
-    return plan.carry_out(expect, lambda: restore.apply(runner, here, **content)).to_dict()
+    on_progress = partial(tell, __salt__, __opts__)
+    plan.carry_out(expect, lambda: restore.apply(runner, here, **content, on_progress=on_progress))
+    return plan.to_dict()
 
 
 @user_errors

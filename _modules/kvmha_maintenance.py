@@ -355,15 +355,13 @@ def _switch(
     switches: list[standby.Switch], spec: dict[str, Any] | None, expect: str | None
 ) -> dict[str, Any]:
     """Apply ``switches``; wait even where they are set, since a killed run may have set them."""
-    cluster, runner = load_own(__pillar__, spec), Runner()
-    plan = standby.plan_to_apply(runner, switches, partial(tell, __salt__, __opts__))
-    plan.refuse_stale(expect)
+    cluster, on_progress = load_own(__pillar__, spec), partial(tell, __salt__, __opts__)
     moving = sum(
         max(stop_time.of_vm(vm), migration_time.to_target(cluster, vm) if vm.migrate else 0)
         for vm in cluster.vms
     )
-    standby.apply(runner, switches, plan, (moving + cluster.deadlines.resources) / 1000)
-    return plan.to_dict()
+    seconds = (moving + cluster.deadlines.resources) / 1000
+    return standby.apply(Runner(), switches, seconds, expect, on_progress).to_dict()
 
 
 def _restart(vm: str, to: str, spec: dict[str, Any] | None, force: bool) -> Plan:

@@ -5,13 +5,17 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
-from kvmha.core.errors import CommandFailed, Refused, TimedOut
+from kvmha.backup import system_restore as restore
+from kvmha.backup.system import Here
+from kvmha.core import xml_text
+from kvmha.core.errors import CommandFailed, Refused, StalePlan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load_part
+from kvmha.pacemaker.election import StartUnderWay
+from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
 OPERATIONS = [{"name": name, "interval": "0", "timeout": "10min"} for name in ("start", "stop")]
@@ -38,9 +42,8 @@ def cluster():
 
 
 @pytest.fixture
-def node(cluster, monkeypatch):
-    """Return the node with db1 stopped; a change gives up its wait at once."""
-    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 0.1)
+def node(cluster):
+    """Return the node with db1 stopped."""
     cluster.run(["rm", "-f", "/run/hold-start", "/run/hold-stop"])
     set_role(cluster, "Stopped")
     pacemaker.settle(cluster, 120)
@@ -51,9 +54,9 @@ def set_role(node, role, resource="vm-db1"):
     node.run(["crm_resource", "-r", resource, "--meta", "-p", "target-role", "-v", role])
 
 
-def until(node, state):
+def until(node, state, resource="vm-db1"):
     def now():
-        return pacemaker.status(node)["transitions"].get("vm-db1", {}).get("state")
+        return pacemaker.status(node)["transitions"].get(resource, {}).get("state")
 
     eventually(lambda: "" if now() == state else f"not {state}", timeout=120, interval=0.2)
 
@@ -71,7 +74,7 @@ def add(runner, name, owner="nodes/node", tag="instance_attributes"):
 
 
 def refusal(runner):
-    with pytest.raises(TimedOut, match="not changed: changing a node now could start") as raised:
+    with pytest.raises(StartUnderWay, match="not changed: changing a node now could") as raised:
         add(runner, "refused")
     assert 'id="refused"' not in pacemaker.require_cib(runner)
     return raised.value.message
@@ -127,20 +130,49 @@ def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
     assert "vm-db1 is starting" in refusal(Busy(node.pid))
 
 
-def by_pillar(node, on_progress):
+def test_a_start_that_never_ends_is_given_up(node, monkeypatch):
+    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 3)
+    node.run(["touch", "/run/hold-start"])
+    set_role(node, "Started")
+    until(node, "starting")
+    with pytest.raises(StartUnderWay, match="vm-db1 is starting"):
+        pacemaker.apply(node, desired(nodes=[{"name": "ha-host1", "attributes": {"rack": "b"}}]))
+
+
+def test_starts_that_follow_each_other_share_one_deadline(node, monkeypatch):
+    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 0.5)
+    starts = iter(range(500))
+
+    def meets_the_next_start():
+        raise StartUnderWay(f"start {next(starts)}")
+
+    with pytest.raises(StartUnderWay):
+        pacemaker.between_starts(node, meets_the_next_start, print)
+
+
+def by_pillar(node, spec, on_progress):
     wanted = desired(nodes=[{"name": "ha-host1", "attributes": {"standby": "on"}}])
     pacemaker.apply(node, wanted, allow={"resource_restart": ["first"]}, on_progress=on_progress)
 
 
-def by_maintenance(node, on_progress):
-    todo = standby.plan_to_apply(node, standby.standby(["ha-host1"], "maintenance"), on_progress)
-    todo.refuse_above({"resource_restart": ["first"]})
+def by_maintenance(node, spec, on_progress):
+    standby.apply(node, standby.standby(["ha-host1"], "maintenance"), 60, None, on_progress)
 
 
-@pytest.mark.parametrize("begin_standby", [by_pillar, by_maintenance])
-def test_a_change_is_planned_again_after_the_wait(node, monkeypatch, begin_standby):
-    """The standby stops no VM while db1 waits for its turn, but does when db1 runs."""
-    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 120)
+def by_restore(node, spec, on_progress):
+    here = Here(spec, "ha-host1", "/none")
+    saved = here.configuration(pacemaker.require_cib(node))
+    for owner, name, value in [("node", "rack", "a"), ("primitive[@id='vm-db1']", "op_sleep", "0")]:
+        values = E.instance_attributes(E.nvpair(id=f"{name}-1", name=name, value=value), id=name)
+        saved.find(f"*/{owner}").append(values)
+    restore.apply(node, here, {"cib": xml_text.text_of(saved)}, on_progress=on_progress)
+
+
+@pytest.mark.parametrize(
+    ("change", "error"), [(by_pillar, Refused), (by_maintenance, Refused), (by_restore, StalePlan)]
+)
+def test_a_change_is_planned_again_after_the_wait(node, example, change, error):
+    """The change interrupts no VM while db1 waits for its turn, but does when db1 runs."""
     first = {"id": "first", "agent": "ocf:pacemaker:Dummy", "ops": OPERATIONS}
     order = {"kind": "order", "id": "order", "first": "first", "then": "vm-db1"}
     pacemaker.apply(node, desired(resources=[first], constraints=[order]))
@@ -149,12 +181,13 @@ def test_a_change_is_planned_again_after_the_wait(node, monkeypatch, begin_stand
     node.run(["touch", "/run/hold-start"])
     set_role(node, "Started", "first")
     set_role(node, "Started")
+    until(node, "starting", "first")
     lines = []
 
     def release(line):
         lines.append(line)
         node.run(["rm", "-f", "/run/hold-start"])
 
-    with pytest.raises(Refused, match="db1"):
-        begin_standby(node, release)
-    assert lines[0].startswith("waiting: first is ")
+    with pytest.raises(error, match="db1"):
+        change(node, load(example("lab")), release)
+    assert lines[0].startswith("waiting: first is starting")

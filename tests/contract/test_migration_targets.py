@@ -109,7 +109,7 @@ def restarted(runner, plan):
 def begin_standby(runner):
     plan = standby.plan(runner, LEAVE)
     with suppress(TimedOut):
-        standby.apply(runner, LEAVE, plan, 60)
+        standby.apply(runner, LEAVE, 60, plan.digest)
     return plan
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -72,7 +72,13 @@ def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") ->
     return Plan.joined(plans)
 
 
-def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -> None:
+def apply(
+    runner: Runner,
+    here: Here,
+    objects: backup.Objects,
+    only: str = "",
+    on_progress: Callable[[str], None] = lambda _: None,
+) -> None:
     """Do what ``plan`` says: files first, as the CIB may start what needs them."""
     for name, text in objects.items():
         todo = _file(runner, here, name, text) if name in here.paths else Plan()
@@ -82,12 +88,29 @@ def apply(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -
             corosync.write_and_reload(runner, text, read(corosync.CONF))
         elif todo:
             files.write(here.paths[name], text, mode=_MODES.get(backup.kind_of(name)))
-    if "cib" in objects and (todo := _cib(runner, here, objects["cib"], only)):
-        seconds = here.spec.deadlines.resources / 1000
-        if _is_erased(cib.parse(pacemaker.require_cib(runner))):
-            eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
-            runner.run(["stonith_admin", "--cleanup", "--history=*"])  # attempts without a device
-        system_moves.begin(runner, todo.placement, lambda root: _edit(root, objects["cib"], only))
+    if "cib" in objects:
+        _apply_cib(runner, here, objects["cib"], only, on_progress)
+
+
+def _apply_cib(
+    runner: Runner, here: Here, saved: str, only: str, on_progress: Callable[[str], None]
+) -> None:
+    """Restore the CIB; raise StalePlan if a wait for starts has changed what that costs."""
+    seconds = here.spec.deadlines.resources / 1000
+    expect: str | None = None
+
+    def begin() -> Plan:
+        nonlocal expect
+        if todo := _cib(runner, here, saved, only):
+            todo.refuse_stale(expect)
+            expect = todo.digest
+            if _is_erased(cib.parse(pacemaker.require_cib(runner))):
+                eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
+                runner.run(["stonith_admin", "--cleanup", "--history=*"])  # tried without a device
+            system_moves.begin(runner, todo.placement, lambda root: _edit(root, saved, only))
+        return todo
+
+    if pacemaker.between_starts(runner, begin, on_progress):
         system_moves.finish(runner, seconds)
 
 

@@ -10,8 +10,19 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.core import xml_text
+from kvmha.core.errors import KvmhaError
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.transitions import Transition
+
+
+class StartUnderWay(KvmhaError):
+    """A patch was not sent, because its election would meet ``starts``."""
+
+    def __init__(self, starts: str) -> None:
+        super().__init__(
+            f"the CIB was not changed: changing a node now could start a VM twice; {starts}",
+            hint="repeat the command when that has ended; on a node, crm_mon -1 shows it",
+        )
 
 
 def follows(base: str, new: str) -> bool:

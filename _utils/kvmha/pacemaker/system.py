@@ -5,10 +5,11 @@ from __future__ import annotations
 import bz2
 import time
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from kvmha.core import files, limits, xml_text
 from kvmha.core.allowance import AllowanceLike
@@ -37,6 +38,8 @@ from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pacemaker.system_domains import refuse_second
 from kvmha.pacemaker.system_impact import with_impact
 from kvmha.pacemaker.system_verify import find_faults
+
+R = TypeVar("R")
 
 # Each lost try means that another's change went in, so somebody always gets on, and a pause
 # would only leave the field to the others. Many nodes at once lose to each other as often as
@@ -182,46 +185,46 @@ def apply(
     does not run here. One program when nothing is to change, else three, or four where
     something runs; one more before a plan is refused, or with ``expect``. A live cluster with VMs
     needs ``switch_agents``: see ``agents.system_switch``. A change of a node waits for starts: see
-    ``election``.
+    ``between_starts``.
     """
-    lost = None
-    for _ in range(TRIES):
-        lost = proposal = _propose(runner, desired, cib_file, lost=lost)
-        if proposal.base is None:
-            raise KvmhaError(NOT_RUNNING_HERE, hint=_START_HINT)
-        proposal.plan.refuse_stale(expect)
-        proposal.plan.refuse_above(allow)
-        if not proposal.plan:
-            return _with_marks(proposal, desired, cib_file), proposal.plan
-        if proposal.switches and switch_agents:
-            switch_agents()
-            _, left = apply(
-                runner, desired, allow=allow, switch_agents=switch_agents, on_progress=on_progress
-            )
-            return proposal.plan, left
-        if not cib_file and waited_for_starts(runner, proposal.base, proposal.new, on_progress):
-            lost = None  # VMs are elsewhere now, so the same edits may cost more
-            continue
-        new = cib.parse(proposal.new)
-        steering.keep_targets(new, {} if cib_file else proposal.plan.placement, time.time())
-        if system_patch.send(runner, proposal.base, xml_text.text_of(new), _env(cib_file)):
-            left = Plan(cib_merge.edit(proposal.new, desired)[1], "cib")
-            return _with_marks(proposal, desired, cib_file), left
-    raise KvmhaError(
-        f"the CIB was changed by other clients {TRIES} times during this update",
-        hint="find the client: cibadmin --query shows update-origin and update-client",
-    )
+    rest = partial(apply, runner, desired, allow=allow, on_progress=on_progress)
+
+    def plan_and_apply() -> tuple[Plan, Plan]:
+        lost = None
+        for _ in range(TRIES):
+            lost = proposal = _propose(runner, desired, cib_file, lost=lost)
+            if proposal.base is None:
+                raise KvmhaError(NOT_RUNNING_HERE, hint=_START_HINT)
+            proposal.plan.refuse_stale(expect)
+            proposal.plan.refuse_above(allow)
+            if not proposal.plan:
+                return _with_marks(proposal, desired, cib_file), proposal.plan
+            if proposal.switches and switch_agents:
+                switch_agents()
+                return proposal.plan, rest(switch_agents=switch_agents)[1]
+            new = cib.parse(proposal.new)
+            steering.keep_targets(new, {} if cib_file else proposal.plan.placement, time.time())
+            if _send(runner, proposal.base, xml_text.text_of(new), cib_file):
+                left = Plan(cib_merge.edit(proposal.new, desired)[1], "cib")
+                return _with_marks(proposal, desired, cib_file), left
+        raise KvmhaError(
+            f"the CIB was changed by other clients {TRIES} times during this update",
+            hint="find the client: cibadmin --query shows update-origin and update-client",
+        )
+
+    return between_starts(runner, plan_and_apply, on_progress)
 
 
 def edit(runner: Runner, change: Callable[[Any], None]) -> None:
-    """Have ``change`` edit the CIB's root, and send that as one patch; unplanned and unpriced."""
+    """Have ``change`` edit the CIB's root, and send that as one patch; unplanned and unpriced.
+
+    To change a node, call this within ``between_starts``.
+    """
     for _ in range(TRIES):
         root = cib.parse(require_cib(runner))
         base = xml_text.text_of(root)
         change(root)
-        if (new := xml_text.text_of(root)) == base:
-            return
-        if not waited_for_starts(runner, base, new) and system_patch.send(runner, base, new, None):
+        if (new := xml_text.text_of(root)) == base or _send(runner, base, new):
             return
     raise KvmhaError(f"the CIB was changed by other clients {TRIES} times during this update")
 
@@ -313,20 +316,30 @@ def _with_marks(proposal: Proposal, desired: DesiredCib, cib_file: str | None) -
     )
 
 
-def waited_for_starts(
-    runner: Runner, base: str, new: str, on_progress: Callable[[str], None] = lambda _: None
-) -> bool:
-    """Wait until the patch from ``base`` to ``new`` is safe; tell whether that took a wait."""
-    if not election.follows(base, new) or not _starts(runner):
-        return False
-    try:
-        _wait(partial(_starts, runner), BUSY_SECONDS, lambda now: on_progress(f"waiting: {now}"))
-    except TimedOut as error:
-        raise TimedOut(
-            f"the CIB was not changed: changing a node now could start a VM twice; {error}",
-            hint="repeat the command when that has ended; on a node, crm_mon -1 shows it",
-        ) from None
-    return True
+def between_starts(
+    runner: Runner, plan_and_apply: Callable[[], R], on_progress: Callable[[str], None]
+) -> R:
+    """Return ``plan_and_apply()``; if a start is in its way, wait and call it again.
+
+    It must plan anew each time: once a VM has started, the same change may stop it. All waits
+    share BUSY_SECONDS. See ``election``.
+    """
+    end = time.monotonic() + BUSY_SECONDS
+    while True:
+        try:
+            return plan_and_apply()
+        except election.StartUnderWay:
+            if (left := end - time.monotonic()) <= 0:
+                raise
+        with suppress(TimedOut):  # the next attempt reports it
+            _wait(partial(_starts, runner), left, lambda now: on_progress(f"waiting: {now}"))
+
+
+def _send(runner: Runner, base: str, new: str, cib_file: str | None = None) -> bool:
+    """Call ``system_patch.send``, unless the patch could start a VM twice."""
+    if not cib_file and election.follows(base, new) and (starts := _starts(runner)):
+        raise election.StartUnderWay(starts)
+    return system_patch.send(runner, base, new, _env(cib_file))
 
 
 def _starts(runner: Runner) -> str:

@@ -56,16 +56,6 @@ def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
     return _plan(runner, pacemaker.require_cib(runner), switches)[0]
 
 
-def plan_to_apply(
-    runner: Runner, switches: Sequence[Switch], on_progress: Callable[[str], None]
-) -> Plan:
-    """Return ``plan`` after any starts that ``apply`` would wait for: they can change its cost."""
-    base = pacemaker.require_cib(runner)
-    todo, new = _plan(runner, base, switches)
-    is_outdated = pacemaker.waited_for_starts(runner, base, new, on_progress)
-    return plan(runner, switches) if is_outdated else todo
-
-
 def plan_turns(runner: Runner, nodes: Sequence[str]) -> dict[str, Plan]:
     """Return what moves when each of ``nodes`` in turn goes into standby and comes back."""
     text, turns = pacemaker.require_cib(runner), {}
@@ -105,19 +95,32 @@ def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, 
     return todo, xml_text.text_of(root)
 
 
-def apply(runner: Runner, switches: Sequence[Switch], todo: Plan, seconds: float) -> None:
+def apply(
+    runner: Runner,
+    switches: Sequence[Switch],
+    seconds: float,
+    expect: str | None = None,
+    on_progress: Callable[[str], None] = lambda _: None,
+) -> Plan:
     """Set ``switches`` at once, and wait at most ``seconds`` until the cluster has followed.
 
-    One after the other, a VM could move to a node that is emptied next. The VMs go where the plan
-    ``todo`` says.
+    One after the other, a VM could move to a node that is emptied next. The VMs go where the
+    returned plan says. Raises StalePlan unless ``expect`` is its digest.
     """
 
     def edit(root: Any) -> None:
         for switch in switches:
             _set(root, switch)
 
-    system_moves.begin(runner, todo.placement, edit)
+    def begin() -> Plan:
+        todo = plan(runner, switches)
+        todo.refuse_stale(expect)
+        system_moves.begin(runner, todo.placement, edit)
+        return todo
+
+    done = pacemaker.between_starts(runner, begin, on_progress)
     system_moves.finish(runner, seconds)
+    return done
 
 
 def _with_impact(change: Change, name: str, cost: Disruption) -> Change:
