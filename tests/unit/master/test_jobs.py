@@ -62,7 +62,7 @@ class Busy:
 
 def test_no_vm_is_called_foreign_because_pacemaker_was_late(make_master, example):
     """The advice for a foreign VM is to shut it down."""
-    with pytest.raises(Refused, match=r"deadlines\.check") as refusal:
+    with pytest.raises(Refused, match="cannot check pacemaker: stopped after 5 s") as refusal:
         patch.apply(make_master(Busy(), {"kvmha": example("lab")}), test=True)
     assert "web1" not in str(refusal.value)
 
