@@ -35,7 +35,7 @@ def apply(example, changed, tmp_path):
 )
 def test_an_unknown_node_is_refused(apply, node):
     cause = f"there is no node '{node['name']}'" if node else "an entry has no name"
-    with pytest.raises(InvalidInput, match=f"{cause} .*known nodes: ha-host1, ha-host2;"):
+    with pytest.raises(InvalidInput, match=f"{cause} .* ha-host1, ha-host2[;)]"):
         apply(node)
 
 
@@ -49,3 +49,14 @@ def test_an_unknown_node_is_refused(apply, node):
 )
 def test_the_other_nodes_keep_their_names(apply, node, expected):
     assert apply(node) == {"ha-host1": ("1",), "ha-host2": ("2",)} | expected
+
+
+def test_a_new_node_cannot_have_the_id_of_another(apply):
+    with pytest.raises(InvalidInput, match="'ha-host9' cannot have the id 2 of 'ha-host2'"):
+        apply({"name": "ha-host9", "id": "2"})
+
+
+def test_a_node_that_was_renamed_by_hand_blocks_no_change(apply, tmp_path):
+    former = NODES.replace("</nodes>", '<node id="2" uname="former"/></nodes>')
+    (tmp_path / "cib.xml").write_text(cib.EMPTY.replace("<nodes/>", former))
+    assert apply({"name": "ha-host1"})["ha-host1"] == ("1", "b")

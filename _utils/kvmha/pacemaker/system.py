@@ -293,7 +293,8 @@ def _propose(
         refuse_second(base or "", new)
         root = cib.parse(new)
         problems, notes = desired.types.check(root, changes)
-        if problems := problems + (() if base is None else cib_nodes.unknown(root)):
+        problems += tuple(cib_nodes.problems(cib.parse(base), root)) if base else ()
+        if problems:
             raise InvalidInput("pillar kvmha:cib", problems)
         plan = plan.noted(*notes)
     if base is None:

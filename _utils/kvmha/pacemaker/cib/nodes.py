@@ -1,8 +1,8 @@
-"""Entries of ``cib.nodes`` that have no id: they stand for a node that has one."""
+"""The ids of the entries of ``cib.nodes``: each stands for one node."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -16,10 +16,20 @@ def with_ids(words: Cib, ids: Mapping[str | None, str]) -> Cib:
     return replace(words, nodes=nodes)
 
 
-def unknown(root: Any) -> tuple[Problem, ...]:
-    """Return a problem for each node in the planned CIB ``root`` that has found no id."""
-    known = ", ".join(root.xpath("configuration/nodes/node[@id]/@uname")) or "none"
+def problems(before: Any, after: Any) -> Iterator[Problem]:
+    """Yield a problem for each node that the CIB ``after`` adds without an id of its own."""
+    old, new = (
+        [(node.get("id"), node.get("uname")) for node in root.iterfind("configuration/nodes/node")]
+        for root in (before, after)
+    )
+    known = ", ".join(name for number, name in new if number and name) or "none"
     hint = f"known nodes: {known}; a remote node that is not among them needs its name as id"
-    names = [node.get("uname") for node in root.xpath("configuration/nodes/node[not(@id)]")]
-    texts = (f"there is no node '{name}'" if name else "an entry has no name" for name in names)
-    return tuple(Problem("cib.nodes", text, hint, "NODE_UNKNOWN") for text in texts)
+    owners = dict(old)
+    for number, name in new:
+        if not number and not name:
+            yield Problem("cib.nodes", "an entry has no name", f"one of {known}", "NODE_UNKNOWN")
+        elif not number:
+            yield Problem("cib.nodes", f"there is no node '{name}'", hint, "NODE_UNKNOWN")
+        elif (number, name) not in old and (owner := owners.setdefault(number, name)) != name:
+            text = f"'{name}' cannot have the id {number} of '{owner}'"
+            yield Problem("cib.nodes", text, "correct the name or the id", "NODE_ID_DUPLICATE")
