@@ -69,7 +69,10 @@ from kvmha.vms.system_processes import guests
 
 _POLL_SECONDS = 5.0
 _EXAMINE_SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
-_IF_LATE = "; if the host is only busy, raise deadlines.check, or silent= where a command has it"
+_IF_LATE = (
+    "; if the host is only busy, raise deadlines.check in the pillar, and for a status or a drill "
+    "also silent="
+)
 _VERIFY, _FENCING = "crm_verify", "fencing devices"
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
 LOG = Path("/var/log/pacemaker/pacemaker.log")
