@@ -12,7 +12,7 @@ from traces import eventually
 from lab import cache, chroot, images, needs, recipe, sources
 from lab.api import Lab
 from lab.errors import LabError
-from lab.progress import shown
+from lab.progress import Builds, shown
 
 # What a system needs to be entered.
 FOLDERS = ("dev", "etc/ssl/certs", "home", "mnt", "proc", "run", "sys", "tmp", "usr")
@@ -161,4 +161,12 @@ def test_a_build_is_shown_while_it_lasts_with_its_usual_time(cached: Path) -> No
     with shown(lines.append, interval=0.01):
         cache.made("kernel", "key", lambda _: eventually(lambda: bool(lines), "nothing is said"))
     assert not cache.is_being_made("kernel")
-    assert re.fullmatch(r"    building the kernel: \d+ s of about 10 min on two cores", lines[0])
+    assert re.fullmatch(r"    building the kernel: \d+ s of about 10 min", lines[0])
+
+
+def test_estimates_follow_the_speed_that_was_seen() -> None:
+    builds = Builds()
+    assert builds.lines(["wheels"], 0) == ["    building Salt's wheels: 0 s of about 1 min"]
+    assert "180 s so far; this machine is slower" in builds.lines(["wheels"], 180)[0]
+    builds.lines(["roots"], 200)
+    assert builds.lines(["roots"], 465)[0].endswith("265 s of about 6 min")
