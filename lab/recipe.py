@@ -129,12 +129,13 @@ CLUSTER_PACKAGES = (
     "corosync", "pacemaker", "pacemaker-cli-utils", "resource-agents", "sbd", "cluster-glue",
     "dlm-controld", "ocfs2-tools", "gfs2-utils", "lvm2", "lvm2-lockd", "xfsprogs",
     "libvirt-daemon-system", "libvirt-clients", "qemu-system-x86", "qemu-utils", "chrony",
-    "open-iscsi", "multipath-tools", "sg3-utils", "fence-agents", "ipmitool", "python3-libvirt",
-    "xorriso", "corosync-qdevice", "corosync-qnetd",
+    "open-iscsi", "multipath-tools", "sg3-utils", "fence-agents", "ipmitool", "xorriso",
+    "corosync-qdevice", "corosync-qnetd",
 )  # fmt: skip
 
-# In the nodes' repository, installed by the tests that want them.
-SHELF_PACKAGES = ("firewalld", "nftables", "ovmf", "swtpm", "swtpm-tools")
+# In the nodes' repository, installed by the tests that want them. Salt's own Python has no
+# binding for libvirt, so by default the nodes have none either, and kvmha calls virsh.
+SHELF_PACKAGES = ("firewalld", "nftables", "ovmf", "python3-libvirt", "swtpm", "swtpm-tools")
 
 # Services of the cluster packages that must not start at boot: to enable them is the product's job.
 DISABLED_UNITS = (
