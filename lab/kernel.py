@@ -75,21 +75,7 @@ def _source(apt: Path) -> Path:
 
 def _unpacked(log: str, apt: Path, package: str) -> Path:
     """Unpack another suite's ``package`` with its dependencies; this machine's lists stay."""
-    for folder in ("sources", "lists/partial", "cache/archives/partial"):
-        files.make_folder(apt / folder)
-    text = sources.of_suite(recipe.KERNEL_SUITE)
-    files.write(apt / "sources/kernel.sources", text)
-    settings = {
-        "Dir::Etc::sourcelist": "/dev/null",
-        "Dir::Etc::sourceparts": apt / "sources",
-        "Dir::State::lists": apt / "lists",
-        "Dir::State::status": "/dev/null",
-        "Dir::Cache": apt / "cache",
-        "Acquire::Languages": "none",
-        "APT::Sandbox::User": "root",
-    }
-    words = ["apt-get", "--quiet", *(f"-o{name}={value}" for name, value in settings.items())]
-    cache.run_logged(log, [*words, "update"])
+    words = ["apt-get", *sources.separate_apt(sources.of_suite(recipe.KERNEL_SUITE), apt)]
     wanted = ["--yes", "--download-only", "--no-install-recommends", "install", package]
     cache.run_logged(log, [*words, *wanted])
     for archive in (apt / "cache/archives").glob("*.deb"):

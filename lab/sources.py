@@ -6,7 +6,8 @@ import re
 import subprocess
 from pathlib import Path
 
-from lab import recipe
+from kvmha.core import files
+from lab import cache, recipe
 from lab.errors import LabError
 
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
@@ -32,6 +33,29 @@ def of_suite(suite: str, apt: Path = APT) -> str:
     return re.sub(r"^Suites:.*$", f"Suites: {suite}", others[0], flags=re.MULTILINE)
 
 
+def separate_apt(stanzas: str, folder: Path, installed: str = "") -> list[str]:
+    """Fetch the lists of the sources ``stanzas`` to ``folder``; return apt's options for them.
+
+    Downloads go to ``folder/cache/archives``. ``installed`` is a status file of dpkg, as text.
+    """
+    for name in ("sources", "lists/partial", "cache/archives/partial"):
+        files.make_folder(folder / name)
+    files.write(folder / "sources/separate.sources", stanzas)
+    files.write(folder / "status", installed)
+    settings = {
+        "Dir::Etc::sourcelist": "/dev/null",
+        "Dir::Etc::sourceparts": folder / "sources",
+        "Dir::State::lists": folder / "lists",
+        "Dir::State::status": folder / "status",
+        "Dir::Cache": folder / "cache",
+        "Acquire::Languages": "none",
+        "APT::Sandbox::User": "root",
+    }
+    options = ["--quiet", *(f"-o{name}={value}" for name, value in settings.items())]
+    cache.run_logged("apt", ["apt-get", *options, "update"])
+    return options
+
+
 def date_settings() -> list[str]:
     """Return what this machine's apt is told of an archive's dates, as lines of apt.conf.
 
@@ -48,8 +72,8 @@ def _stanzas(apt: Path) -> list[str]:
     for file in sorted((apt / "sources.list.d").glob("*.sources")):
         text = "\n".join(x for x in file.read_text().splitlines() if not x.startswith("#"))
         found += [s.strip("\n") for s in re.split(r"\n\s*\n", text) if s.strip()]
-    files = [apt / "sources.list", *sorted((apt / "sources.list.d").glob("*.list"))]
-    for file in filter(Path.is_file, files):
+    lists = [apt / "sources.list", *sorted((apt / "sources.list.d").glob("*.list"))]
+    for file in filter(Path.is_file, lists):
         found += filter(None, map(_from_line, file.read_text().splitlines()))
     return [s for s in found if "deb" in _field(s, "Types") and "main" in _field(s, "Components")]
 
