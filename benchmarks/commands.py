@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import statistics
-import tempfile
 import time
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, field
@@ -11,8 +10,10 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.figures import table
+from lab import recipe
 from tests.cluster.story import Story
-from tests.long.day_two import lived_in
+from tests.pieces.piece import Site
+from tests.pieces.pillars import lived_in
 
 Say = Callable[[str], None]
 VM = "db1"
@@ -43,7 +44,8 @@ class Measured:
 
 def measure(results: Measured, say: Say) -> None:
     """Boot a lab, deploy and measure; take the lab down, whatever happens."""
-    with tempfile.TemporaryDirectory() as folder, lived_in("bench", Path(folder)) as story:
+    site = Site(lived_in(), release=recipe.default_release(), kernel=recipe.default_kernel())
+    with site.opened("bench") as story:
         _alone(story, results)
         elsewhere = _elsewhere(story)
         commands = {

@@ -205,7 +205,7 @@ def _failover(story: Story) -> Failover:
     fenced = _logged(watcher, began, rf"targeting {host} .*: OK")
     story.lab.on(host)
     story.lab.wait_minions()
-    story.until(story.is_whole, timeout=600)
+    story.until(story.is_whole)
     return Failover(
         round(detected - began, 1), round(fenced - detected, 1), round(ended - fenced, 1),
         round(ended - began, 1),

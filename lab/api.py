@@ -18,11 +18,10 @@ from lab import control, evidence, needs, recipe, saltmaster, shell
 from lab.build import build
 from lab.errors import LabError
 from lab.model import CHECKOUT, MAX_NODES, STATE_ROOT, LabSpec, check_name, paths_of
-from lab.shell import Command, Result
+from lab.shell import PATIENCE, Command, Result
 
 Say = Callable[[str], None]
-BOOT_TIMEOUT = 240.0  # seconds until a node answers ssh; about 14 when nothing else runs
-PING_TIMEOUT = 300.0
+JOB_PATIENCE = 3 * PATIENCE  # a deployment or a drill is many waits in a row
 DEFAULT_PILLAR = CHECKOUT / "pillar/examples/lab.sls"
 
 
@@ -33,7 +32,7 @@ class Node:
         self.lab = lab
         self.name = name
 
-    def run(self, command: Command, timeout: float = 120, check: bool = True,
+    def run(self, command: Command, timeout: float = PATIENCE, check: bool = True,
             text: str | None = None) -> Result:  # fmt: skip
         """Run a command (argument list, or a line for the node's shell) as root.
 
@@ -48,7 +47,7 @@ class Node:
         nodes = self.lab.status()["nodes"]
         return dict(next(node for node in nodes if node["name"] == self.name))
 
-    def wait(self, timeout: float = BOOT_TIMEOUT) -> None:
+    def wait(self, timeout: float = PATIENCE) -> None:
         """Wait until ssh answers."""
         deadline = time.monotonic() + timeout
         while not self.lab.ask("answers", node=self.name):
@@ -67,7 +66,7 @@ class Master:
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
 
-    def run(self, command: Command, timeout: float = 300, check: bool = True,
+    def run(self, command: Command, timeout: float = JOB_PATIENCE, check: bool = True,
             text: str | None = None) -> Result:  # fmt: skip
         """Run a command in the lab's namespaces; see :meth:`Node.run`."""
         argv = [*control.inside(self.lab.paths), "sh", "-c", shell.as_line(command)]
@@ -119,19 +118,21 @@ class Lab:
     def up(
         self, nodes: int = 3, salt: str = "3006", image: str = "prepared", mem: str = "1024M",
         pillar: Path | str | None = None, *, release: str = "", bmc: bool = False,
-        iscsi: bool = False, kernel: str = "",
+        iscsi: bool = False, kernel: str = "", stays: bool = True,
     ) -> Lab:  # fmt: skip
         """Boot the lab and wait until every minion answers ``test.ping``.
 
         ``release`` is the nodes' Debian; by default ``recipe.default_release()``.
         ``kernel`` is one of ``recipe.KERNELS``; by default ``recipe.default_kernel()``.
         ``bmc`` gives each node a board controller, see ``lab.bmc``.
+        Unless it ``stays``, the lab ends with this process at the latest.
 
         Images are built when they are not in the cache (minutes). Whatever goes wrong, Ctrl-C
         included, takes everything down again.
         """
         if self.is_up():
-            raise LabError(f"lab '{self.name}' is up already", "python -m lab down")
+            hint = f"python -m lab down --name {self.name}"
+            raise LabError(f"lab '{self.name}' is up already", hint)
         if not 1 <= nodes <= MAX_NODES:
             raise LabError(f"{nodes} nodes: 1 to {MAX_NODES} are possible")
         control.remove_leftovers()
@@ -153,7 +154,8 @@ class Lab:
         try:
             daemon = control.start(spec)
             self._wait_up()
-            daemon.let_go(self.paths)
+            if stays:
+                daemon.let_go(self.paths)
         except BaseException:
             control.stop(self.paths)
             if daemon:
@@ -165,7 +167,7 @@ class Lab:
     def _wait_up(self) -> None:
         start = time.monotonic()
         while not self.is_up():
-            if time.monotonic() > start + 10:
+            if time.monotonic() > start + 120:
                 tail = control.log_tail(self.paths.log)
                 raise LabError(f"the lab's daemon did not start: {tail}", f"see {self.paths.log}")
             time.sleep(0.05)
@@ -174,7 +176,7 @@ class Lab:
             self._say(f"  {node.name} answers ssh: {time.monotonic() - start:.1f} s")
         self.wait_minions(since=start)
 
-    def wait_minions(self, timeout: float = PING_TIMEOUT, since: float | None = None) -> None:
+    def wait_minions(self, timeout: float = PATIENCE, since: float | None = None) -> None:
         """Wait until every minion answers ``test.ping``."""
         start = time.monotonic() if since is None else since
         spec = self.spec
@@ -259,7 +261,7 @@ class Lab:
         """Make a node's I/O on a shared disk wait, until :meth:`disk_heal` or its next boot."""
         _check_disk(disk)
         suspend = ["dmsetup", "suspend", "--nolockfs", "--noflush", f"lab-{disk}"]
-        self.node(node).run(suspend, timeout=30)
+        self.node(node).run(suspend)
 
     def disk_heal(self, node: str, disk: str) -> None:
         """End :meth:`disk_fail` and :meth:`disk_hang`; I/O that waited is then done."""
@@ -277,7 +279,7 @@ class Lab:
         _check_disk(disk)
         self.ask("mark_disk", node=node, disk=disk, failed=failed)
         if self.node(node).state()["power"] == "on":
-            self.node(node).run(["lab-disk", "fail" if failed else "heal", disk], timeout=30)
+            self.node(node).run(["lab-disk", "fail" if failed else "heal", disk])
 
     # -- looking ---------------------------------------------------------------------------------
 

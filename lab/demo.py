@@ -54,7 +54,7 @@ def main(argv: list[str] | None = None) -> int:
 
 def _story(lab: Lab) -> dict[str, Any]:
     """Deploy, deploy again, cut the power of the guest's host; return the report."""
-    _say("== salt-run kvmha.deploy: bare nodes to a validated, failed-over VM")
+    _say("== salt-run kvmha.deploy: bare nodes to a validated cluster with a VM")
     first = _deploy(lab)
     _say("== The same again: nothing may change")
     began = time.monotonic()
@@ -83,7 +83,7 @@ def _power_loss(lab: Lab) -> dict[str, Any]:
     lab.kill(host)
     began = time.monotonic()
     _say(f"web1 had acknowledged {before.acknowledged} writes on {host}")
-    guest.wait(after=before, timeout=600)
+    guest.wait(after=before)
     seconds = round(time.monotonic() - began, 1)
     if losses := guest.losses(before):
         raise LabError(f"web1 answers again, but {', and '.join(losses)}")

@@ -14,7 +14,7 @@ from typing import Any
 
 from lab import linux_guest
 from lab.errors import LabError
-from lab.shell import Result
+from lab.shell import PATIENCE, Result
 
 NETWORK = "192.168.56"
 # Needs nothing but bash, which the master and every node have.
@@ -59,7 +59,7 @@ class Guest:
         """Return what the guest says now. It also answers while its disk hangs."""
         return Status(**self._ask("GET /"))
 
-    def wait(self, after: Status | None = None, timeout: float = 300) -> Status:
+    def wait(self, after: Status | None = None, timeout: float = PATIENCE) -> Status:
         """Wait until the guest acknowledges a write; with ``after``, one in a later boot."""
         deadline = time.monotonic() + timeout
         while True:
@@ -102,8 +102,8 @@ class Guest:
         self._ask("PUT /shutdown/ignore")
 
     def _ask(self, request: str) -> dict[str, Any]:
-        argv = ["timeout", "10", "bash", "-c", _HTTP, self.address, str(self.port), request]
-        done = self.run(argv, timeout=60, check=False)
+        argv = ["timeout", "30", "bash", "-c", _HTTP, self.address, str(self.port), request]
+        done = self.run(argv, timeout=120, check=False)
         body = done.stdout.partition("\r\n\r\n")[2]
         if not body.endswith("}\n"):
             reason = done.stderr.strip().rpartition(": ")[2] or done.stdout.strip() or "no reply"

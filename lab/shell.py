@@ -15,6 +15,9 @@ from lab.model import LabSpec, node_address, node_number
 
 Command = str | Sequence[str]
 SSH_FAILED = 255
+# Seconds for anything that is expected to happen. This only ends a hang: the lab's speed varies
+# tenfold, so no shorter limit tells a fault from a slow day.
+PATIENCE = 1200.0
 
 
 @dataclass(frozen=True)

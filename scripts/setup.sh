@@ -12,7 +12,7 @@ LAB_PACKAGES="python3 python3-venv python3-dev python3-pip build-essential flex 
 CONTRACT_PACKAGES="strace openssh-server iptables firewalld iputils-ping dmsetup corosync pacemaker pacemaker-cli-utils resource-agents cluster-glue sbd
  ocfs2-tools gfs2-utils xfsprogs lvm2 open-iscsi multipath-tools xorriso libvirt-clients libvirt-daemon libvirt-daemon-driver-qemu qemu-system-x86
  ovmf swtpm swtpm-tools qemu-utils libxml2-utils rpm createrepo-c zypper chromium chromium-driver prometheus-node-exporter
- python3-aiosmtpd openssl"
+ python3-aiosmtpd openssl shellcheck"
 
 need_root() {
     [ "$(id -u)" = 0 ] || die "this needs root: it makes a network namespace and installs packages" \
@@ -29,19 +29,25 @@ need_packages() {
     done
     [ -n "$missing" ] || return 0
     say "Installing packages:$missing"
-    local ours=""
+    # An installation that is cut short damages this machine: scripts/supervise.py waits for it.
+    KVMHA_UNINTERRUPTED=1 bash -c "$(declare -f install_packages); install_packages $missing" \
+        >"$LOG" 2>&1 || { tail -n 20 "$LOG" >&2; die "apt-get failed, see $LOG"; }
+}
+
+install_packages() {
+    local ours="" name
     if [ ! -e /usr/sbin/policy-rc.d ]; then
         printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
         chmod 755 /usr/sbin/policy-rc.d
         ours=1
     fi
     local status=0
-    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive \
-        apt-get install -y -qq --no-install-recommends $missing; } >"$LOG" 2>&1 || status=$?
+    apt-get update -qq && DEBIAN_FRONTEND=noninteractive \
+        apt-get install -y -qq --no-install-recommends "$@" || status=$?
     [ -z "$ours" ] || rm -f /usr/sbin/policy-rc.d
-    [ "$status" = 0 ] || { tail -n 20 "$LOG" >&2; die "apt-get failed, see $LOG"; }
+    [ "$status" = 0 ] || return "$status"
     # Only what was installed just now: a cluster that this machine had before stays as it is.
-    for name in $missing; do
+    for name in "$@"; do
         case $name in
             corosync | pacemaker | sbd | firewalld | prometheus-node-exporter) systemctl disable "$name" ;;
             openvswitch-switch) systemctl disable openvswitch-switch ;;

@@ -6,7 +6,7 @@ import copy
 import functools
 import re
 import signal
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -14,9 +14,6 @@ import pytest
 import yaml
 from hypothesis import settings
 from saltfactories.plugins.event_listener import EventListener
-
-from lab import control
-from lab.api import Lab
 
 ROOT = Path(__file__).parent.parent
 
@@ -37,16 +34,6 @@ def pytest_configure() -> None:
     """
     if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, Any]:
-    """Keep the journals of the lab in which a test has failed: they end with the lab."""
-    report = yield
-    if report.failed and item.get_closest_marker("lab"):
-        for lab in filter(Lab.is_up, map(Lab, control.names())):
-            report.sections.append(("evidence", str(lab.evidence())))
-    return report
 
 
 @pytest.fixture(scope="session")

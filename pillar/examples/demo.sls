@@ -26,10 +26,12 @@ kvmha:
       type: qemu  # emulation: the lab has no KVM
       memory: 160MiB
       heartbeat: serial
+      start_timeout: 10min
+      monitor_timeout: 5min
       disks:
         - {file: disk0.raw, size: 32MiB, source: "salt://kvmha-lab/linux.img"}
       interfaces:
         # This guest takes its IP address from the last byte: 192.168.56.201.
         - {network: lan, mac: "52:54:00:56:02:c9"}
-  deadlines: {heartbeat: 3min, check: 30s}  # the hosts and the emulated guest share few cores
-  validate: {failover: true}
+  # The hosts and the emulated guest share few cores.
+  deadlines: {answer: 2min, check: 30s, heartbeat: 10min, membership: 10min}

@@ -2,7 +2,7 @@
 
 It builds a lab of four hosts, or takes the one that ``KVMHA_LAB`` names, and ends at the first
 finding. A round depends on its own seed alone, so ``--seed`` with that number repeats its choices.
-web1 is the Linux guest: after each round, its journal must have every acknowledged write.
+After each round, the promises are checked as after a test.
 """
 
 from __future__ import annotations
@@ -10,7 +10,6 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-import tempfile
 import time
 from itertools import count
 from pathlib import Path
@@ -19,16 +18,18 @@ sys.path.insert(0, str(Path(__file__).parents[2] / "_utils"))
 
 from tests.chaos.rounds import play, task_of
 from tests.cluster.story import Story
-from tests.long.day_two import lived_in
+from tests.cluster.watch import Watch
+from tests.pieces.piece import Site
+from tests.pieces.pillars import lived_in
 
 
-def rounds(story: Story, first: int, minutes: float) -> None:
+def rounds(story: Story, watch: Watch, first: int, minutes: float) -> None:
     """Play rounds until ``minutes`` are over; one that has begun is finished."""
     began = time.monotonic()
     for seed in count(first):
         print(f"=== seed {seed}: {task_of(seed).__name__}", flush=True)
         try:
-            play(story, seed)
+            play(story, watch, seed)
         except Exception:
             print(f"=== FINDING with --seed {seed}")
             if os.environ.get("KVMHA_LAB"):  # a lab of our own collects it when it ends
@@ -47,12 +48,9 @@ def main() -> None:
     parser.add_argument("--minutes", type=float, default=60)
     parser.add_argument("--seed", type=int, default=0, help="of the first round")
     chosen = parser.parse_args()
-    with (
-        tempfile.TemporaryDirectory() as folder,
-        lived_in("chaos", Path(folder), hosts=4, linux=True) as story,
-        story.watched(every=15),  # in between, the guests notice a second writer themselves
-    ):
-        rounds(story, chosen.seed, chosen.minutes)
+    site = Site(lived_in(slots=4, linux=True), nodes=4, kernel="compiled")
+    with site.opened("chaos") as story, Watch(story.lab).running() as watch:
+        rounds(story, watch, chosen.seed, chosen.minutes)
 
 
 main()

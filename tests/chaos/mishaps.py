@@ -32,7 +32,7 @@ def kill_minion(story: Story, chance: Random, _task: Task) -> Losses:
 
 
 def second_administrator(story: Story, _chance: Random, _task: Task) -> Losses:
-    text = story.lab.master.run("salt-run kvmha.deploy 2>&1", timeout=1800, check=False).stdout
+    text = story.lab.master.run("salt-run kvmha.deploy 2>&1", check=False).stdout
     print(f"# the second administrator read:\n{text}", flush=True)
     assert "Traceback" not in text, text
     return Losses()
@@ -54,7 +54,7 @@ def power_loss(story: Story, chance: Random, task: Task) -> Losses:
 
 def wait_until_settled(story: Story) -> None:
     """Wait as an administrator would before the next command: for hosts, Pacemaker and minions."""
-    story.until(lambda: all(story.succeeds(node, _SETTLED) for node in MEMBERS), timeout=600)
+    story.until(lambda: all(story.succeeds(node, _SETTLED) for node in MEMBERS))
     story.lab.wait_minions()
 
 

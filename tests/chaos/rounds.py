@@ -7,10 +7,12 @@ import subprocess
 from contextlib import suppress
 from random import Random
 
+from lab.shell import PATIENCE
 from tests.chaos.mishaps import MISHAPS, power_loss, wait_until_settled
 from tests.chaos.tasks import TASKS, VMS, Losses, Prepare, Task
 from tests.cluster.story import Story, background
-from tests.long.day_two import boots, log, run, starts
+from tests.cluster.watch import Watch
+from tests.long.day_two import log, run
 
 _NO_VM_JOB = "for f in /srv/*/.*.lock; do test ! -e $f || flock -s -n $f true || exit; done"
 
@@ -21,11 +23,8 @@ def task_of(seed: int) -> Prepare:
     return Random(deck).sample(TASKS, len(TASKS))[card]
 
 
-def play(story: Story, seed: int) -> None:
+def play(story: Story, watch: Watch, seed: int) -> None:
     """Play a round; fail unless the cluster converges, and every interruption has its excuse."""
-    linux = story.guest("web1")
-    written = linux.wait()
-    hosts, guests = boots(story), {vm: starts(story, vm) for vm in VMS}
     chance = Random(seed)
     task = task_of(seed)(story, chance)
     excused = task.losses
@@ -35,21 +34,14 @@ def play(story: Story, seed: int) -> None:
         else:
             excused |= _disturbed(story, chance, task, command)
     task.afterwards()
-    linux.wait()
-    assert not (lost := linux.losses(written)), lost
-    counts = {vm: story.counts(vm)[-1] for vm in VMS}
     assert "Nothing to change" in run(story, "plan")
     run(story, "status silent=20")
-    assert not story.doubles, story.doubles
-    pairs = zip(story.nodes, hosts, boots(story), strict=True)
-    losses = Losses(
-        frozenset(node.name for node, before, after in pairs if before != after),
-        frozenset(vm for vm in VMS if starts(story, vm) != guests[vm]),  # fails on a lost write
-    )
+    incidents = watch.take()
+    assert not incidents.twice and not incidents.lost, incidents
+    losses = Losses(frozenset(incidents.resets), frozenset(incidents.stopped & {*VMS}))
     print(f"=== {losses}", flush=True)
     assert excused | losses == excused, f"{losses}, but the round excuses only: {excused}"
-    for vm in VMS:
-        assert story.counts(vm)[-1] > counts[vm], f"{vm} stands still"
+    assert all(story.host_of(vm) for vm in VMS)
 
 
 def _disturbed(story: Story, chance: Random, task: Task, command: str) -> Losses:
@@ -60,7 +52,7 @@ def _disturbed(story: Story, chance: Random, task: Task, command: str) -> Losses
         with suppress(subprocess.TimeoutExpired):
             process.wait(delay)
         excused = mishap(story, chance, task)
-        status = process.wait(1800)
+        status = process.wait(PATIENCE)
     print(log(story), flush=True)
     assert "Traceback" not in log(story)
     if mishap is power_loss:

@@ -10,7 +10,6 @@ from random import Random
 
 from tests.cluster.drilling import SLOW
 from tests.cluster.story import RUNNING_VMS, Story
-from tests.long.base import LINK
 from tests.long.day_two import (
     OFFER,
     accept_key,
@@ -18,10 +17,10 @@ from tests.long.day_two import (
     confirm,
     edited,
     link,
-    nodes,
     reinstall,
     run,
 )
+from tests.pieces.pillars import LINK, nodes
 
 VMS = ("web1", "db1")
 STORAGE_DRILLS = ("lose_san", "hang_san", "lose_array", "lose_vm_disk")
@@ -207,7 +206,7 @@ def migration_key(story: Story, chance: Random) -> Task:
 def patch(story: Story, chance: Random) -> Task:
     script = chance.choice(["true", "touch /run/reboot-required"])
     node = chance.choice(MEMBERS)
-    story.lab.node(node).run(OFFER.format(script=script) + "sync", timeout=300)
+    story.lab.node(node).run(OFFER.format(script=script) + "sync")
     command = f"patch {confirm(story)} allow='{{resource_restart: [web1]}}'"
     return Task((command,), ("web1",), 200, hosts=(node,), migrates=True)
 

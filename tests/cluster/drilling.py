@@ -12,11 +12,10 @@ FAULTS = "cat /run/kvmha/drill/state.json 2>/dev/null"
 PROPERTIES = "crm_attribute --type crm_config --name {} --query --quiet 2>/dev/null"
 
 
-def drill(story: Story, name: str, *words: str, timeout: float = 3600) -> dict[str, Any]:
+def drill(story: Story, name: str, *words: str) -> dict[str, Any]:
     """Run a drill to its end, whatever that is; return what the runner says."""
     done = story.lab.master.run(
         ["salt-run", "--out=json", "-l", "quiet", "kvmha.drill", name, SLOW, *words],
-        timeout=timeout,
         check=False,
     )
     assert done.stdout.strip(), done.stderr

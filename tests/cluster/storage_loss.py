@@ -29,14 +29,8 @@ def reset_since(story: Story, before: dict[str, int]) -> list[str]:
     return [name for name, count in boots(story).items() if count != before[name]]
 
 
-def fail_over(
-    story: Story, vm: str, fault: Callable[[str], object], stays_off: bool = False
-) -> Failover:
-    """Do ``fault`` to the host of ``vm``; the guest must come back elsewhere with all it wrote.
-
-    With ``stays_off``, a host that is reset boots only in ``recover``. That is for tests of the
-    time: the lab's nodes share their cores, so the boot of one delays the VMs of the others.
-    """
+def fail_over(story: Story, vm: str, fault: Callable[[str], object]) -> Failover:
+    """Do ``fault`` to the host of ``vm``; the guest must come back elsewhere with all it wrote."""
     guest, host, before = story.guest(vm), story.host_of(vm), boots(story)
     assert host
     others = [node.name for node in story.nodes if node.name != host]
@@ -46,11 +40,9 @@ def fail_over(
     last = guest.status()
 
     def runs_elsewhere() -> bool:
-        if stays_off and host in reset_since(story, before):
-            story.lab.off(host)
         return any(story.succeeds(name, f"pgrep -f '[g]uest={vm},'") for name in others)
 
-    story.until(runs_elsewhere, timeout=400)
+    story.until(runs_elsewhere)
     running = time.monotonic() - began
     guest.wait(after=last)
     result = Failover(host, running, time.monotonic() - began, reset_since(story, before))
@@ -59,7 +51,7 @@ def fail_over(
     for name in others:
         for filesystem in story.spec["storage"]["filesystems"]:
             probe = f"{filesystem['mount']}/.responds"
-            story.lab.node(name).run(f"echo > {probe} && sync {probe} && rm {probe}", timeout=60)
+            story.lab.node(name).run(f"echo > {probe} && sync {probe} && rm {probe}")
     return result
 
 
@@ -80,8 +72,9 @@ def hide_xml_and_move(story: Story, vm: str) -> Failover:
 
 
 def recover(story: Story) -> None:
-    """Wait until all hosts are back, and the cluster is idle."""
+    """Wait until all hosts and their minions are back, and the cluster is idle."""
     for node in story.nodes:
         story.lab.on(node.name)  # skips the rest of its firmware
-    story.until(story.is_whole, timeout=600)
-    story.nodes[0].run("crm_resource --wait --timeout=5min", timeout=330)
+    story.until(story.is_whole)
+    story.nodes[0].run("crm_resource --wait")
+    story.lab.wait_minions()

@@ -7,7 +7,6 @@ import json
 import re
 import shlex
 import subprocess
-import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -20,6 +19,7 @@ from lab import control, saltmaster
 from lab.api import Lab
 from lab.errors import LabError
 from lab.guest_client import Guest, address_of
+from lab.shell import PATIENCE
 
 CONFIGURATION = """
 cat /etc/corosync/corosync.conf /etc/{default,sysconfig}/sbd 2>/dev/null
@@ -39,27 +39,23 @@ RUNNING_VMS = "ps -o args= -C qemu-system-x86"
 
 
 class Story:
-    """A lab with a deployed (or not yet deployed) cluster, and a watch over its VMs."""
+    """A lab with a deployed (or not yet deployed) cluster."""
 
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
-        self.doubles: list[str] = []
-        self.looks = 0
 
-    def orchestrate(self, *args: str, timeout: float = 1500) -> tuple[int, str]:
+    def orchestrate(self, *args: str) -> tuple[int, str]:
         """Run the orchestration to its end; return its exit code and all it printed."""
         done = self.lab.master.run(
             ["salt-run", "--no-color", "state.orchestrate", "kvmha", *args],
-            timeout=timeout,
             check=False,
         )
         return done.returncode, done.stdout + done.stderr
 
-    def deploy(self, *args: str, timeout: float = 1500) -> dict[str, Any]:
+    def deploy(self, *args: str) -> dict[str, Any]:
         """Run ``kvmha.deploy`` to a success and return its report."""
         done = self.lab.master.run(
             ["salt-run", "--out=json", "kvmha.deploy", *args],
-            timeout=timeout,
             check=False,
         )
         assert done.returncode == 0, done.stdout + done.stderr
@@ -77,8 +73,8 @@ class Story:
 
     @property
     def spec(self) -> dict[str, Any]:
-        """The lab's pillar document, below ``kvmha``."""
-        text = Path(self.lab.spec.pillar).read_text(encoding="utf-8")
+        """The master's pillar document, below ``kvmha``."""
+        text = (self.lab.paths.salt / "srv/pillar/kvmha.sls").read_text(encoding="utf-8")
         found: dict[str, Any] = yaml.safe_load(text)["kvmha"]
         return found
 
@@ -134,7 +130,6 @@ class Story:
     def until(
         self,
         holds: Callable[[], bool],
-        timeout: float = 900,
         during: subprocess.Popen[bytes] | None = None,
     ) -> None:
         """Wait until ``holds``; a node that does not answer is not there yet.
@@ -151,15 +146,12 @@ class Story:
             except LabError as error:
                 return str(error)
 
-        eventually(missing, timeout=timeout, interval=1)
+        eventually(missing, timeout=PATIENCE, interval=1)
 
-    def highstate(self, *nodes: str, timeout: float = 700) -> dict[str, list[dict[str, Any]]]:
-        """Run a highstate on ``nodes`` at the same time; return their states, none of them failed.
-
-        ``timeout`` is in seconds.
-        """
+    def highstate(self, *nodes: str) -> dict[str, list[dict[str, Any]]]:
+        """Run a highstate on ``nodes`` at once; return their states, none of them failed."""
         command = ["salt", "--out=json", "--static", "-t", "600", "-L", ",".join(nodes)]
-        done = self.lab.master.run([*command, "state.highstate"], timeout=timeout, check=False)
+        done = self.lab.master.run([*command, "state.highstate"], check=False)
         answer = json.loads(done.stdout)
         refused = {node: states for node, states in answer.items() if not isinstance(states, dict)}
         assert not refused, refused
@@ -222,49 +214,14 @@ class Story:
         mounted = self.everywhere("mountpoint -q /srv/vmstore && echo yes")
         return set(mounted.values()) == {"yes"} and self.succeeds("ha-host1", online)
 
-    @contextmanager
-    def watched(self, every: float = 3) -> Iterator[None]:
-        """Look at all nodes, ``every`` so many seconds, for a VM that is active twice."""
-        stop = threading.Event()
-        watcher = threading.Thread(target=self._watch, args=(stop, every), daemon=True)
-        watcher.start()
-        try:
-            yield
-        finally:
-            stop.set()
-            watcher.join(timeout=60)
-
-    def _watch(self, stop: threading.Event, every: float) -> None:
-        while not stop.wait(every):
-            seen = self._look()
-            if any(len(hosts) > 1 for hosts in seen.values()):
-                # The looks at two nodes are seconds apart: only what is still so is a double.
-                again = self._look()
-                seen = {vm: sorted({*hosts} & {*again.get(vm, [])}) for vm, hosts in seen.items()}
-                # A VM that moves live has a process on both, and runs in one of them.
-                seen = {vm: self.running(vm, hosts) for vm, hosts in seen.items()}
-            self.looks += 1
-            self.doubles += [f"{vm}: {hosts}" for vm, hosts in seen.items() if len(hosts) > 1]
-
     def running(self, vm: str, hosts: list[str]) -> list[str]:
         """Return those of ``hosts`` whose libvirt has ``vm`` running, not paused."""
         ask = f"timeout 60 virsh -q -c qemu:///system domstate {vm}"
         return [
             host
             for host in hosts
-            if self.lab.node(host).run(ask, check=False, timeout=90).stdout.strip() == "running"
+            if self.lab.node(host).run(ask, check=False).stdout.strip() == "running"
         ]
-
-    def _look(self) -> dict[str, list[str]]:
-        seen: dict[str, list[str]] = {}
-        for node in self.nodes:
-            try:
-                said = node.run(RUNNING_VMS, check=False, timeout=10).stdout
-            except LabError:
-                continue
-            for vm in set(re.findall(r"guest=([^,]+)", said)):
-                seen.setdefault(vm, []).append(node.name)
-        return seen
 
 
 @contextmanager

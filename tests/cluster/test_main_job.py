@@ -1,7 +1,4 @@
-"""The main job, told in order on one cluster: preview, accidents, deployment, failover, day after.
-
-The tests build on each other; pytest runs them in the order of this file.
-"""
+"""The main job on one cluster: preview, accidents, deployment, the day after, a power loss."""
 
 from __future__ import annotations
 
@@ -14,11 +11,13 @@ import yaml
 
 from lab import recipe
 from lab.demo import qemu_profile
+from lab.shell import PATIENCE
+from tests.cluster.storage_loss import recover
 from tests.cluster.story import Story, background
 
 pytestmark = [
     pytest.mark.lab,
-    pytest.mark.timeout(2700),
+    pytest.mark.sequence,
     pytest.mark.tries("packages", "apt", on=["Debian 12", "Debian 13"]),
     pytest.mark.tries("grains", "Salt", on=["Debian 12", "Debian 13"]),
     pytest.mark.tries("deployment", "three hosts", on=["Debian 12", "Debian 13"]),
@@ -48,7 +47,7 @@ def test_init_finds_the_nodes_and_disks_of_the_lab(story: Story) -> None:
     minions = ",".join(node.name for node in story.nodes)
     answers = [minions, f"sbd={sbd['devices'][0]}", f"disk={store['device']}", "test=True"]
     command = f"salt-run --out=json kvmha.init {' '.join(answers)} </dev/null"
-    done = story.lab.master.run(command, timeout=600)
+    done = story.lab.master.run(command)
 
     pillar = yaml.safe_load(json.loads(done.stdout)["pillar"])["kvmha"]
     assert pillar["nodes"] == story.spec["nodes"]
@@ -106,19 +105,22 @@ def test_foreign_content_on_the_san_stops_the_run(story: Story) -> None:
         story.blank("vmstore")
 
 
+@pytest.mark.slow
 def test_run_killed_with_its_salt_master_is_continued(story: Story) -> None:
     with background(story.start("state.orchestrate", "kvmha")) as run:
         installing = "test -s /etc/corosync/corosync.conf"
         story.until(lambda: story.succeeds("ha-host1", installing), during=run)
         story.crash_master()
-        run.wait(timeout=60)
+        run.wait(timeout=PATIENCE)
     story.lab.wait_minions()
 
 
-def test_next_run_goes_on_to_the_end(story: Story) -> None:
+def test_deployment_goes_on_to_the_end(request, story: Story) -> None:
     """What dies beside a master, a minion and a node, is in ``tests/long/test_losses_live.py``."""
+    proves = "validate" in story.spec
+    request.applymarker(pytest.mark.disrupts(hosts=1 if proves else 0))
     report = story.deploy()
-    assert [stage["name"] for stage in report["stages"]][-1] == "failover"
+    assert bool(report["failover"]) == proves
     assert story.host_of("web1")
 
 
@@ -137,7 +139,8 @@ def test_second_run_changes_and_restarts_nothing(story: Story) -> None:
     report = story.deploy()
     assert report["changes"] == 0
     assert [stage["name"] for stage in report["stages"]] == ["plan"]
-    assert any(note.startswith("web1: proven: fenced") for note in report["notes"]), report
+    is_proven = any(note.startswith("web1: proven: fenced") for note in report["notes"])
+    assert is_proven == ("validate" in story.spec), report
     assert (story.fingerprint(), story.daemons()) == before
 
 
@@ -169,6 +172,7 @@ def test_highstate_mends_what_is_the_nodes_own(story: Story) -> None:
     assert story.daemons() == before
 
 
+@pytest.mark.disrupts(hosts=1)
 def test_vm_survives_the_power_loss_of_its_host(story: Story) -> None:
     host = story.host_of("web1")
     assert host
@@ -176,25 +180,18 @@ def test_vm_survives_the_power_loss_of_its_host(story: Story) -> None:
     before = guest.wait()
     story.lab.off(host)
     began = time.monotonic()
-    guest.wait(after=before, timeout=720)
+    guest.wait(after=before)
     print(f"web1 answered after {time.monotonic() - began:.0f} s")
     assert guest.losses(before) == []
-    story.lab.on(host)
-    story.lab.wait_minions()
-    story.until(story.is_whole, timeout=600)
-    assert story.host_of("web1") not in (None, host), "the VM moved back by itself"
+    assert "disk error" not in story.serial("web1")
+
+
+@pytest.mark.slow
+def test_host_comes_back_and_the_vm_stays_where_it_is(story: Story) -> None:
+    host = story.host_of("web1")
+    recover(story)
+    assert host and story.host_of("web1") == host
 
 
 def test_secret_is_nowhere_but_in_its_files(story: Story) -> None:
     assert story.traces_of_the_authkey() == []
-
-
-def test_watch_over_the_vms_looked_all_the_time(story: Story) -> None:
-    assert story.looks > 20
-    said = story.serial("web1")
-    assert "conflict" not in said, "two guests wrote one disk"
-    assert "disk error" not in said
-    assert "journal damaged" not in said
-    counts = story.counts("web1")
-    assert counts
-    assert counts == sorted(set(counts)), "a write that was acknowledged is not on the disk"

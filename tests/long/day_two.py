@@ -1,9 +1,8 @@
-"""A cluster that people live with: web1 has to restart when it moves, db1 migrates live."""
+"""An administrator's work on a deployed cluster: edits of the pillar, commands, new hosts."""
 
 from __future__ import annotations
 
 import json
-import os
 import re
 import time
 from collections.abc import Iterator
@@ -14,19 +13,10 @@ from typing import Any
 import yaml
 
 from lab import san
-from lab.api import Lab
 from lab.model import CHECKOUT
 from tests.cluster.story import Story, background
-from tests.long.base import LINK, deployed
 
-DISK = "/dev/disk/by-id/scsi-lab-"
 LUN = "/dev/mapper/data"
-# Beside other labs, QEMU takes minutes to start. A start that times out ends in a fenced host.
-_PATIENT_VM = {"start_timeout": "10min", "monitor_timeout": "5min", "monitor_interval": "60s"}
-_DEADLINES = {"answer": "2min", "check": "30s", "heartbeat": "3min"}
-_DEADLINES |= {"membership": "10min", "resources": "15min"}
-# The boot sector never flushes, so with a snapshot's qcow2 a power cut would lose its counts.
-_WRITE_THROUGH = {"target": {"dev": "hda"}, "driver": {"cache": "directsync"}}
 # Installs version 1 of a package, and offers a version 2 with the script {script}.
 OFFER = r"""
 set -e; mkdir -p /srv/updates /tmp/probe/DEBIAN; cd /srv/updates
@@ -53,53 +43,12 @@ done; sync
 
 
 @contextmanager
-def lived_in(
-    name: str,
-    folder: Path,
-    *,
-    members: int = 3,
-    hosts: int = 3,
-    slots: int = 0,
-    linux: bool = False,
-    **more: Any,
-) -> Iterator[Story]:
-    """Yield it with ``members`` nodes, on ``hosts``; ``KVMHA_LAB`` names a lab that has it.
-
-    With ``linux``, web1 is the demo's Linux guest, and has a LUN as its second disk.
-    """
-    if given := os.environ.get("KVMHA_LAB"):
-        yield Story(Lab(given))
-        return
-    document = yaml.safe_load((CHECKOUT / "pillar/examples/lab.sls").read_text())["kvmha"]
-    document["vms"][0] |= _PATIENT_VM
-    document["deadlines"] = _DEADLINES
-    document["vms"].append(document["vms"][0] | {"name": "db1", "migrate": True})
-    if linux:
-        demo = yaml.safe_load((CHECKOUT / "pillar/examples/demo.sls").read_text())["kvmha"]
-        document["libvirt"] = demo["libvirt"]
-        document["vms"][0] = demo["vms"][0] | _PATIENT_VM
-        document["vms"][0]["disks"].append({"device": f"{DISK}raw", "size": "64MiB"})
-        document["vms"][1]["domain"] = {"devices": {"disks": [_WRITE_THROUGH]}}
-    document["storage"]["filesystems"][0]["max_nodes"] = slots or hosts
-    fast = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}
-    document["storage"]["filesystems"].append(fast | {"max_nodes": slots or hosts})
-    document |= {"nodes": document["nodes"][:members], "validate": {}}
-    with deployed(name, {"kvmha": document}, folder, hosts, **more) as story:
-        yield story
-
-
-@contextmanager
 def edited(story: Story) -> Iterator[dict[str, Any]]:
     """Yield the master's document; write it back at the end of the block."""
     path = story.lab.paths.salt / "srv/pillar/kvmha.sls"
     pillar = yaml.safe_load(path.read_text())
     yield pillar["kvmha"]
     path.write_text(json.dumps(pillar))
-
-
-def nodes(*numbers: int) -> list[dict[str, Any]]:
-    """Return the pillar's ``nodes`` for these hosts."""
-    return [{"name": f"ha-host{n}", "id": n, "links": [f"{LINK}{n}"]} for n in numbers]
 
 
 def link(story: Story, network: int | None) -> None:
@@ -131,8 +80,7 @@ def attach_san(story: Story) -> None:
 
 def confirm(story: Story) -> str:
     """Return the argument that confirms a job on the whole cluster."""
-    pillar = yaml.safe_load((story.lab.paths.salt / "srv/pillar/kvmha.sls").read_text())
-    return f"confirm={pillar['kvmha']['cluster']['name']}"
+    return f"confirm={story.spec['cluster']['name']}"
 
 
 def backup(story: Story) -> str:
@@ -153,20 +101,10 @@ def accept_key(story: Story, node: str) -> None:
     story.lab.wait_minions()
 
 
-@contextmanager
-def undisturbed(story: Story, *vms: str) -> Iterator[None]:
-    """Fail if, within the block, a host is reset, or one of ``vms`` boots or stands still."""
-    before = boots(story), [starts(story, vm) for vm in vms]
-    counts = {vm: story.counts(vm)[-1] for vm in vms}
-    yield
-    assert (boots(story), [starts(story, vm) for vm in vms]) == before
-    assert all(story.counts(vm)[-1] > count for vm, count in counts.items())
-
-
 def run(story: Story, command: str, status: int = 0) -> str:
     """Type ``salt-run kvmha.COMMAND``; return what it printed."""
     began = time.monotonic()
-    done = story.lab.master.run(f"salt-run kvmha.{command} 2>&1", timeout=1800, check=False)
+    done = story.lab.master.run(f"salt-run kvmha.{command} 2>&1", check=False)
     print(
         f"# salt-run kvmha.{command}  ({time.monotonic() - began:.0f} s)\n{done.stdout}", flush=True
     )
@@ -187,10 +125,8 @@ def kill_at(story: Story, line: str, *words: str) -> None:
 
 
 def starts(story: Story, vm: str) -> int:
-    """Return how often the guest has booted; fail if it has lost a count, or ran twice."""
-    counts, serial = story.counts(vm), story.serial(vm)
-    assert counts == sorted(counts) and "conflict" not in serial
-    return serial.count("boot kvmha ")  # a power loss may have cut the line before it short
+    """Return how often the guest has booted."""
+    return story.serial(vm).count("boot kvmha ")  # a power loss may cut the line before it short
 
 
 def boots(story: Story) -> list[int]:

@@ -6,10 +6,9 @@ import base64
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import guest
+from lab import guest, sources
 from tests.cluster.story import Story
-from tests.long.base import LINK
-from tests.long.day_two import DISK
+from tests.pieces.pillars import DISK, LINK
 
 SBD = f"{DISK}sbd"
 TIMEOUTS = "watchdog-timeout=15 msgwait-timeout=30"
@@ -107,9 +106,9 @@ BUILT = {
 
 def install(story: Story, tool: str, folder) -> None:
     """Fetch here what the nodes lack of ``tool``, and let them log in to each other."""
-    (folder / "partial").mkdir()
-    (folder / "status").write_text(story.nodes[0].run("cat /var/lib/dpkg/status").stdout)
-    places = [f"-oDir::State::status={folder}/status", f"-oDir::Cache::archives={folder}"]
+    installed = story.nodes[0].run("cat /var/lib/dpkg/status").stdout
+    places = sources.separate_apt(sources.of_suite(story.lab.spec.release), folder, installed)
+    folder /= "cache/archives"
     packages = [tool, *["csync2"] * (tool == "crmsh")]
     fetch = ["apt-get", "-qq", *places, "--download-only", "--no-install-recommends", "install"]
     subprocess.run([*fetch, *packages], check=True)
@@ -122,4 +121,4 @@ def install(story: Story, tool: str, folder) -> None:
         f"; echo '{QEMU_CONF}' >>/etc/libvirt/qemu.conf; systemctl start libvirtd.socket"
     )
     with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda node: node.run(script, text=packed, timeout=900), story.nodes))
+        list(pool.map(lambda node: node.run(script, text=packed), story.nodes))

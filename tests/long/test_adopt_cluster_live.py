@@ -2,28 +2,20 @@
 
 from __future__ import annotations
 
-import os
-
 import pytest
 
-from lab.api import Lab
-from tests.cluster.story import DAEMONS, Story
-from tests.long.day_two import OFFER, boots, edited, run
+from tests.cluster.story import DAEMONS
+from tests.long.day_two import OFFER, edited, run
 from tests.long.other_tools import BUILT, install
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 
-@pytest.fixture(scope="module", params=list(BUILT))
-def story(request, tmp_path_factory):
-    if given := os.environ.get("KVMHA_LAB"):
-        yield Story(Lab(given))
-        return
-    with Lab("adopt").up(nodes=2, salt="3008") as lab:
-        install(Story(lab), request.param, tmp_path_factory.mktemp("packages"))
-        for node, command in BUILT[request.param]:
-            lab.nodes[node].run(command, timeout=600)
-        yield Story(lab)
+@pytest.fixture(scope="module", autouse=True, params=list(BUILT))
+def built(request, story, tmp_path_factory):
+    install(story, request.param, tmp_path_factory.mktemp("packages"))
+    for node, command in BUILT[request.param]:
+        story.nodes[node].run(command)
 
 
 def test_the_preview_warns_of_a_failed_resource(story):
@@ -53,30 +45,30 @@ def test_its_pillar_plans_to_nothing(story):
     assert (story.fingerprint(), story.everywhere(DAEMONS)) == before
 
 
+@pytest.mark.disrupts(vms=["mail"])
 def test_maintenance_and_patch_move_its_vm(story):
-    host, hosts = story.host_of("mail"), boots(story)
+    host = story.host_of("mail")
     is_live = story.succeeds(host, "command -v crm")
     starts = story.nodes[0].run("grep -c 'boot kvmha' /srv/store/mail.log").stdout
     command = f"maintenance {host} confirm={host} allow=resource_restart"
     run(story, command)
     assert story.host_of("mail") not in (None, host)
     run(story, f"{command} end=True")
-    story.lab.node(story.host_of("mail")).run(OFFER.format(script="true"), timeout=300)
+    story.lab.node(story.host_of("mail")).run(OFFER.format(script="true"))
     run(story, "patch confirm=old allow=resource_restart")
     assert "2" in story.everywhere("dpkg-query -Wf '${Version}' probe").values()
-    assert (story.host_of("mail"), boots(story)) == (host, hosts)
+    assert story.host_of("mail") == host
     assert (
         story.nodes[0].run("grep -c 'boot kvmha' /srv/store/mail.log").stdout == starts
     ) == is_live
     assert "Nothing to change" in run(story, "plan")
 
 
+@pytest.mark.disrupts(vms=["mail"])
 def test_its_advice_can_be_followed(story):
-    hosts = boots(story)
     with edited(story) as pillar:
         del pillar["as_found"]
     run(story, "deploy allow=cluster_stop")
     assert "Nothing to change" in run(story, "plan")
     assert "hunter2" in story.nodes[0].run("crm_resource -r app -g passwd").stdout
-    assert boots(story) == hosts
     assert story.host_of("mail")

@@ -7,9 +7,10 @@ import json
 import pytest
 
 from kvmha.core.wait import eventually
+from lab.shell import PATIENCE
 from tests.cluster.story import RUNNING_VMS
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 HOST = "ha-host2"
 DOMAIN = """
@@ -40,39 +41,38 @@ virsh start {vm}
 """
 
 
-def adopt(breadth, *words: str):
+def adopt(story, *words: str):
     """Run ``kvmha.adopt_vm``; return its answer."""
-    done = breadth.lab.master.run(
+    done = story.lab.master.run(
         ["salt-run", "--out=json", "-l", "quiet", "kvmha.adopt_vm", *words],
-        timeout=900,
         check=False,
     )
     return json.loads(done.stdout)
 
 
-def goes_on(breadth, vm: str) -> None:
-    before = breadth.counts(vm)[-1:]
+def goes_on(story, vm: str) -> None:
+    before = story.counts(vm)[-1:]
 
     def missing() -> str:
-        return "" if breadth.counts(vm)[-1:] > before else "the guest stands still"
+        return "" if story.counts(vm)[-1:] > before else "the guest stands still"
 
-    eventually(missing, timeout=180, interval=2)
+    eventually(missing, timeout=PATIENCE, interval=2)
 
 
 @pytest.fixture(name="vm", params=["moved1", "stays1"])
-def standing_vm(request, breadth):
+def standing_vm(request, story):
     """Define and start a VM in one host's libvirt alone; take all of it away in the end."""
-    vm, node = request.param, breadth.lab.node(HOST)
+    vm, node = request.param, story.lab.node(HOST)
     # The boot sector of a guest that the lab has.
     node.run(DOMAIN.format(vm=vm, image="db1/disk0.raw"))
-    eventually(lambda: "" if breadth.counts(vm) else "it says nothing yet", timeout=120)
+    eventually(lambda: "" if story.counts(vm) else "it says nothing yet", timeout=PATIENCE)
     yield vm
     node.run(f"crm_resource --resource vm-{vm} --set-parameter target-role --meta -v Stopped",
              check=False)  # fmt: skip
     gone = f"! ps -o args= -C qemu-system-x86 | grep guest={vm},"
     eventually(
-        lambda: "" if all(breadth.succeeds(each.name, gone) for each in breadth.nodes) else "runs",
-        timeout=300,
+        lambda: "" if all(story.succeeds(each.name, gone) for each in story.nodes) else "runs",
+        timeout=PATIENCE,
     )
     for kind in (f'//rsc_location[@rsc="vm-{vm}"]', f'//rsc_order[@then="vm-{vm}"]',
                  f'//rsc_colocation[@rsc="vm-{vm}"]', f'//primitive[@id="vm-{vm}"]'):  # fmt: skip
@@ -80,46 +80,47 @@ def standing_vm(request, breadth):
     node.run(f"virsh undefine {vm}; rm -rf /srv/vmstore/{vm}", check=False)
 
 
-def test_a_vm_is_adopted_and_counts_on(breadth, vm):
+@pytest.mark.disrupts(vms=["moved1", "stays1"])
+def test_a_vm_is_adopted_and_counts_on(story, vm):
     live = vm == "stays1"
     words = [vm, f"from={HOST}", *(["live=True"] if live else [])]
-    pid = breadth.lab.node(HOST).run(f"pgrep -f guest={vm},").stdout
+    pid = story.lab.node(HOST).run(f"pgrep -f guest={vm},").stdout
 
-    planned = adopt(breadth, *words, "test=True")
+    planned = adopt(story, *words, "test=True")
     assert planned["result"] is None, planned["comment"]
     assert f"adopt:{vm}:resource" in planned["changes"]
-    refused = adopt(breadth, *words)
+    refused = adopt(story, *words)
     assert refused["result"] is False
     assert f"confirm={vm}" in refused["comment"]
-    assert breadth.lab.node(HOST).run(f"pgrep -f guest={vm},").stdout == pid
+    assert story.lab.node(HOST).run(f"pgrep -f guest={vm},").stdout == pid
 
-    before = breadth.counts(vm)[-1]
-    done = adopt(breadth, *words, f"confirm={vm}")
+    before = story.counts(vm)[-1]
+    done = adopt(story, *words, f"confirm={vm}")
     assert done["result"] is True, done["comment"]
-    goes_on(breadth, vm)
-    assert breadth.counts(vm)[-1] > before
-    assert breadth.serial(vm).count("boot kvmha") == (1 if live else 2)
-    host = breadth.host_of(vm)
+    goes_on(story, vm)
+    assert story.counts(vm)[-1] > before
+    assert story.serial(vm).count("boot kvmha") == (1 if live else 2)
+    host = story.host_of(vm)
     if live:
-        assert breadth.lab.node(HOST).run(f"pgrep -f guest={vm},").stdout == pid
-    assert not breadth.lab.node(HOST).run("virsh list --all --persistent --name").stdout.split()
-    assert breadth.succeeds(host, f"crm_resource --resource vm-{vm} --locate | grep -q {host}")
-    assert f"guest={vm}" in breadth.lab.node(host).run(RUNNING_VMS).stdout
+        assert story.lab.node(HOST).run(f"pgrep -f guest={vm},").stdout == pid
+    assert not story.lab.node(HOST).run("virsh list --all --persistent --name").stdout.split()
+    assert story.succeeds(host, f"crm_resource --resource vm-{vm} --locate | grep -q {host}")
+    assert f"guest={vm}" in story.lab.node(host).run(RUNNING_VMS).stdout
 
-    again = adopt(breadth, *words, f"confirm={vm}")
+    again = adopt(story, *words, f"confirm={vm}")
     assert (again["result"], again["changes"]) == (True, {}), again["comment"]
     assert f"{vm} is adopted" in again["comment"]
 
 
-def test_a_vm_on_a_local_disk_is_refused_and_left_alone(breadth):
-    node = breadth.lab.node(HOST)
+def test_a_vm_on_a_local_disk_is_refused_and_left_alone(story):
+    node = story.lab.node(HOST)
     disk = "/srv/local/disk0.raw"
     text = DOMAIN.format(vm="local1", image="db1/disk0.raw").replace("virsh start local1", "")
     text = text.replace('file="/srv/vmstore/local1/disk0.raw"', f'file="{disk}"')
     node.run(f"mkdir -p /srv/local\n{text}\ncp /srv/vmstore/local1/disk0.raw {disk}")
     try:
         before = node.run("virsh dumpxml local1").stdout
-        ret = adopt(breadth, "local1", "confirm=local1")
+        ret = adopt(story, "local1", "confirm=local1")
         assert ret["result"] is False
         assert "/srv/local/disk0.raw is not on shared storage" in ret["comment"]
         assert "hint: move it to /srv/vmstore/" in ret["comment"]

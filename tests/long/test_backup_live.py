@@ -6,37 +6,22 @@ import json
 
 import pytest
 
-from tests.long.day_two import (
-    DISK,
-    backup,
-    confirm,
-    edited,
-    lived_in,
-    run,
-    starts,
-    undisturbed,
-)
+from tests.long.day_two import backup, confirm, edited, run
+from tests.pieces.pillars import DISK
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with lived_in("backup", tmp_path_factory.mktemp("lab")) as made:
-        yield made
+pytestmark = pytest.mark.lab
 
 
 def test_lost_files_and_a_changed_resource_come_back(story):
     name, (first, second) = backup(story), story.nodes[:2]
     files = "/etc/corosync/authkey /etc/corosync/corosync.conf /etc/default/sbd"
     sums = second.run(f"sha256sum {files} /srv/vmstore/db1/db1.xml").stdout
-    with undisturbed(story, "web1", "db1"):
-        second.run(f"rm {files}; sed -i 's/>1<.vcpu/>2<\\/vcpu/' /srv/vmstore/db1/db1.xml")
-        first.run("crm_resource -r vm-db1 --meta -p allow-migrate -v false")
-        assert "5 differences" in run(story, f"diff {name}")
-        run(story, f"restore {name} only=cib/vm-db1 {confirm(story)}")
-        assert "4 differences" in run(story, f"diff {name}")
-        run(story, f"restore {name} {confirm(story)}")
+    second.run(f"rm {files}; sed -i 's/>1<.vcpu/>2<\\/vcpu/' /srv/vmstore/db1/db1.xml")
+    first.run("crm_resource -r vm-db1 --meta -p allow-migrate -v false")
+    assert "5 differences" in run(story, f"diff {name}")
+    run(story, f"restore {name} only=cib/vm-db1 {confirm(story)}")
+    assert "4 differences" in run(story, f"diff {name}")
+    run(story, f"restore {name} {confirm(story)}")
     second.run("sha256sum --check", text=sums)
     assert "nothing to restore" in run(story, f"restore {name} test=True")
     assert not story.traces_of_the_authkey()
@@ -71,8 +56,7 @@ def test_drift_is_named_with_its_author_and_stays_until_a_deployment(story):
     assert "someone who wrote /etc/hosts" in text
     metrics = story.lab.master.run("salt ha-host2 kvmha_metrics.show").stdout
     assert 'part="running"} 2' in metrics
-    with undisturbed(story, "web1", "db1"):
-        run(story, "deploy")
+    run(story, "deploy")
     assert "No drift" in run(story, "drift")
 
 
@@ -87,18 +71,17 @@ def test_a_removed_volume_comes_back_with_its_data(story):
     name = backup(story)
     first.run("lvremove -y vg/lost")
     assert "add only=lvm/vg" in run(story, f"restore {name} test=True")
-    with undisturbed(story, "web1", "db1"):
-        run(story, f"restore {name} only=lvm/vg {confirm(story)}")
+    run(story, f"restore {name} only=lvm/vg {confirm(story)}")
     read = "lvchange -aey vg/lost && head -c7 /dev/vg/lost && lvchange -an vg/lost"
     assert second.run(read).stdout == "payroll"
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_an_erased_cib_comes_back_and_no_host_is_fenced(story):
     """Pacemaker itself shuts the VMs down within seconds; they go on from their disks."""
     name, count = backup(story), story.counts("db1")[-1]
-    with undisturbed(story):
-        story.nodes[0].run("cibadmin --erase --force")
-        story.until(lambda: story.host_of("db1") is None, timeout=120)
-        run(story, f"restore {name} {confirm(story)}")
-    assert starts(story, "db1") and story.counts("db1")[-1] > count
-    run(story, "status")
+    story.nodes[0].run("cibadmin --erase --force")
+    story.until(lambda: story.host_of("db1") is None)
+    run(story, f"restore {name} {confirm(story)}")
+    assert story.counts("db1")[-1] > count
+    run(story, "status silent=20")

@@ -4,22 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.long.day_two import (
-    accept_key,
-    edited,
-    lived_in,
-    reinstall,
-    run,
-    undisturbed,
-)
+from tests.long.day_two import accept_key, edited, reinstall, run
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with lived_in("broken-host", tmp_path_factory.mktemp("lab")) as made:
-        yield made
+pytestmark = pytest.mark.lab
 
 
 def test_a_full_disk_and_a_read_only_one_are_refused_before_anything_is_done(story):
@@ -54,18 +41,18 @@ def test_a_hung_daemon_is_named(story):
     node = story.lab.node(min(idle))
     node.run("virsh list && systemctl kill --kill-whom=main --signal=STOP libvirtd")
     try:
-        assert f"{node.name}: cannot check libvirt" in run(story, "status", 1)
+        assert f"{node.name}: cannot check libvirt" in run(story, "status silent=20", 1)
     finally:
         node.run("systemctl kill --kill-whom=main --signal=CONT libvirtd")
 
 
+@pytest.mark.disrupts(hosts=1)
 def test_a_new_machine_takes_the_place_of_a_node(story):
     name = min({"ha-host1", "ha-host2", "ha-host3"} - {story.host_of("web1"), story.host_of("db1")})
     reinstall(story, name)
-    assert "the master denied a minion" in run(story, "status", 1)
+    assert "the master denied a minion" in run(story, "status silent=20", 1)
     accept_key(story, name)
-    with undisturbed(story, "web1", "db1"):
-        run(story, "deploy")
-        story.nodes[0].run(f"crm_resource -r vm-db1 --move -N {name} && crm_resource --wait")
-        story.nodes[0].run("crm_resource -r vm-db1 --clear")
+    run(story, "deploy")
+    story.nodes[0].run(f"crm_resource -r vm-db1 --move -N {name} && crm_resource --wait")
+    story.nodes[0].run("crm_resource -r vm-db1 --clear")
     assert story.host_of("db1") == name

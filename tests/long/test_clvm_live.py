@@ -16,7 +16,7 @@ import yaml
 from tests.cluster.story import Story
 from tests.contract import disks
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 EXTENT = 4 << 20
 
@@ -50,7 +50,7 @@ class Volumes:
         """Call an execution module on a node; return its exit code and answer."""
         said = f"spec={json.dumps(spec)}"
         call = ["salt", "--out=json", "-l", "quiet", "-t", "600", node, function]
-        done = self.story.lab.master.run([*call, *words, said], timeout=700, check=False)
+        done = self.story.lab.master.run([*call, *words, said], check=False)
         return done.returncode, json.loads(done.stdout)[node]
 
     def done(self, node: str, function: str, *words: str, spec: dict[str, Any]) -> list[str]:
@@ -74,9 +74,9 @@ class Volumes:
 
 
 @pytest.fixture(scope="module")
-def volumes(breadth: Story) -> Iterator[Volumes]:
+def volumes(story: Story) -> Iterator[Volumes]:
     """Yield the two volumes, made and in the cluster; take them out in the end."""
-    found = Volumes(breadth)
+    found = Volumes(story)
     spec = found.spec()
     for volume in (found.exclusive, found.shared):
         assert found.done(found.first, "clvm.lv_apply", volume, spec=spec) == [f"lv:{volume}"]
@@ -139,7 +139,7 @@ def test_a_volume_stays_without_consent_and_while_it_is_open(volumes):
     node = volumes.story.lab.node(owner)
     node.run(f"systemd-run --quiet sh -c {json.dumps(holder)}")
     try:
-        volumes.story.until(lambda: volumes.story.succeeds(owner, "test -e /run/held"), 60)
+        volumes.story.until(lambda: volumes.story.succeeds(owner, "test -e /run/held"))
         code, said = volumes.ask(owner, "clvm.lv_apply", volumes.exclusive, spec=agreed)
         assert code != 0
         assert "is in use on this node" in said

@@ -9,12 +9,13 @@ from contextlib import contextmanager
 import pytest
 
 from lab import control, saltmaster
+from lab.shell import PATIENCE
 from tests.cluster.drilling import SLOW
 from tests.cluster.story import Story
 from tests.long.test_drills_live import begun
 from tests.terminal import Terminal
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 FAILURES = "crm_mon --one-shot --inactive --include=none,failures"
 
@@ -35,20 +36,21 @@ def screen(story: Story) -> Iterator[Terminal]:
         finally:
             story.lab.master.run("pkill -INT -f '[k]vmha.watch'")
             # It cannot end while its terminal is full.
-            story.until(lambda: watch.read() and watch.process.poll() is not None, timeout=60)
+            story.until(lambda: watch.read() and watch.process.poll() is not None)
         assert "Traceback" not in watch.read()
 
 
-def test_a_drill_is_followed_on_the_screen_and_its_failure_is_forgotten(breadth: Story) -> None:
-    breadth.until(breadth.is_whole)
-    with screen(breadth) as watch:
-        watch.until("ha-host1", "ha-host2", "ha-host3", "heartbeat", timeout=90)
-        with begun(breadth, "kill_guest") as run:
-            breadth.until(lambda: "kill_guest, " in watch.text(), during=run)
-            watch.until_said("is gone from", timeout=300)
-            breadth.until(lambda: "vm-" in breadth.nodes[0].run(FAILURES).stdout, timeout=60)
-            watch.until_said("kill a guest: kill_guest", timeout=600)
+@pytest.mark.disrupts(vms=["db1"])
+def test_a_drill_is_followed_on_the_screen_and_its_failure_is_forgotten(story: Story) -> None:
+    story.until(story.is_whole)
+    with screen(story) as watch:
+        watch.until("ha-host1", "ha-host2", "ha-host3", "heartbeat", timeout=PATIENCE)
+        with begun(story, "kill_guest") as run:
+            story.until(lambda: "kill_guest, " in watch.text(), during=run)
+            watch.until_said("is gone from", timeout=PATIENCE)
+            story.until(lambda: "vm-" in story.nodes[0].run(FAILURES).stdout)
+            watch.until_said("kill a guest: kill_guest", timeout=PATIENCE)
             print(watch.text())
-            watch.until_said("passed", timeout=600)
+            watch.until_said("passed", timeout=PATIENCE)
             print(watch.text())
-    assert "vm-" not in breadth.nodes[0].run(FAILURES).stdout
+    assert "vm-" not in story.nodes[0].run(FAILURES).stdout

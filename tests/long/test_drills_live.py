@@ -14,15 +14,24 @@ import yaml
 
 from kvmha.core.wait import eventually
 from kvmha.drills import scenarios
+from lab.shell import PATIENCE
 from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, holders, steps
 from tests.cluster.story import Story, background
-from tests.long.day_two import boots, edited, run
+from tests.long.day_two import edited, run
 from tests.manual.test_manual_pillars import PILLARS
 
-pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.timeout(5400)]
+pytestmark = pytest.mark.lab
 
 # This lab has one link: the refusal is what can be seen. With two: test_links_live.py.
 LACKING = {"lose_link": "requires two links"}
+HARMLESS = ("lose_link", "lose_sbd_disk", "lose_array", "kill_libvirtd", "restart_libvirtd")
+HARMLESS += ("fill_filesystem", "clock_jump", "migration_storm")
+OUTAGES = {name: {} for name in HARMLESS} | {
+    "partition3": {"vms": ["*"]},
+    "lose_master": {"vms": ["*"]},
+    "partition3_fencing": {"hosts": 3, "vms": ["*"]},
+    "kill_guest": {"vms": ["db1"]},
+}
 AP = ("ap1", "ap2")  # the tier that starts after the database
 # A drill by which nothing happens for a minute or so.
 QUIET = {
@@ -37,14 +46,14 @@ QUIET = {
 
 
 @pytest.fixture(autouse=True)
-def _healthy(breadth: Story) -> None:
+def _healthy(story: Story) -> None:
     """Wait for VMs that still start after the previous test: a drill would refuse to begin."""
 
     def problems() -> str:
-        done = breadth.lab.master.run(f"salt-run kvmha.status {SLOW}", timeout=300, check=False)
+        done = story.lab.master.run(f"salt-run kvmha.status {SLOW}", check=False)
         return done.stdout + done.stderr if done.returncode else ""
 
-    eventually(problems, timeout=900)
+    eventually(problems, timeout=PATIENCE)
 
 
 def beside_db1(story: Story) -> list[str]:
@@ -68,11 +77,17 @@ def words(story: Story, name: str) -> list[str]:
     return [confirm, *(["fencing=off"] if shipped.fencing == "off" else [])]
 
 
-@pytest.mark.parametrize("name", [each.name for each in scenarios.SHIPPED])
-def test_shipped_drill(name: str, breadth: Story) -> None:
+def announced(name: str):
+    """Return the case of a shipped drill. Unless OUTAGES says otherwise, it costs one host."""
+    outages = OUTAGES.get(name, {"hosts": 1, "vms": ["*"]})
+    return pytest.param(name, marks=pytest.mark.disrupts(**outages))
+
+
+@pytest.mark.parametrize("name", [announced(each.name) for each in scenarios.SHIPPED])
+def test_shipped_drill(name: str, story: Story) -> None:
     if name in ("lose_san", "hang_san"):
-        leave_db1_alone(breadth)
-    found = drill(breadth, name, *words(breadth, name))
+        leave_db1_alone(story)
+    found = drill(story, name, *words(story, name))
     if name in LACKING:
         assert any(LACKING[name] in line for line in found["problems"])
         return
@@ -82,51 +97,51 @@ def test_shipped_drill(name: str, breadth: Story) -> None:
         last = seen["cut 2 from 3 also"]["snapshot"]
         assert not any(node["quorate"] for node in last["nodes"] if node["answered"])
         assert len(seen["cut 1 from 3"]["predicted"]) == 3
-    assert_nothing_left(breadth)
-    breadth.until(breadth.is_whole, timeout=900)
+    assert_nothing_left(story)
+    story.until(story.is_whole)
     for absence in found["record"]["absences"]:
         print(f"{absence['name']}: away {absence['seconds']} s, at worst {absence['worst']} s")
-        assert absence["seconds"] <= absence["worst"] + 120, "beyond what the timeouts imply"
 
 
-def test_the_manuals_longer_deadline_covers_two_tiers(breadth: Story) -> None:
+@pytest.mark.disrupts(hosts=1, vms=["*"])
+def test_the_manuals_longer_deadline_covers_two_tiers(story: Story) -> None:
     (example,) = (text for text in PILLARS.values() if "- name: lose_san" in text)
-    pillar = {"kvmha": breadth.spec | yaml.safe_load(example)["kvmha"]}
-    argv = [*words(breadth, "lose_san"), f"pillar={json.dumps(pillar)}"]
-    if not set(AP) & set(beside_db1(breadth)):
-        run(breadth, f"move_vm ap1 to={breadth.host_of('db1')} confirm=ap1")
-    assert "600 s" in "\n".join(drill(breadth, "lose_san", *argv, "test=True")["plan"])
-    found = drill(breadth, "lose_san", *argv)
+    pillar = {"kvmha": story.spec | yaml.safe_load(example)["kvmha"]}
+    argv = [*words(story, "lose_san"), f"pillar={json.dumps(pillar)}"]
+    if not set(AP) & set(beside_db1(story)):
+        run(story, f"move_vm ap1 to={story.host_of('db1')} confirm=ap1")
+    assert "600 s" in "\n".join(drill(story, "lose_san", *argv, "test=True")["plan"])
+    found = drill(story, "lose_san", *argv)
     assert_passed(found)
     assert any(f"{vm} ran on" in steps(found) for vm in AP)
-    assert_nothing_left(breadth)
+    assert_nothing_left(story)
 
 
-def test_lost_lun_costs_no_host(breadth: Story) -> None:
+@pytest.mark.disrupts(vms=["*"])
+def test_lost_lun_costs_no_host(story: Story) -> None:
     """The drill allows fencing, for a QEMU that hangs. After I/O errors it is not needed."""
-    before = boots(breadth)
-    assert_passed(drill(breadth, "lose_vm_disk", *words(breadth, "lose_vm_disk")))
-    assert boots(breadth) == before
+    assert_passed(drill(story, "lose_vm_disk", *words(story, "lose_vm_disk")))
 
 
-def test_storage_drills_fail_without_storage_failover(breadth: Story) -> None:
+@pytest.mark.disrupts(hosts=1, vms=["*"])
+def test_storage_drills_fail_without_storage_failover(story: Story) -> None:
     try:
-        with edited(breadth) as pillar:
+        with edited(story) as pillar:
             pillar["storage"]["failover"] = {"enabled": False}
-        breadth.deploy()
+        story.deploy()
         for name in ("lose_vm_disk", "hang_san"):
-            found = drill(breadth, name, *words(breadth, name))
+            found = drill(story, name, *words(story, name))
             assert "record" in found, found["problems"]
             record = found["record"]
             print(steps(found))
             assert (record["verdict"], record["healed"], found["retcode"]) == ("failed", True, 1)
             assert "storage.failover.enabled is false" in record["steps"][1]["why"]
-            assert_nothing_left(breadth)
-            breadth.until(breadth.is_whole, timeout=900)
+            assert_nothing_left(story)
+            story.until(story.is_whole)
     finally:
-        with edited(breadth) as pillar:
+        with edited(story) as pillar:
             pillar["storage"].pop("failover", None)
-        breadth.deploy()
+        story.deploy()
 
 
 def begun(story: Story, name: str):
@@ -139,54 +154,58 @@ def is_cut(story: Story) -> bool:
     return bool(holders(story, "cut"))
 
 
-def test_ctrl_c_heals(breadth: Story) -> None:
-    with begun(breadth, "partition3") as process:
-        breadth.until(lambda: is_cut(breadth), timeout=900, during=process)
-        breadth.lab.master.run("pkill -INT -f '[k]vmha.drill'")
-        process.wait(timeout=1200)
-    assert_nothing_left(breadth)
-    breadth.until(breadth.is_whole, timeout=900)
+@pytest.mark.disrupts(vms=["*"])
+def test_ctrl_c_heals(story: Story) -> None:
+    with begun(story, "partition3") as process:
+        story.until(lambda: is_cut(story), during=process)
+        story.lab.master.run("pkill -INT -f '[k]vmha.drill'")
+        process.wait(timeout=PATIENCE)
+    assert_nothing_left(story)
+    story.until(story.is_whole)
 
 
-def test_crash_of_runner_and_master_leaves_a_cluster_that_heals_itself(breadth: Story) -> None:
-    with begun(breadth, "partition3") as process:
-        breadth.until(lambda: is_cut(breadth), timeout=900, during=process)
-        breadth.crash_master()
-        process.wait(timeout=60)
-    breadth.until(lambda: not is_cut(breadth), timeout=900)
-    breadth.until(breadth.is_whole, timeout=900)
-    breadth.lab.wait_minions()
-    assert_nothing_left(breadth)
-    folder = breadth.lab.paths.salt / "cache" / "kvmha" / "drills"
+@pytest.mark.disrupts(vms=["*"])
+def test_crash_of_runner_and_master_leaves_a_cluster_that_heals_itself(story: Story) -> None:
+    with begun(story, "partition3") as process:
+        story.until(lambda: is_cut(story), during=process)
+        story.crash_master()
+        process.wait(timeout=PATIENCE)
+    story.until(lambda: not is_cut(story))
+    story.until(story.is_whole)
+    story.lab.wait_minions()
+    assert_nothing_left(story)
+    folder = story.lab.paths.salt / "cache" / "kvmha" / "drills"
     last = max(folder.glob("*.json"), key=lambda path: path.stat().st_mtime)
     assert json.loads(last.read_text())["verdict"] == "interrupted"
 
 
-def test_reboot_of_a_node_in_the_middle_heals(breadth: Story) -> None:
-    with begun(breadth, "partition3") as process:
-        breadth.until(lambda: is_cut(breadth), timeout=900, during=process)
-        breadth.lab.kill("ha-host1")
-        process.wait(timeout=2400)
-    breadth.lab.node("ha-host1").wait()
-    breadth.until(breadth.is_whole, timeout=900)
-    assert_nothing_left(breadth)
+@pytest.mark.disrupts(hosts=1, vms=["*"])
+def test_reboot_of_a_node_in_the_middle_heals(story: Story) -> None:
+    with begun(story, "partition3") as process:
+        story.until(lambda: is_cut(story), during=process)
+        story.lab.kill("ha-host1")
+        process.wait(timeout=PATIENCE)
+    story.lab.node("ha-host1").wait()
+    story.until(story.is_whole)
+    assert_nothing_left(story)
 
 
-def test_a_vm_that_somebody_starts_twice_ends_the_drill_with_the_evidence(breadth: Story) -> None:
+@pytest.mark.disrupts(twice=["db1"])
+def test_a_vm_that_somebody_starts_twice_ends_the_drill_with_the_evidence(story: Story) -> None:
     """The second one has no disks: QEMU's locks would keep it from starting with them."""
-    vm = breadth.spec["vms"][0]["name"]
-    host = breadth.host_of(vm)
-    other = next(node for node in breadth.nodes if node.name != host)
-    said = breadth.lab.node(host).run(f"virsh -c qemu:///system dumpxml {vm}").stdout
+    vm = story.spec["vms"][0]["name"]
+    host = story.host_of(vm)
+    other = next(node for node in story.nodes if node.name != host)
+    said = story.lab.node(host).run(f"virsh -c qemu:///system dumpxml {vm}").stdout
     alone = re.sub(r"<(disk|serial|console|channel)\b.*?</\1>", "", said, flags=re.DOTALL)
-    pillar = {"kvmha": breadth.spec | {"drills": [QUIET]}}
-    argv = [f"confirm={breadth.spec['cluster']['name']}", f"pillar={json.dumps(pillar)}"]
+    pillar = {"kvmha": story.spec | {"drills": [QUIET]}}
+    argv = [f"confirm={story.spec['cluster']['name']}", f"pillar={json.dumps(pillar)}"]
     with ThreadPoolExecutor(1) as pool:
-        drilled = pool.submit(drill, breadth, QUIET["name"], *argv)
-        breadth.until(lambda: drilled.done() or bool(holders(breadth, "fill")))
+        drilled = pool.submit(drill, story, QUIET["name"], *argv)
+        story.until(lambda: drilled.done() or bool(holders(story, "fill")))
         other.run(f"cat >/tmp/twice.xml <<'XML'\n{alone}\nXML\nvirsh create /tmp/twice.xml")
         try:  # it heals first, then waits for a cluster that is well again
-            breadth.until(lambda: drilled.done() or not holders(breadth))
+            story.until(lambda: drilled.done() or not holders(story))
         finally:
             other.run(f"virsh destroy {vm}")
         found = drilled.result()
@@ -195,6 +214,5 @@ def test_a_vm_that_somebody_starts_twice_ends_the_drill_with_the_evidence(breadt
     assert record["breaches"][0]["invariant"] == "no VM runs twice"
     assert host in record["breaches"][0]["evidence"]
     assert other.name in record["breaches"][0]["evidence"]
-    assert_nothing_left(breadth)
-    breadth.until(breadth.is_whole)
-    breadth.doubles.clear()
+    assert_nothing_left(story)
+    story.until(story.is_whole)

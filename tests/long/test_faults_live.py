@@ -16,9 +16,10 @@ from typing import Any
 import pytest
 
 from kvmha.core.wait import eventually
+from lab.shell import PATIENCE
 from tests.cluster.story import RUNNING_VMS, Story
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 MEMBER, OTHER, VICTIM = "ha-host1", "ha-host2", "ha-host3"
 MASTER = "192.168.56.1"
@@ -57,51 +58,50 @@ def pings(story: Story, node: str, address: str) -> bool:
 
 
 @pytest.fixture
-def leaver(breadth) -> Iterator[Story]:
+def leaver(story) -> Iterator[Story]:
     """Yield the cluster while the victim's daemons are down in good order."""
-    breadth.until(breadth.is_whole)
-    node = breadth.lab.node(VICTIM)
-    node.run("systemctl stop pacemaker corosync", timeout=600)
-    yield breadth
+    story.until(story.is_whole)
+    node = story.lab.node(VICTIM)
+    node.run("systemctl stop pacemaker corosync")
+    yield story
     node.wait()
-    node.run("systemctl start corosync pacemaker", timeout=300)
-    breadth.until(breadth.is_whole)
+    node.run("systemctl start corosync pacemaker")
+    story.until(story.is_whole)
 
 
 @pytest.fixture
-def vm(breadth) -> str:
+def vm(story) -> str:
     """Return the name of a VM that runs, whichever the lab has."""
     found: list[str] = []
 
     def running() -> bool:
-        found[:] = re.findall(r"guest=([^,]+)", " ".join(breadth.everywhere(RUNNING_VMS).values()))
+        found[:] = re.findall(r"guest=([^,]+)", " ".join(story.everywhere(RUNNING_VMS).values()))
         return bool(found)
 
-    breadth.until(running)
+    story.until(running)
     return min(found)
 
 
-def test_a_look_at_every_fault_changes_nothing(breadth, vm):
-    node = breadth.host_of(vm)
+def test_a_look_at_every_fault_changes_nothing(story, vm):
+    node = story.host_of(vm)
     peer = OTHER if node != OTHER else MEMBER
-    before = (
-        breadth.lab.node(node).run(f"{RULES}; dmsetup table; ls /run/kvmha", check=False).stdout
-    )
+    before = story.lab.node(node).run(f"{RULES}; dmsetup table; ls /run/kvmha", check=False).stdout
     for words in (
         *(["cut", f"peers={peer}"], ["isolate"], ["link_down", "links=0"], ["sbd_disk_loss"]),
         *(["san_loss"], ["kill", "daemon=corosync"], ["freeze"], ["power_off"], ["crash"]),
         ["san_hang"],
         *(["fill"], ["clock_jump", "seconds=-90s"], ["restart"], ["kill_guest", f"vm={vm}"]),
     ):
-        told = call(breadth, node, "inject", DRILL, *words, "test=True")
+        told = call(story, node, "inject", DRILL, *words, "test=True")
         assert isinstance(told, dict) and told["does"], told
-        assert call(breadth, node, "inject", DRILL, *words).startswith("ERROR: no timer is armed")
-    after = breadth.lab.node(node).run(f"{RULES}; dmsetup table; ls /run/kvmha", check=False).stdout
+        assert call(story, node, "inject", DRILL, *words).startswith("ERROR: no timer is armed")
+    after = story.lab.node(node).run(f"{RULES}; dmsetup table; ls /run/kvmha", check=False).stdout
     assert re.sub(r"^drill$\n?", "", after, flags=re.M) == re.sub(
         r"^drill$\n?", "", before, flags=re.M
     )
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_the_timer_heals_a_node_whose_minion_is_dead_and_whose_master_is_away(leaver):
     node = leaver.lab.node(VICTIM)
     inject(leaver, VICTIM, "isolate", seconds=120)
@@ -113,7 +113,7 @@ def test_the_timer_heals_a_node_whose_minion_is_dead_and_whose_master_is_away(le
     node.run(f"iptables -A {foreign}; systemctl kill -s KILL salt-minion")
     node.run("systemctl stop salt-minion")
     try:
-        leaver.until(lambda: "KVMHA" not in node.run(RULES).stdout, timeout=180)
+        leaver.until(lambda: "KVMHA" not in node.run(RULES).stdout)
         assert pings(leaver, VICTIM, "192.168.56.101")
         assert f"-A {foreign}" in node.run(RULES).stdout
     finally:
@@ -123,12 +123,13 @@ def test_the_timer_heals_a_node_whose_minion_is_dead_and_whose_master_is_away(le
     assert (status["drill"], status["faults"], status["healed"]) == ("", [], DRILL)
 
 
+@pytest.mark.disrupts(hosts=1, vms=["*"])
 def test_a_reboot_in_the_middle_heals(leaver):
     node = leaver.lab.node(VICTIM)
     boots = node.state()["boots"]
     inject(leaver, VICTIM, "isolate")
     call(leaver, VICTIM, "inject", DRILL, "crash")
-    leaver.until(lambda: node.state()["boots"] > boots, timeout=180)
+    leaver.until(lambda: node.state()["boots"] > boots)
     node.wait()
     assert "KVMHA" not in node.run(RULES).stdout
     assert pings(leaver, VICTIM, "192.168.56.101")
@@ -136,6 +137,7 @@ def test_a_reboot_in_the_middle_heals(leaver):
     assert call(leaver, VICTIM, "status")["faults"] == []
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_disks_fail_and_come_back(leaver):
     node = leaver.lab.node(VICTIM)
     table = node.run("dmsetup table lab-sbd").stdout
@@ -147,20 +149,22 @@ def test_disks_fail_and_come_back(leaver):
         assert node.run("dmsetup table lab-sbd").stdout == table
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_disks_hang_while_the_node_responds_and_healing_completes_the_read(leaver):
     node = leaver.lab.node(VICTIM)
     assert inject(leaver, VICTIM, "san_hang")["in_force"] is True
     try:
         node.run(["systemd-run", "--unit=reader", "sh", "-c", f"{READ}{DISK} && touch /run/read"])
         argv = ["salt", "--out=json", "--static", VICTIM, "kvmha_observe.node", "seconds=5"]
-        seen = json.loads(leaver.lab.master.run(argv, timeout=90).stdout)[VICTIM]
+        seen = json.loads(leaver.lab.master.run(argv).stdout)[VICTIM]
         assert "no response" in seen["errors"][f"slots of {DISK}"]
         assert not leaver.succeeds(VICTIM, "test -e /run/read")
     finally:
         heal(leaver, VICTIM)
-    leaver.until(lambda: leaver.succeeds(VICTIM, "rm /run/read"), timeout=60)
+    leaver.until(lambda: leaver.succeeds(VICTIM, "rm /run/read"))
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_only_the_disks_of_one_vm_fail(leaver):
     for vm, disk in (("raw1", "raw"), ("lv1", "lvm")):
         path = f"/dev/disk/by-id/scsi-lab-{disk}"
@@ -171,6 +175,7 @@ def test_only_the_disks_of_one_vm_fail(leaver):
         assert leaver.succeeds(VICTIM, READ + path)
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_the_clock_jumps_and_is_set_right(leaver):
     node = leaver.lab.node(VICTIM)
 
@@ -184,70 +189,76 @@ def test_the_clock_jumps_and_is_set_right(leaver):
         assert abs(ahead()) < 10
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_a_frozen_node_stands_still_and_goes_on(leaver):
     node = leaver.lab.node(VICTIM)
-    stamps = "for n in $(seq 300); do cut -d' ' -f1 /proc/uptime; sleep 0.2; done >/tmp/stamps"
+    stamps = "while :; do cut -d' ' -f1 /proc/uptime; sleep 0.2; done >/tmp/stamps"
     node.run(["systemd-run", "--unit=stamps", "sh", "-c", stamps])
     inject(leaver, VICTIM, "freeze", "seconds=10")
-    time.sleep(15)
-    leaver.until(lambda: pings(leaver, VICTIM, MASTER), timeout=60)
-    seen = [float(line) for line in node.run("cat /tmp/stamps").stdout.split()]
-    assert max(later - sooner for sooner, later in pairwise(seen)) > 9
+
+    def has_stood_still() -> bool:
+        seen = [float(line) for line in node.run("cat /tmp/stamps").stdout.split()]
+        return any(later - sooner > 9 for sooner, later in pairwise(seen))
+
+    leaver.until(has_stood_still)
+    leaver.until(lambda: pings(leaver, VICTIM, MASTER))
     node.run("systemctl stop stamps", check=False)
     heal(leaver, VICTIM)
 
 
-def test_the_filesystem_is_filled_but_for_its_headroom(breadth):
-    breadth.until(breadth.is_whole)
-    node = breadth.lab.node(MEMBER)
+def test_the_filesystem_is_filled_but_for_its_headroom(story):
+    story.until(story.is_whole)
+    node = story.lab.node(MEMBER)
 
     def free() -> int:
         return int(node.run("stat -f -c %a /srv/vmstore").stdout) * 4096 >> 20
 
     before = free()
-    inject(breadth, MEMBER, "fill", "filesystem=vmstore", "headroom=64MiB")
+    inject(story, MEMBER, "fill", "filesystem=vmstore", "headroom=64MiB")
     assert free() <= 66
     assert "kvmha-drill" not in node.run("ls -a /srv/vmstore").stdout
-    heal(breadth, MEMBER)
-    breadth.until(lambda: free() > before - 16, timeout=120)
+    heal(story, MEMBER)
+    story.until(lambda: free() > before - 16)
 
 
-def test_libvirt_is_killed_and_restarted(breadth):
+def test_libvirt_is_killed_and_restarted(story):
     pid = "systemctl show --value --property=MainPID libvirtd"
-    node = breadth.lab.node(MEMBER)
-    node.run("virsh -q -c qemu:///system list", timeout=120)  # it ends when idle
+    node = story.lab.node(MEMBER)
+    node.run("virsh -q -c qemu:///system list")  # it ends when idle
     before = node.run(pid).stdout
-    inject(breadth, MEMBER, "restart")
+    inject(story, MEMBER, "restart")
     between = node.run(pid).stdout
-    inject(breadth, MEMBER, "kill", "daemon=libvirtd")
-    heal(breadth, MEMBER)
-    node.run("virsh -q -c qemu:///system list", timeout=120)
+    inject(story, MEMBER, "kill", "daemon=libvirtd")
+    heal(story, MEMBER)
+    node.run("virsh -q -c qemu:///system list")
     assert len({before, between, node.run(pid).stdout}) == 3
 
 
-def test_a_killed_guest_is_started_again(breadth, vm):
-    host = breadth.host_of(vm)
-    pid = breadth.lab.node(host).run(f"cat /run/libvirt/qemu/{vm}.pid").stdout
-    inject(breadth, host, "kill_guest", f"vm={vm}")
-    assert not breadth.succeeds(host, f"grep -q guest={vm} /proc/{pid.strip()}/cmdline")
-    breadth.until(lambda: breadth.host_of(vm) is not None)
-    heal(breadth, host)
+@pytest.mark.disrupts(vms=["*"])
+def test_a_killed_guest_is_started_again(story, vm):
+    host = story.host_of(vm)
+    pid = story.lab.node(host).run(f"cat /run/libvirt/qemu/{vm}.pid").stdout
+    inject(story, host, "kill_guest", f"vm={vm}")
+    assert not story.succeeds(host, f"grep -q guest={vm} /proc/{pid.strip()}/cmdline")
+    story.until(lambda: story.host_of(vm) is not None)
+    heal(story, host)
 
 
 @pytest.mark.parametrize("words", [["kill", "daemon=corosync"], ["power_off"]], ids="-".join)
-def test_the_cluster_is_whole_after_a_node_lost(breadth, words):
+@pytest.mark.disrupts(hosts=2, vms=["*"])
+def test_the_cluster_is_whole_after_a_node_lost(story, words):
     """The lab's firmware boots a node that is off; fencing or the watchdog may do it before."""
-    breadth.until(breadth.is_whole)
-    node = breadth.lab.node(OTHER)
-    call(breadth, OTHER, "arm", DRILL, "600")
-    call(breadth, OTHER, "inject", DRILL, *words)
+    story.until(story.is_whole)
+    node = story.lab.node(OTHER)
+    call(story, OTHER, "arm", DRILL, "600")
+    call(story, OTHER, "inject", DRILL, *words)
     if words[0] == "power_off":
         eventually(
-            lambda: "" if not breadth.succeeds(OTHER, "true") else "it is still on", timeout=60
+            lambda: "" if not story.succeeds(OTHER, "true") else "it is still on", timeout=PATIENCE
         )
     node.wait()
-    breadth.lab.wait_minions()
-    call(breadth, OTHER, "heal")
-    breadth.until(breadth.is_whole)
-    breadth.lab.wait_minions()
-    assert call(breadth, OTHER, "status")["faults"] == []
+    story.lab.wait_minions()
+    call(story, OTHER, "heal")
+    story.until(story.is_whole)
+    story.lab.wait_minions()
+    assert call(story, OTHER, "status")["faults"] == []

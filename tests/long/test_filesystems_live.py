@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from lab.api import Lab
 from tests.cluster.story import Story
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 OCFS2, GFS2 = "/srv/vmstore", "/srv/gfsdata"
 NODES = [
@@ -48,34 +45,32 @@ def _read_everywhere(run: dict[str, Any], mount: str) -> None:
 
 
 @pytest.mark.parametrize(("mount", "kind"), [(OCFS2, "ocfs2"), (GFS2, "gfs2")])
-def test_every_node_mounts_it_and_reads_what_others_wrote(breadth: Story, mount, kind):
-    kinds = breadth.everywhere(f"stat -f -c %T {mount}; findmnt -no FSTYPE {mount}")
+def test_every_node_mounts_it_and_reads_what_others_wrote(story: Story, mount, kind):
+    kinds = story.everywhere(f"stat -f -c %T {mount}; findmnt -no FSTYPE {mount}")
     assert all(said.splitlines()[-1] == kind for said in kinds.values()), kinds
-    _read_everywhere({node.name: node.run for node in breadth.nodes}, mount)
+    _read_everywhere({node.name: node.run for node in story.nodes}, mount)
 
 
-def test_journals_are_added_on_the_mounted_filesystem(breadth: Story):
-    text = Path(breadth.lab.spec.pillar).read_text(encoding="utf-8")
-    document = yaml.safe_load(text)["kvmha"]
-    first = breadth.lab.node("ha-host1")
+def test_journals_are_added_on_the_mounted_filesystem(story: Story):
+    document = story.spec
+    first = story.lab.node("ha-host1")
     before = json.loads(first.run("salt-call --out=json gfs2.status").stdout)["local"]
     journals = before["gfsdata"]["journals"]
     for each in document["storage"]["filesystems"]:
         if each["name"] == "gfsdata":
             each["max_nodes"] = journals + 1
     state = f"salt-call state.single gfs2.formatted gfsdata 'spec={json.dumps(document)}'"
-    assert "journals" in first.run(state, timeout=300).stdout
+    assert "journals" in first.run(state).stdout
     after = json.loads(first.run("salt-call --out=json gfs2.status").stdout)["local"]
     assert after["gfsdata"]["journals"] == journals + 1
-    assert "journals" not in first.run(state, timeout=300).stdout
+    assert "journals" not in first.run(state).stdout
 
 
 @pytest.fixture(scope="module")
-def alone() -> Iterator[Lab]:
-    """Yield three nodes of their own, without Pacemaker."""
-    with Lab("classic").up(nodes=3, image="prepared", salt="3008") as lab:
-        lab.master.run("salt --out=quiet -t 120 '*' saltutil.sync_all", timeout=300)
-        yield lab
+def alone(story: Story) -> Lab:
+    """Return three nodes without Pacemaker."""
+    story.lab.master.run("salt --out=quiet -t 120 '*' saltutil.sync_all")
+    return story.lab
 
 
 def _state(lab: Lab, function: str, target: str = "*") -> dict[str, Any]:
@@ -83,7 +78,6 @@ def _state(lab: Lab, function: str, target: str = "*") -> dict[str, Any]:
     words = f"name=vmstore 'spec={json.dumps(ALONE)}'"
     done = lab.master.run(
         f"salt --out=json --static -t 200 '{target}' state.single {function} {words}",
-        timeout=600,
         check=False,
     )
     answer = json.loads(done.stdout)

@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 import pytest
-import yaml
 
 from lab.api import Lab
-from lab.model import CHECKOUT
 from tests.cluster.drilling import assert_nothing_left, assert_passed, drill
 from tests.cluster.story import Story
-from tests.long import base
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 RULES = "nft -s list ruleset"
 
@@ -21,21 +16,19 @@ RULES = "nft -s list ruleset"
 def guard(lab: Lab) -> None:
     """Install firewalld as Debian does it: it starts, and lets ssh through and little else."""
     for node in lab.nodes:
-        node.run("apt-get update -qq && apt-get install -y -qq firewalld nftables", timeout=300)
+        node.run("apt-get update -qq && apt-get install -y -qq firewalld nftables")
         assert node.run("firewall-cmd --state").stdout.strip() == "running"
         assert "high-availability" not in node.run("firewall-cmd --list-services").stdout
         # Connections that are older than the firewall are none that it knows.
-        node.run("systemctl restart salt-minion", timeout=120)
+        node.run("systemctl restart salt-minion")
     lab.wait_minions()
 
 
 @pytest.fixture(scope="module")
-def guarded(tmp_path_factory) -> Iterator[Story]:
-    pillar = yaml.safe_load((CHECKOUT / "pillar/examples/lab.sls").read_text(encoding="utf-8"))
-    del pillar["kvmha"]["validate"]
-    folder = tmp_path_factory.mktemp("firewalld")
-    with base.deployed("guarded", pillar, folder, before=guard) as story:
-        yield story
+def guarded(story: Story) -> Story:
+    guard(story.lab)
+    story.deploy()
+    return story
 
 
 def test_nodes_behind_firewalld_become_a_cluster_and_a_second_run_changes_nothing(guarded):
@@ -45,6 +38,7 @@ def test_nodes_behind_firewalld_become_a_cluster_and_a_second_run_changes_nothin
     assert guarded.everywhere(RULES) == rules
 
 
+@pytest.mark.disrupts(hosts=1)
 def test_a_drill_cuts_hosts_with_firewalld_and_leaves_its_rules_as_they_were(guarded):
     rules = guarded.everywhere(RULES)
     assert_passed(drill(guarded, "isolate", "confirm=alpha"))

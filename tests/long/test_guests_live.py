@@ -1,39 +1,23 @@
-"""Real guests on the demo's cluster, confined by AppArmor. The tests build on each other."""
+"""Real guests on the demo's cluster, confined by AppArmor."""
 
 from __future__ import annotations
 
 import base64
 import json
-import os
 import shutil
 import time
 
 import pytest
-import yaml
 
 from kvmha.core.wait import eventually
 from lab import firmware_guest
-from lab.api import Lab
-from lab.demo import PILLAR, qemu_profile
-from tests.cluster.story import Story
-from tests.long.base import deployed
-from tests.long.day_two import edited, run, undisturbed
+from lab.demo import qemu_profile
+from lab.shell import PATIENCE
+from tests.long.day_two import edited, run
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 STORE = "/srv/vmstore"
 MAC = "52:54:00:56:03:01"
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    """Yield the demo's cluster; ``KVMHA_LAB`` names a lab that has it."""
-    if given := os.environ.get("KVMHA_LAB"):
-        yield Story(Lab(given))
-        return
-    pillar = yaml.safe_load(PILLAR.read_text())
-    del pillar["kvmha"]["validate"]
-    with deployed("guests", pillar, tmp_path_factory.mktemp("pillar")) as made:
-        yield made
 
 
 def firmware_vm(story):
@@ -62,7 +46,7 @@ def says(story, host, line):
     log = "/var/log/libvirt/qemu/uefi1-serial.log"
     whole_lines = f'head -n "$(wc -l < {log})" {log}'
     find = f"{whole_lines} | grep -ao '{line.split()[0]} uefi=.* tpm=.*'"
-    story.until(lambda: story.succeeds(host, find), timeout=400)
+    story.until(lambda: story.succeeds(host, find))
     assert story.lab.node(host).run(find).stdout.splitlines()[-1] == line
 
 
@@ -83,7 +67,7 @@ def in_guest(story, vm: str, script: str) -> str:
         status.update(ask("guest-exec-status", pid=pid))
         return "" if status["exited"] else f"{script} still runs in {vm}"
 
-    eventually(running, timeout=300)
+    eventually(running, timeout=PATIENCE)
     return base64.b64decode(status.get("out-data", "")).decode()
 
 
@@ -92,7 +76,7 @@ def has_devices(story, vm: str, expected: bool) -> None:
         seen = in_guest(story, vm, "cat /sys/block/vd*/size /sys/class/net/*/address").split()
         return "" if ("6144" in seen) == (MAC in seen) == expected else f"the guest has {seen}"
 
-    eventually(wrong, timeout=180, interval=3)
+    eventually(wrong, timeout=PATIENCE, interval=3)
 
 
 def test_a_deployment_plugs_a_disk_and_a_card_and_adds_a_vm(story):
@@ -102,14 +86,14 @@ def test_a_deployment_plugs_a_disk_and_a_card_and_adds_a_vm(story):
         web1["interfaces"].append({"network": "lan", "mac": MAC})
         web1["migrate"] = True
         pillar["vms"].append(firmware_vm(story))
-    with undisturbed(story, "web1"):
-        preview = run(story, "plan details=True")
-        assert f"{story.host_of('web1')}: + domain:web1:live:disk[vdb]" in preview
-        assert "restart pending" not in preview + run(story, "deploy")
-        has_devices(story, "web1", True)
-        assert "Nothing to change" in run(story, "plan")
+    preview = run(story, "plan details=True")
+    assert f"{story.host_of('web1')}: + domain:web1:live:disk[vdb]" in preview
+    assert "restart pending" not in preview + run(story, "deploy")
+    has_devices(story, "web1", True)
+    assert "Nothing to change" in run(story, "plan")
 
 
+@pytest.mark.disrupts(hosts=1)
 def test_uefi_variable_and_sealed_secret_survive_a_fencing(story):
     host = story.host_of("uefi1")
     says(story, host, "found uefi= tpm=")

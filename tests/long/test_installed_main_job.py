@@ -12,13 +12,12 @@ import pytest
 import yaml
 
 from lab.api import Lab
-from lab.demo import PILLAR
 from lab.model import CHECKOUT
 from tests.cluster.story import Story
 from tests.installation import block, build_rpm, install, install_wheel, repository
 from tests.salt import managed
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2700)]
+pytestmark = pytest.mark.lab
 
 
 def without_checkout(lab: Lab) -> None:
@@ -61,7 +60,7 @@ def pip_from_git(lab: Lab, folder: Path) -> list[str]:
 def rpm(lab: Lab, folder: Path) -> list[str]:
     managed.lay_out(lab.paths.salt, lab.paths.salt_etc, build_rpm(CHECKOUT, folder))
     managed.take_over(lab.paths.salt_etc / "master")
-    document, names = yaml.safe_load(PILLAR.read_text())["kvmha"], [it.name for it in lab.nodes]
+    document, names = Story(lab).spec, [it.name for it in lab.nodes]
     fields = {key: document[key] for key in ("cluster", "nodes", "fencing")}
     rest = {key: value for key, value in document.items() if key not in fields}
     managed.save_form(lab.paths.salt, names, fields | {"yaml": yaml.safe_dump({"kvmha": rest})})
@@ -70,12 +69,13 @@ def rpm(lab: Lab, folder: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("installation", [wheel, pip_from_git, rpm])
-def test_an_installation_runs_the_main_job(installation, tmp_path):
-    with Lab("installed").up(salt="3008", pillar=PILLAR) as lab:
-        without_checkout(lab)
-        assert lab.master.run("salt-run kvmha.plan", check=False).stdout.count("not available")
-        arguments, story = installation(lab, tmp_path), Story(lab)
-        assert story.deploy(*arguments)["changes"]
-        assert story.guest("web1").wait().journal == "intact"
-        assert sorted(node.state()["boots"] for node in lab.nodes) == [1, 1, 2], "one was fenced"
-        assert story.deploy(*arguments)["changes"] == 0
+@pytest.mark.disrupts(hosts=1)
+def test_an_installation_runs_the_main_job(story, installation, tmp_path):
+    lab = story.lab
+    without_checkout(lab)
+    assert lab.master.run("salt-run kvmha.plan", check=False).stdout.count("not available")
+    arguments = installation(lab, tmp_path)
+    assert story.deploy(*arguments)["changes"]
+    assert story.guest("web1").wait().journal == "intact"
+    assert sorted(node.state()["boots"] for node in lab.nodes) == [1, 1, 2], "one was fenced"
+    assert story.deploy(*arguments)["changes"] == 0

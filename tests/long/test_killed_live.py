@@ -4,17 +4,13 @@ from __future__ import annotations
 
 import re
 import subprocess
-from pathlib import Path
 
 import pytest
 
-from lab.api import Lab
 from tests.cluster.story import Story, background
-from tests.long.base import cluster, deployed
-from tests.long.test_diskless_live import DISKLESS, boots
 from tests.long.test_watchdog_live import change, waits
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+pytestmark = pytest.mark.lab
 
 STEP = re.compile(r"^\[ *[\d.]+ s\] +(\S.*)$", re.M)
 RUNS = 60
@@ -49,32 +45,27 @@ def new_step(story: Story, run: subprocess.Popen[bytes], known: list[str]) -> st
         new[:] = [step for step in steps if step not in known]
         return bool(new) or run.poll() is not None
 
-    story.until(is_there, timeout=1200)
+    story.until(is_there)
     if run.poll() is None:
         return new[0]
     assert run.returncode == 0, log.read_text()
     return ""
 
 
-def test_first_deployment_is_continued_wherever_it_was_killed() -> None:
-    with Lab("killed").up(nodes=3, image="prepared", salt="3008") as lab:
-        story = Story(lab)
-        with story.watched():
-            steps = kill_at_each_step(story)
-        assert len(steps) > 10, steps
-        assert story.host_of("web1")
-        assert not story.doubles, f"a VM ran on two nodes at once: {story.doubles}"
-        assert story.deploy()["changes"] == 0
+@pytest.mark.disrupts(hosts=1)
+def test_first_deployment_is_continued_wherever_it_was_killed(story: Story) -> None:
+    steps = kill_at_each_step(story)
+    assert len(steps) > 10, steps
+    assert story.host_of("web1")
+    assert story.deploy()["changes"] == 0
 
 
-def test_no_node_is_lost_between_two_values_that_must_agree(tmp_path: Path) -> None:
+def test_no_node_is_lost_between_two_values_that_must_agree(story: Story) -> None:
     """The watchdog's timeout, and how long Pacemaker waits for it: a wrong order resets nodes."""
-    with deployed("killed", cluster(3, DISKLESS), tmp_path) as story:
-        names = [node.name for node in story.nodes]
-        before = {name: boots(story, name) for name in names}
-        change(story, "20s")
-        steps = kill_at_each_step(story, "allow=cluster_stop")
-        assert any("restart" in step for step in steps), steps
-        assert waits(story) == "40s"
-        assert {name: boots(story, name) for name in names} == before
-        assert story.deploy()["changes"] == 0
+    change(story, "20s")
+    steps = kill_at_each_step(story, "allow=cluster_stop")
+    assert any("restart" in step for step in steps), steps
+    assert waits(story) == "40s"
+    assert story.deploy()["changes"] == 0
+    change(story, "15s")
+    story.deploy("allow=cluster_stop")

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import pytest
-import yaml
 
 from lab.api import Lab
-from lab.model import CHECKOUT
 from tests.cluster.drilling import assert_nothing_left, assert_passed, drill
 from tests.cluster.story import Story
-from tests.long import base
+from tests.pieces.pillars import SECOND_LINK
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+pytestmark = pytest.mark.lab
 
-SECOND = "10.0.56.10{}"
 PROTOCOL = "cat /sys/kernel/config/dlm/cluster/protocol"
 CHANGE = """set -e
 crm_resource --resource dlm-clone --meta --set-parameter target-role --parameter-value Stopped
@@ -30,25 +27,18 @@ def connect(lab: Lab) -> None:
     for number, node in enumerate(lab.nodes, 1):
         node.run(
             f"ip link add link {card} name second type vlan id 7 && ip link set second up"
-            f" && ip address add {SECOND.format(number)}/24 dev second"
+            f" && ip address add {SECOND_LINK}{number}/24 dev second"
         )
 
 
-def test_one_of_two_links_is_enough(tmp_path):
-    with base.deployed("links", pillar(), tmp_path, before=connect) as story:
-        assert set(story.everywhere(PROTOCOL).values()) == {"1"}, "DLM does not speak SCTP"
-        storage_goes_on(story)
-        story.nodes[0].run(CHANGE.format("tcp"), timeout=600)
-        storage_stands_still(story)
-
-
-def pillar():
-    """Return the lab's cluster with two links."""
-    document = yaml.safe_load((CHECKOUT / "pillar/examples/lab.sls").read_text(encoding="utf-8"))
-    del document["kvmha"]["validate"]
-    for number, node in enumerate(document["kvmha"]["nodes"], 1):
-        node["links"].append(SECOND.format(number))
-    return document
+@pytest.mark.disrupts(vms=["web1"])
+def test_one_of_two_links_is_enough(story):
+    connect(story.lab)
+    story.deploy()
+    assert set(story.everywhere(PROTOCOL).values()) == {"1"}, "DLM does not speak SCTP"
+    storage_goes_on(story)
+    story.nodes[0].run(CHANGE.format("tcp"))
+    storage_stands_still(story)
 
 
 def storage_goes_on(story: Story) -> None:

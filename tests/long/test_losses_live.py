@@ -1,27 +1,19 @@
-"""A run that loses a minion, then a node, is continued to the end; on a cluster of its own."""
+"""A run that loses a minion, then a node, is continued to the end."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from contextlib import ExitStack
 
 import pytest
 
-from lab.api import Lab
+from lab.shell import PATIENCE
 from tests.cluster.story import Story, background
 from tests.long.day_two import log
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2700)]
+pytestmark = pytest.mark.lab
 
 
-@pytest.fixture(name="story")
-def new_story() -> Iterator[Story]:
-    """Yield nodes with the packages, on which nothing was deployed yet."""
-    with Lab("lost") as lab:
-        lab.up(nodes=3, image="prepared", salt="3008")
-        yield Story(lab)
-
-
+@pytest.mark.disrupts(hosts=2)
 def test_run_that_loses_a_minion_and_a_node_is_continued_to_the_end(story: Story) -> None:
     """Whether a run ends with what it lost depends on the moment; the next one goes on."""
     with ExitStack() as held:
@@ -36,7 +28,7 @@ def test_run_that_loses_a_minion_and_a_node_is_continued_to_the_end(story: Story
             run = held.enter_context(background(story.start("state.orchestrate", "kvmha")))
             story.until(story.has_dlm, during=run)
         story.lab.kill("ha-host3")
-        run.wait(timeout=1200)
+        run.wait(timeout=PATIENCE)
     assert "Traceback" not in log(story), log(story)
     story.lab.node("ha-host3").wait()
     story.nodes[1].run("systemctl restart salt-minion")

@@ -2,20 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 import pytest
 
 from tests.cluster.story import Story
-from tests.long.day_two import OFFER, boots, edited, kill_at, lived_in, run, starts
+from tests.long.day_two import OFFER, boots, edited, kill_at, run, starts
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory) -> Iterator[Story]:
-    with lived_in("maintenance", tmp_path_factory.mktemp("pillar")) as cluster:
-        yield cluster
+pytestmark = pytest.mark.lab
 
 
 def test_no_job_trusts_votes_that_are_not_deployed(story: Story) -> None:
@@ -29,15 +21,16 @@ def test_no_job_trusts_votes_that_are_not_deployed(story: Story) -> None:
     story.nodes[0].run("rm /etc/apt/sources.list.d/updates.list")
 
 
+@pytest.mark.disrupts(hosts=1, vms=["web1"])
 def test_a_host_is_switched_off_and_gets_what_was_deployed_meanwhile(story: Story) -> None:
-    host, other, before = story.host_of("db1"), story.host_of("web1"), starts(story, "db1")
+    host, other = story.host_of("db1"), story.host_of("web1")
     assert "allow='{resource_restart: [web1]}'" in run(story, f"maintenance {other} test=True", 1)
     words = [host, f"confirm={host}", "allow=resource_restart"]
     kill_at(story, "migrates live", "kvmha.maintenance", *words)
     run(story, f"maintenance {' '.join(words)}")
     assert story.highstate(host)[host][0]["__id__"] == "The node is in maintenance"
     story.lab.off(host)
-    assert "out of service" in run(story, "status")
+    assert "out of service" in run(story, "status silent=20")
     assert "would lose quorum" in run(story, f"maintenance {story.host_of('db1')} test=True", 1)
     with edited(story) as document:
         document["corosync"]["token"] = "13s"
@@ -48,50 +41,52 @@ def test_a_host_is_switched_off_and_gets_what_was_deployed_meanwhile(story: Stor
     run(story, f"maintenance {host} end=True confirm={host}")
     assert story.succeeds(host, "corosync-cmapctl -g totem.token | grep 13000")
     assert "Nothing to change" in run(story, "plan")
-    assert starts(story, "db1") == before
 
 
+@pytest.mark.disrupts(hosts=1, vms=["web1"])
 def test_updates_stop_at_a_problem_and_are_continued(story: Story) -> None:
     first, second, _ = story.nodes
-    first.run(OFFER.format(script="test -e /root/mended"), timeout=300)
-    second.run(OFFER.format(script="touch /run/reboot-required"), timeout=300)
-    before, booted = starts(story, "db1"), boots(story)
+    first.run(OFFER.format(script="test -e /root/mended"))
+    second.run(OFFER.format(script="touch /run/reboot-required"))
+    booted = boots(story)
     command = "patch confirm=alpha allow=resource_restart"
     assert "stopped at ha-host1" in run(story, command, 1)
-    assert ": healthy " in run(story, "status")
+    assert ": healthy " in run(story, "status silent=20")
     first.run("touch /root/mended")
     kill_at(story, "ha-host2: installing updates", *f"kvmha.{command}".split())
     run(story, command)
     assert list(story.everywhere("dpkg-query -Wf '${Version}' probe").values()) == ["2", "2", ""]
     assert "up to date" in run(story, command)
     assert boots(story) == [booted[0], booted[1] + 1, booted[2]]
-    assert starts(story, "db1") == before
 
 
+@pytest.mark.disrupts(vms=["web1"])
 def test_an_update_that_hangs_reaches_its_deadline(story: Story) -> None:
     node, command = story.nodes[2], "patch confirm=alpha allow=resource_restart"
-    node.run(OFFER.format(script="until test -e /root/go; do sleep 1; done"), timeout=300)
+    node.run(OFFER.format(script="until test -e /root/go; do sleep 1; done"))
     with edited(story) as document:
         document["deadlines"]["packages"] = "90s"
     assert "the package manager did not finish in 90 s" in run(story, command, 1)
     node.run("touch /root/go")
-    story.until(lambda: not story.succeeds(node.name, "pgrep -x apt-get"), timeout=120)
+    story.until(lambda: not story.succeeds(node.name, "pgrep -x apt-get"))
     assert node.run("dpkg-query -Wf '${Version} ${db:Status-Status}' probe").stdout == "2 installed"
     run(story, command)
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_the_cluster_stops_and_starts_and_nobody_is_fenced(story: Story) -> None:
-    before, booted = starts(story, "db1"), boots(story)
+    before = starts(story, "db1")
     kill_at(story, "stopping the cluster services", "kvmha.stop", "confirm=alpha")
     run(story, "stop confirm=alpha")
     assert not any(story.everywhere("pgrep -x 'corosync|sbd|qemu-system-x86'").values())
     assert "salt-run kvmha.start confirm=alpha" in run(story, "deploy", 1)
     kill_at(story, "waiting for all nodes", "kvmha.start", "confirm=alpha")
     run(story, "start confirm=alpha")
-    assert ": healthy " in run(story, "status")
-    assert (starts(story, "db1") - 1, boots(story)) == (before, booted)
+    assert ": healthy " in run(story, "status silent=20")
+    assert starts(story, "db1") == before + 1
 
 
+@pytest.mark.disrupts(vms=["web1"])
 def test_no_host_starts_with_a_key_that_the_others_do_not_use(story: Story) -> None:
     host = story.host_of("db1")
     node, command = (
@@ -108,9 +103,10 @@ def test_no_host_starts_with_a_key_that_the_others_do_not_use(story: Story) -> N
     for refused in ("status", command):
         assert "the key rotation is unfinished" in run(story, refused, 1)
     run(story, "rotate_key live=True confirm=alpha")
-    run(story, "status")
+    run(story, "status silent=20")
 
 
+@pytest.mark.disrupts(hosts=1, vms=["web1"])
 def test_a_host_whose_watchdog_cannot_be_stopped_stays_in_service(story: Story) -> None:
     node = story.lab.node("ha-host2")
     command = "maintenance ha-host2 confirm=ha-host2 allow=resource_restart"
@@ -122,15 +118,16 @@ def test_a_host_whose_watchdog_cannot_be_stopped_stays_in_service(story: Story) 
         assert "(softdog) is set to nowayout" in run(story, refused, 1)
     held = node.run("salt-call kvmha_maintenance.hold confirm=alpha 2>&1", check=False)
     assert held.returncode and "(softdog) is set to nowayout" in held.stdout
-    assert ": healthy " in run(story, "status") and boots(story) == booted
+    assert ": healthy " in run(story, "status silent=20") and boots(story) == booted
     node.run("grep softdog.nowayout=0 /proc/cmdline")  # the manual's remedy lacks only the reboot
     node.run("systemctl reboot", check=False)
-    story.until(lambda: boots(story) != booted, timeout=600)
+    story.until(lambda: boots(story) != booted)
     story.lab.wait_minions()
-    story.until(lambda: story.succeeds("ha-host2", "mountpoint /srv/fast"), timeout=600)
+    story.until(lambda: story.succeeds("ha-host2", "mountpoint /srv/fast"))
     run(story, f"{command} test=True")
 
 
+@pytest.mark.disrupts(hosts=1, vms=["web1"])
 def test_a_host_comes_back_when_another_has_died_and_quorum_is_lost(story: Story) -> None:
     run(story, "maintenance ha-host1 confirm=ha-host1 allow=resource_restart")
     story.lab.off("ha-host2")

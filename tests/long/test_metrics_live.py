@@ -10,13 +10,14 @@ import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
 from kvmha.core.wait import eventually
+from lab.shell import PATIENCE
 from tests.cluster.story import Story
-from tests.long.conftest import PILLAR
+from tests.pieces.pillars import BREADTH
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.lab
 
 NODE = "ha-host2"
-SPEC = yaml.safe_load(PILLAR.read_text(encoding="utf-8"))["kvmha"]
+SPEC = yaml.safe_load(BREADTH.read_text(encoding="utf-8"))["kvmha"]
 FILE = "/var/lib/prometheus/node-exporter/kvmha.prom"
 
 
@@ -25,7 +26,7 @@ def managed(story: Story, *words: str, **monitoring: object) -> dict[str, object
     spec = copy.deepcopy(SPEC) | {"monitoring": monitoring}
     argv = ["salt", "--out=json", "--static", "-l", "quiet", "-t", "300", NODE, "state.single"]
     state = ["kvmha_metrics.managed", "name=figures", f"spec={json.dumps(spec)}", *words]
-    done = story.lab.master.run([*argv, *state], timeout=400, check=False)
+    done = story.lab.master.run([*argv, *state], check=False)
     (result,) = json.loads(done.stdout)[NODE].values()
     return result
 
@@ -41,23 +42,25 @@ def figures(story: Story) -> dict[str, float]:
     }
 
 
-def test_figures_come_stay_and_go(breadth: Story) -> None:
-    breadth.until(breadth.is_whole)
-    preview = managed(breadth, "test=True", metrics=True, interval="10s")
-    assert preview["result"] is None and not breadth.succeeds(NODE, f"test -e {FILE}")
-    assert managed(breadth, metrics=True, interval="10s")["changes"]
-    eventually(lambda: "" if breadth.succeeds(NODE, f"test -s {FILE}") else "no file", timeout=90)
-    found = figures(breadth)
+def test_figures_come_stay_and_go(story: Story) -> None:
+    story.until(story.is_whole)
+    preview = managed(story, "test=True", metrics=True, interval="10s")
+    assert preview["result"] is None and not story.succeeds(NODE, f"test -e {FILE}")
+    assert managed(story, metrics=True, interval="10s")["changes"]
+    eventually(
+        lambda: "" if story.succeeds(NODE, f"test -s {FILE}") else "no file", timeout=PATIENCE
+    )
+    found = figures(story)
     assert found["kvmha_quorate"] == found["kvmha_pacemaker_up"] == 1
     assert found["kvmha_votes"] == found["kvmha_nodes_online"] == 3
-    assert managed(breadth, metrics=True, interval="10s")["changes"] == {}
-    before = breadth.lab.node(NODE).run(f"stat -c %Y {FILE}").stdout
+    assert managed(story, metrics=True, interval="10s")["changes"] == {}
+    before = story.lab.node(NODE).run(f"stat -c %Y {FILE}").stdout
     eventually(
-        lambda: "" if breadth.lab.node(NODE).run(f"stat -c %Y {FILE}").stdout != before else "old",
-        timeout=90,
+        lambda: "" if story.lab.node(NODE).run(f"stat -c %Y {FILE}").stdout != before else "old",
+        timeout=PATIENCE,
     )
-    told = managed(breadth, exporter=True)
+    told = managed(story, exporter=True)
     assert "no ha_cluster_exporter package" in str(told["comment"]) and told["result"] is True
-    assert not breadth.succeeds(NODE, f"test -e {FILE}")
-    assert not breadth.succeeds(NODE, "systemctl cat kvmha-metrics.timer")
-    assert managed(breadth)["changes"] == {}
+    assert not story.succeeds(NODE, f"test -e {FILE}")
+    assert not story.succeeds(NODE, "systemctl cat kvmha-metrics.timer")
+    assert managed(story)["changes"] == {}

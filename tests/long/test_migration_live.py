@@ -14,7 +14,7 @@ import yaml
 
 from tests.cluster.story import Story
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 VM = "mover"
 LEASES = "/srv/vmstore/.virtlockd"
@@ -49,15 +49,15 @@ def move(story: Story) -> tuple[str, str]:
     node = story.lab.node(source)
     node.run(f"crm_standby -N {source} -v on")
     try:
-        story.until(lambda: story.running(VM, names) not in ([], [source]), timeout=900)
-        node.run("crm_resource --wait", timeout=900)  # until then, the source could get it back
+        story.until(lambda: story.running(VM, names) not in ([], [source]))
+        node.run("crm_resource --wait")  # until then, the source could get it back
     finally:
         node.run(f"crm_standby -N {source} -D")
     return source, host(story)
 
 
 def assert_counts_on(story: Story, counted: list[int], started: int) -> None:
-    story.until(lambda: len(story.counts(VM)) > len(counted) + 5, timeout=300)
+    story.until(lambda: len(story.counts(VM)) > len(counted) + 5)
     counts = story.counts(VM)
     assert boots(story) == started
     assert counts == sorted(set(counts)), "the count fell or stood twice"
@@ -84,75 +84,75 @@ def pillar(story: Story, **migration: str) -> Iterator[None]:
 def configure(story: Story) -> None:
     """Configure all nodes; another transport is a parameter that changes without a restart."""
     run = story.lab.master.run
-    run("salt -t 600 '*' state.apply kvmha.node.configured", timeout=900)
+    run("salt -t 600 '*' state.apply kvmha.node.configured")
     state = "pacemaker.configured name=vms part=vms"
-    run(f"salt -t 600 ha-host1 state.single {state}", timeout=900)
-    story.nodes[0].run("crm_resource --wait", timeout=900)
+    run(f"salt -t 600 ha-host1 state.single {state}")
+    story.nodes[0].run("crm_resource --wait")
     names = [node.name for node in story.nodes]
-    story.until(lambda: len(story.running(VM, names)) == 1, timeout=600)
+    story.until(lambda: len(story.running(VM, names)) == 1)
 
 
-def test_every_node_may_get_the_guest(breadth: Story) -> None:
-    said = breadth.lab.master.run("salt-run -l quiet kvmha.migration_matrix", timeout=300).stdout
+def test_every_node_may_get_the_guest(story: Story) -> None:
+    said = story.lab.master.run("salt-run -l quiet kvmha.migration_matrix").stdout
     assert re.search(rf"{VM} .*\bruns\b", said), said
     assert " NO" not in said
 
 
-def test_the_guest_counts_on_while_its_host_goes_to_standby(breadth: Story) -> None:
-    counted, started = breadth.counts(VM), boots(breadth)
-    source, target = move(breadth)
+@pytest.mark.disrupts(vms=["*"])
+def test_the_guest_counts_on_while_its_host_goes_to_standby(story: Story) -> None:
+    counted, started = story.counts(VM), boots(story)
+    source, target = move(story)
     assert source != target
-    assert_counts_on(breadth, counted, started)
+    assert_counts_on(story, counted, started)
 
 
-def test_so_it_does_over_tcp_on_the_nodes_addresses_alone(breadth: Story) -> None:
-    with pillar(breadth, transport="tcp"):
-        counted, started = breadth.counts(VM), boots(breadth)
-        listening = breadth.everywhere("ss -Hltn sport = :16509 | awk '{print $4}'")
-        for node in breadth.nodes:
+@pytest.mark.disrupts(vms=["*"])
+def test_so_it_does_over_tcp_on_the_nodes_addresses_alone(story: Story) -> None:
+    with pillar(story, transport="tcp"):
+        counted, started = story.counts(VM), boots(story)
+        listening = story.everywhere("ss -Hltn sport = :16509 | awk '{print $4}'")
+        for node in story.nodes:
             assert re.fullmatch(r"192\.168\.56\.\d+:16509", listening[node.name])
-        source, target = move(breadth)
+        source, target = move(story)
         assert source != target
-        assert_counts_on(breadth, counted, started)
-    assert not any(breadth.everywhere("ss -Hltn sport = :16509").values())
+        assert_counts_on(story, counted, started)
+    assert not any(story.everywhere("ss -Hltn sport = :16509").values())
 
 
-def test_a_second_start_by_hand_is_refused_and_harms_nothing(breadth: Story) -> None:
+def test_a_second_start_by_hand_is_refused_and_harms_nothing(story: Story) -> None:
     """QEMU's own lock on a file of the cluster filesystem speaks before virtlockd's lease."""
-    counted, started, source = breadth.counts(VM), boots(breadth), host(breadth)
-    assert breadth.lab.node(source).run(f"ls -A {LEASES}").stdout.strip()
-    node = other(breadth, source)
-    done = node.run(f"virsh create /srv/vmstore/{VM}/{VM}.xml", check=False, timeout=600)
+    counted, started, source = story.counts(VM), boots(story), host(story)
+    assert story.lab.node(source).run(f"ls -A {LEASES}").stdout.strip()
+    node = other(story, source)
+    done = node.run(f"virsh create /srv/vmstore/{VM}/{VM}.xml", check=False)
     assert done.returncode
     assert re.search(r"Failed to get \"write\" lock|Lockspace resource '.*' is locked", done.stderr)
-    assert host(breadth) == source
-    assert_counts_on(breadth, counted, started)
+    assert host(story) == source
+    assert_counts_on(story, counted, started)
 
 
-def test_a_disk_on_the_san_is_refused_to_a_second_node_by_virtlockd(breadth: Story) -> None:
+def test_a_disk_on_the_san_is_refused_to_a_second_node_by_virtlockd(story: Story) -> None:
     """QEMU's lock on a device node ends at its host: here the lease is all there is."""
-    one, two, *_ = breadth.nodes
+    one, two, *_ = story.nodes
     for node in (one, two):
         node.run("cat > /tmp/lease.xml", text=ON_A_DEVICE)
-    one.run("virsh create /tmp/lease.xml", timeout=600)
+    one.run("virsh create /tmp/lease.xml")
     try:
-        done = two.run("virsh create /tmp/lease.xml", check=False, timeout=600)
+        done = two.run("virsh create /tmp/lease.xml", check=False)
         assert done.returncode
         assert re.search("Lockspace resource '.*' is locked", done.stderr), done.stderr
     finally:
-        one.run("virsh destroy lease", timeout=600)
-    two.run("virsh create /tmp/lease.xml && virsh destroy lease", timeout=600)
+        one.run("virsh destroy lease")
+    two.run("virsh create /tmp/lease.xml && virsh destroy lease")
 
 
-def test_a_node_behind_a_firewall_is_refused_and_named(breadth: Story) -> None:
-    source = host(breadth)
-    node = other(breadth, source)
+def test_a_node_behind_a_firewall_is_refused_and_named(story: Story) -> None:
+    source = host(story)
+    node = other(story, source)
     rule = shlex.join(["INPUT", "-p", "tcp", "--dport", "49152", "-j", "DROP"])
     node.run(f"iptables -I {rule}")
     try:
-        done = breadth.lab.master.run(
-            "salt-run -l quiet kvmha.migration_matrix", timeout=300, check=False
-        )
+        done = story.lab.master.run("salt-run -l quiet kvmha.migration_matrix", check=False)
     finally:
         node.run(f"iptables -D {rule}")
     assert done.returncode == 1

@@ -12,7 +12,7 @@ import yaml
 
 from tests.contract import disks
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 PILLAR = Path(__file__).parents[2] / "pillar" / "examples" / "lab_breadth.sls"
 FOLDER = "/var/lib/libvirt/scratch"
 # Those with a bridge of libvirt's own need firewall rules that the lab's kernel does not have.
@@ -43,7 +43,7 @@ def spec_with(libvirt: dict[str, Any], **more: Any) -> dict[str, Any]:
     return {**spec, **more}
 
 
-def states(breadth, words, spec):
+def states(story, words, spec):
     """Return the returns of the state ``function name`` on all nodes at once.
 
     Only a local call may bring a spec that names a folder which the pillar lacks.
@@ -53,42 +53,42 @@ def states(breadth, words, spec):
     argv += [f"libvirt_domain.{function}", name, f"spec={json.dumps(spec)}"]
 
     def state(node):
-        said = node.run(argv, timeout=300, check=False)
+        said = node.run(argv, check=False)
         (ret,) = json.loads(said.stdout)["local"].values()
         return ret
 
     with ThreadPoolExecutor() as pool:
-        return list(pool.map(state, breadth.nodes))
+        return list(pool.map(state, story.nodes))
 
 
-def test_networks_and_pools_are_alike_on_all_nodes(breadth):
+def test_networks_and_pools_are_alike_on_all_nodes(story):
     spec = spec_with(COME)
     for words in STATES:
-        for ret in states(breadth, words, spec):
+        for ret in states(story, words, spec):
             assert ret["result"] is True, ret["comment"]
     for words in STATES:
-        for ret in states(breadth, words, spec):
+        for ret in states(story, words, spec):
             assert (ret["result"], ret["changes"]) == (True, {}), ret["comment"]
-    for node in breadth.nodes:
+    for node in story.nodes:
         listed = node.run("virsh net-list --name --autostart; virsh pool-list --name --autostart")
         assert set(listed.stdout.split()) >= {"plug", "tap", "scratch"}
         assert "default" not in listed.stdout.split()
         assert "file format: qcow2" in node.run(f"qemu-img info {FOLDER}/one.qcow2").stdout
 
 
-def test_they_go_again_and_the_volume_only_with_consent(breadth):
+def test_they_go_again_and_the_volume_only_with_consent(story):
     gone = json.loads(json.dumps(COME))
     gone["pools"][0]["volumes"][0]["state"] = "absent"
     entries = set()
-    for ret in states(breadth, "volume_absent scratch/one.qcow2", spec_with(gone)):
+    for ret in states(story, "volume_absent scratch/one.qcow2", spec_with(gone)):
         assert ret["result"] is False
         entries |= {*disks.consent(ret["comment"])}
     agreed = spec_with(gone, consent={"overwrite": sorted(entries)})
     for words in ("volume_absent scratch/one.qcow2", "pool_absent scratch",
                   "network_absent plug", "network_absent tap"):  # fmt: skip
-        for ret in states(breadth, words, agreed):
+        for ret in states(story, words, agreed):
             assert ret["result"] is True, ret["comment"]
-    for node in breadth.nodes:
+    for node in story.nodes:
         assert node.run(f"ls {FOLDER}").stdout == ""
         left = node.run("virsh net-list --all --name; virsh pool-list --all --name").stdout
         assert not {"plug", "tap", "scratch"} & set(left.split())

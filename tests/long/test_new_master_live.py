@@ -1,12 +1,8 @@
-"""The master is lost, and a new one takes over by the commands of the manual.
-
-``KVMHA_LAB`` names a deployed lab with the VM web1. Its master has another Salt key afterwards.
-"""
+"""The master is lost, and a new one takes over by the commands of the manual."""
 
 from __future__ import annotations
 
 import json
-import os
 import re
 import shutil
 from collections.abc import Iterator
@@ -14,12 +10,11 @@ from collections.abc import Iterator
 import pytest
 
 from kvmha.core.wait import eventually
-from lab.api import Lab
-from lab.model import CHECKOUT
+from lab.shell import PATIENCE
 from tests.cluster.story import Story
 from tests.new_master_page import follow
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3000)]
+pytestmark = pytest.mark.lab
 
 KEY = "sha256sum /etc/corosync/authkey"
 
@@ -47,10 +42,10 @@ class Site:
             return ""
         pattern = f"(?<=[ =])({'|'.join(map(re.escape, self.places))})"
         line = re.sub(pattern, lambda match: str(self.places[match[1]]), command)
-        return self.lab.master.run(line, timeout=900).stdout
+        return self.lab.master.run(line).stdout
 
     def on_node(self, node: str, command: str) -> str:
-        return self.lab.node(node).run(command, timeout=300).stdout
+        return self.lab.node(node).run(command).stdout
 
     def lose_master(self) -> None:
         """Start a master without keys, cache and records, which accepts no minion by itself."""
@@ -62,7 +57,7 @@ class Site:
         for folder in self.scratch.glob("lost-*"):
             shutil.rmtree(folder)
         key = paths.salt / "pki/master.pem"
-        eventually(lambda: "" if key.exists() else "the new master has no key", timeout=180)
+        eventually(lambda: "" if key.exists() else "the new master has no key", timeout=PATIENCE)
 
     def untouched(self) -> dict[str, object]:
         """Return what no takeover may change; the daemons include the VMs, with their start."""
@@ -83,16 +78,6 @@ class Site:
     def key_in_backup(self, name: str) -> bytes:
         self.on_master(f"salt-run kvmha.unpack {name} /root/unpacked")
         return (self.scratch / "unpacked/authkey" / self.nodes[0]).read_bytes()
-
-
-@pytest.fixture(scope="module")
-def story() -> Iterator[Story]:
-    if given := os.environ.get("KVMHA_LAB"):
-        yield Story(Lab(given))
-        return
-    with Lab("newmaster").up(salt="3008", pillar=CHECKOUT / "pillar/examples/demo.sls") as lab:
-        Story(lab).deploy()
-        yield Story(lab)
 
 
 @pytest.fixture
@@ -135,7 +120,7 @@ def test_a_master_with_only_the_pillar_refuses_and_then_takes_over(site, backup)
     follow(site, "Connect the nodes")
     site.lab.wait_minions()
     for command in ("plan", "deploy allow=cluster_stop", "rotate_key confirm=alpha"):
-        done = site.lab.master.run(f"salt-run kvmha.{command}", timeout=900, check=False)
+        done = site.lab.master.run(f"salt-run kvmha.{command}", check=False)
         assert done.returncode == 1, done.stdout
         assert "salt-run kvmha.take_over confirm=alpha" in " ".join(
             (done.stdout + done.stderr).split()

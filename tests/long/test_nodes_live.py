@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 
 import pytest
 
 from tests.cluster.story import Story
-from tests.long.base import LINK
-from tests.long.day_two import boots, edited, kill_at, lived_in, run, starts
+from tests.long.day_two import edited, kill_at, run
+from tests.pieces.pillars import LINK
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 # Neither `crm_node --list` nor SBD's slots: the controller of Pacemaker 2.1.5 keeps a removed node.
 TRACES = """
@@ -19,12 +18,6 @@ corosync-cmapctl nodelist; cibadmin --query --xpath '//nodes|//node_state[@id]' 
     grep -o ' uname="[^"]*"'
 sed -n '/kvmha/,/kvmha/p' /etc/hosts
 """
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory) -> Iterator[Story]:
-    with lived_in("nodes", tmp_path_factory.mktemp("pillar"), members=2, hosts=5) as cluster:
-        yield cluster
 
 
 def set_nodes(story: Story, *numbers: int) -> None:
@@ -46,7 +39,6 @@ def deploy(story: Story, *numbers: int, allow: str = "reload") -> None:
         assert re.search(rf"Expected votes: +{len(numbers)}\n", votes), votes
         assert ("2Node" in votes) == (len(numbers) == 2)
     assert "Nothing to change" in run(story, "plan")
-    assert starts(story, "db1") == 1 and set(boots(story)) == {1}
 
 
 def test_nodes_are_added_as_fast_as_quorum_permits(story: Story) -> None:
@@ -56,12 +48,14 @@ def test_nodes_are_added_as_fast_as_quorum_permits(story: Story) -> None:
     deploy(story, 1, 2, 3, 4, 5)
 
 
+@pytest.mark.disrupts(hosts=1)
 def test_a_dead_node_is_removed_once_it_is_fenced(story: Story) -> None:
     story.lab.off("ha-host5")
     story.until(lambda: story.succeeds("ha-host1", "crm_mon -1 | grep 'OFFLINE: . ha-host5'"))
     deploy(story, 1, 2, 3, 4)
 
 
+@pytest.mark.disrupts(vms=["web1"])
 def test_two_of_four_leave_with_their_vms_though_the_run_is_killed(story: Story) -> None:
     set_nodes(story, 3, 4)
     assert "cluster_stop: [ha-host1, ha-host2]" in run(story, "plan", 1)

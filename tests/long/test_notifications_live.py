@@ -1,16 +1,12 @@
-"""Notifications in the lab, with a real mail server and web server beside its master.
-
-``KVMHA_LAB`` names a deployed lab in which a VM runs; its pillar is restored at the end.
-"""
+"""Notifications in the lab, with a real mail server and web server beside its master."""
 
 from __future__ import annotations
 
 import json
-import os
 import re
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -18,40 +14,24 @@ import pytest
 from kvmha.core import files
 from kvmha.core.wait import eventually, pause
 from lab import control
-from lab.api import Lab
 from lab.model import MASTER_ADDRESS
+from lab.shell import PATIENCE
 from tests import receivers
 from tests.cluster.storage_loss import recover
 from tests.cluster.story import RUNNING_VMS, Story
-from tests.long.base import deployed
 from tests.long.day_two import edited, set_secrets
 from tests.receivers import Receivers
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 QUIET = 20  # seconds: four looks of each watcher, in which a duplicate would arrive
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory, example) -> Iterator[Story]:
-    if given := os.environ.get("KVMHA_LAB"):
-        yield Story(Lab(given))
-        return
-    pillar = {"kvmha": example("lab") | {"validate": {}}}
-    with deployed("notify", pillar, tmp_path_factory.mktemp("pillar")) as built:
-        yield built
 
 
 @pytest.fixture(scope="module")
 def servers(story: Story) -> Iterator[Receivers]:
     folder = story.lab.paths.root / "receivers"
     files.make_folder(folder)
-    with ExitStack() as stack:
-        inside = control.inside(story.lab.paths)
-        started = stack.enter_context(receivers.started(folder, MASTER_ADDRESS, inside))
-        stack.callback(story.deploy)
-        for path in (story.lab.paths.salt / "srv/pillar").glob("kvmha*.sls"):
-            stack.callback(path.write_text, path.read_text())
+    with receivers.started(folder, MASTER_ADDRESS, control.inside(story.lab.paths)) as started:
         mail = {"server": MASTER_ADDRESS, "port": started.smtp, "starttls": False}
         mail |= {"sender": "kvmha@example.com", "to": ["ops@example.com"]}
         set_secrets(story, {"hook": started.url})
@@ -74,7 +54,7 @@ def heard(servers: Receivers, *kinds: str) -> dict[str, list[str]]:
         got = [{item["kind"] for item in servers.got(by)} for by in ("mail", "webhook")]
         return "" if all(each >= {*kinds} for each in got) else f"only {servers.got('webhook')}"
 
-    eventually(missing, timeout=600)
+    eventually(missing, timeout=PATIENCE)
     pause(QUIET)
     mails, posts = (
         Counter((item["kind"], item["sentence"]) for item in servers.got(by))
@@ -107,12 +87,6 @@ def without_master(story: Story) -> Iterator[None]:
         story.lab.master.run(f"kill -s CONT -- -{group}")
 
 
-def back(story: Story) -> None:
-    """Wait until all hosts and their minions are back."""
-    recover(story)
-    story.lab.wait_minions()
-
-
 def test_each_node_delivers_a_test_and_the_master_keeps_no_secret(story, servers):
     done = story.lab.master.run("salt-run --no-color kvmha.notify")
     print(done.stdout)
@@ -125,6 +99,7 @@ def test_each_node_delivers_a_test_and_the_master_keeps_no_secret(story, servers
     assert not [path for path in kept if receivers.HOOK.encode() in path.read_bytes()]
 
 
+@pytest.mark.disrupts(hosts=1)
 def test_a_power_cut_is_one_fencing_and_one_failover_without_the_master(story, servers):
     vm, host = a_running_vm(story)
     try:
@@ -132,7 +107,7 @@ def test_a_power_cut_is_one_fencing_and_one_failover_without_the_master(story, s
             story.lab.off(host)
             heard(servers, "fencing", "failover")
     finally:
-        back(story)
+        recover(story)
     sentences = heard(servers)  # the host that is back repeats nothing
     (fencing,), (failover,) = sentences.pop("fencing"), sentences.pop("failover")
     assert fencing.startswith(f"Host {host} was fenced")
@@ -140,19 +115,21 @@ def test_a_power_cut_is_one_fencing_and_one_failover_without_the_master(story, s
     assert "vm_failed" not in sentences and "quorum_lost" not in sentences
 
 
+@pytest.mark.disrupts(vms=["web1"])
 def test_a_killed_qemu_is_one_message_that_waits_for_the_servers(story, servers):
     vm, host = a_running_vm(story)
     (servers.folder / "down").touch()
     story.lab.node(host).run(f"kill -KILL $(cat /run/libvirt/qemu/{vm}.pid)")
     refused = "grep -rls 451.4.3.0 /var/lib/kvmha/notifications/outbox"
-    story.until(lambda: any(story.everywhere(refused).values()), timeout=300)
+    story.until(lambda: any(story.everywhere(refused).values()))
     (servers.folder / "down").unlink()
     (failure,) = heard(servers, "vm_failed")["vm_failed"]
     assert failure.startswith(f"A VM has failed: {vm} on {host} (monitor: ")
-    story.until(lambda: story.host_of(vm) is not None, timeout=300)
+    story.until(lambda: story.host_of(vm) is not None)
     story.nodes[0].run(f"crm_resource --cleanup --resource vm-{vm}")
 
 
+@pytest.mark.disrupts(hosts=2, vms=["web1"])
 def test_lost_storage_is_one_message_before_its_host_is_fenced(story, servers):
     host = story.nodes[-1].name
     try:
@@ -160,11 +137,12 @@ def test_lost_storage_is_one_message_before_its_host_is_fenced(story, servers):
         sentences = heard(servers, "storage_lost", "fencing")
     finally:
         story.lab.off(host)  # a boot ends the hang
-        back(story)
+        recover(story)
     assert sentences["storage_lost"] == [f"Storage fs-vmstore is unreachable from {host}."]
     assert len(sentences["fencing"]) == 1
 
 
+@pytest.mark.disrupts(hosts=2)
 def test_lost_quorum_is_one_message_from_the_last_host(story, servers):
     last, *others = (node.name for node in story.nodes)
     try:
@@ -172,5 +150,5 @@ def test_lost_quorum_is_one_message_from_the_last_host(story, servers):
             story.lab.off(name)
         sentences = heard(servers, "quorum_lost")
     finally:
-        back(story)
+        recover(story)
     assert sentences["quorum_lost"] == [f"Quorum is lost on {last} without {', '.join(others)}."]

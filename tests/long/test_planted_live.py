@@ -15,20 +15,21 @@ import yaml
 from kvmha.core.wait import eventually
 from kvmha.drills import readiness
 from kvmha.pillar import load
+from lab.shell import PATIENCE
 from tests.cluster.story import Story
-from tests.long.conftest import PILLAR
+from tests.pieces.pillars import BREADTH
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 FIRST = "ha-host1"
-SPEC = yaml.safe_load(PILLAR.read_text(encoding="utf-8"))["kvmha"]
+SPEC = yaml.safe_load(BREADTH.read_text(encoding="utf-8"))["kvmha"]
 CONF = "/etc/corosync/corosync.conf"
 
 
 def problems(story: Story) -> list[str]:
     """Return what speaks against a drill, as the nodes see it."""
     words = ["salt", "--out=json", "--static", "-l", "quiet", "-t", "300", "*"]
-    done = story.lab.master.run([*words, "kvmha_observe.readiness"], timeout=400, check=False)
+    done = story.lab.master.run([*words, "kvmha_observe.readiness"], check=False)
     said = json.loads(done.stdout)
     return readiness.problems(load(SPEC), {node: said.get(node) for node in said})
 
@@ -39,7 +40,6 @@ def refusal(story: Story) -> str:
     name = SPEC["cluster"]["name"]
     done = story.lab.master.run(
         ["salt-run", "--no-color", "kvmha.drill", "partition3", f"confirm={name}"],
-        timeout=900,
         check=False,
     )
     assert done.returncode != 0, done.stdout
@@ -140,11 +140,13 @@ FAULTS = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_a_planted_fault_is_refused_and_named(breadth, fault):
-    breadth.until(breadth.is_whole)
-    assert problems(breadth) == []
+def test_a_planted_fault_is_refused_and_named(request, story, fault):
+    if fault == "msgwait too short":  # planted while the cluster is stopped
+        request.applymarker(pytest.mark.disrupts(vms=["*"]))
+    story.until(story.is_whole)
+    assert problems(story) == []
     plant, sentence = FAULTS[fault]
-    with plant(breadth):
-        assert any(sentence in line for line in problems(breadth)), problems(breadth)
-        assert sentence in refusal(breadth)
-    eventually(lambda: "\n".join(problems(breadth)), timeout=300, interval=5)
+    with plant(story):
+        assert any(sentence in line for line in problems(story)), problems(story)
+        assert sentence in refusal(story)
+    eventually(lambda: "\n".join(problems(story)), timeout=PATIENCE, interval=5)

@@ -6,20 +6,9 @@ import re
 
 import pytest
 
-from tests.long.day_two import (
-    edited,
-    lived_in,
-    run,
-    undisturbed,
-)
+from tests.long.day_two import edited, run
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with lived_in("qdevice", tmp_path_factory.mktemp("lab"), members=2) as made:
-        yield made
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 
 def tool(story, number=0) -> str:
@@ -37,8 +26,7 @@ def test_a_minion_becomes_the_server_only_by_its_own_pillar(story):
 def test_it_comes_with_tls(story):
     (story.lab.paths.salt / "srv/pillar/kvmha_secrets.sls").write_text("kvmha_qnetd: [alpha]")
     story.lab.master.run(f"salt {story.nodes[-1].name} saltutil.refresh_pillar wait=True")
-    with undisturbed(story, "web1", "db1"):
-        run(story, "deploy")
+    run(story, "deploy")
     for number in (0, 1):
         assert re.search(r"TLS active:\s+Yes \(client certificate sent\)", tool(story, number))
     assert "Nothing to change" in run(story, "plan")
@@ -50,8 +38,7 @@ def test_algorithm_and_heuristics_change(story):
         device.pop("votes", None)
         device["net"]["algorithm"] = "lms"
         device["heuristics"] = {"mode": "on", "exec": {"true": "/bin/true"}}
-    with undisturbed(story, "web1", "db1"):
-        run(story, "deploy")
+    run(story, "deploy")
     assert re.search(r"Algorithm:\s+LMS", tool(story))
     assert re.search(r"Heuristics result:\s+Pass", tool(story))
 
@@ -60,8 +47,7 @@ def test_it_goes(story):
     with edited(story) as pillar:
         pillar["corosync"].pop("quorum", None)
         pillar["qdevice"] = {"state": "absent"}
-    with undisturbed(story, "web1", "db1"):
-        run(story, "deploy")
+    run(story, "deploy")
     for node in story.nodes[:2]:
         votes = node.run("corosync-quorumtool -s").stdout
         assert "2Node" in votes and re.search(r"Expected votes:\s+2", votes)

@@ -13,7 +13,7 @@ import pytest
 from tests import race
 from tests.cluster.story import Story
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2700)]
+pytestmark = pytest.mark.lab
 
 ROUNDS = 20
 APPLIERS = {"ha-host1": "a", "ha-host2": "b"}
@@ -32,12 +32,6 @@ echo $n
 CONFIGURATION = "cibadmin --query --scope configuration"
 
 
-@pytest.fixture(name="story")
-def deployed(breadth: Story) -> Story:
-    """Return the deployed cluster."""
-    return breadth
-
-
 @pytest.fixture
 def third(story: Story) -> Iterator[Any]:
     """Return the node of the writer; take away what a test that failed has left."""
@@ -53,7 +47,7 @@ def test_appliers_on_two_nodes_and_a_writer_on_the_third_lose_nothing(
 ) -> None:
     before, daemons = configuration(story), story.daemons()
     with ThreadPoolExecutor() as pool:
-        writer = pool.submit(third.run, WRITE, timeout=1500)
+        writer = pool.submit(third.run, WRITE)
         appliers = {who: pool.submit(applied, story, node) for node, who in APPLIERS.items()}
         try:
             told = {who: one.result() for who, one in appliers.items()}
@@ -79,7 +73,7 @@ def applied(story: Story, node: str) -> dict[str, Any]:
     """Apply all rounds on ``node``, in one Python; return what it tells of them."""
     program = Path(race.__file__).read_text(encoding="utf-8")
     command = f"{PYTHON} - {APPLIERS[node]} {ROUNDS}"
-    answer = story.lab.node(node).run(command, text=program, timeout=1500).stdout
+    answer = story.lab.node(node).run(command, text=program).stdout
     told: dict[str, Any] = json.loads(answer)
     return told
 

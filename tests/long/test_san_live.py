@@ -1,12 +1,8 @@
-"""A node, a real iSCSI target with CHAP on two portals, and multipath over both.
-
-A lab of its own: one node and the target of ``lab.san``. ``KVMHA_SAN_LAB`` names one that is up.
-"""
+"""A node, a real iSCSI target with CHAP on two portals, and multipath over both."""
 
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -17,7 +13,7 @@ import yaml
 from lab import san
 from lab.api import Lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 EXAMPLE = Path(__file__).parents[2] / "pillar/examples/iscsi.sls"
 SECRETS = EXAMPLE.parent / "secrets/iscsi.sls"
@@ -49,7 +45,7 @@ class San:
     def call(self, function: str, *words: str) -> Any:
         """Return what ``function`` returns on the node; keep all that Salt printed."""
         argv = ["salt", "--out=json", "--static", "-t", "300", NODE, function, *words]
-        done = self.lab.master.run(argv, timeout=600, check=False)
+        done = self.lab.master.run(argv, check=False)
         self.said += done.stdout + done.stderr
         return json.loads(done.stdout)[NODE]
 
@@ -68,22 +64,13 @@ class San:
 
 
 @pytest.fixture(scope="module")
-def site() -> Iterator[San]:
+def site(story) -> Iterator[San]:
     """Yield a bare node in front of its SAN; what it is told to run is watched throughout."""
-    given = os.environ.get("KVMHA_SAN_LAB")
-    lab = Lab(given or "san-test")
-    if not given:
-        lab.up(nodes=1, salt="3008", pillar=EXAMPLE, iscsi=True)
-    try:
-        site = San(lab)
-        site.call("saltutil.sync_all")
-        site.node.run(["systemd-run", "--unit=watch", "python3", "-c", WATCH])
-        yield site
-    finally:
-        if given:
-            lab.node(NODE).run("systemctl stop watch", check=False)
-        else:
-            lab.down()
+    site = San(story.lab)
+    site.call("saltutil.sync_all")
+    site.node.run(["systemd-run", "--unit=watch", "python3", "-c", WATCH])
+    yield site
+    site.node.run("systemctl stop watch", check=False)
 
 
 def test_a_wrong_password_is_told_in_words_and_leaves_no_session(site):
@@ -132,17 +119,17 @@ def test_writing_goes_on_while_one_path_is_cut(site):
     try:
         # Direct and synchronous: what is acknowledged is on the target.
         copied = f"dd if=/tmp/data of={DISK} bs=64k oflag=direct,sync conv=fsync"
-        site.node.run(copied, timeout=300)
+        site.node.run(copied)
         compared = f"cmp -n {32 << 20} /tmp/data {DISK}"
-        site.node.run(f"blockdev --flushbufs {DISK}; {compared}", timeout=300)
+        site.node.run(f"blockdev --flushbufs {DISK}; {compared}")
         waited = (
             "for n in $(seq 60); do multipath -ll vmstore | grep -q failed && exit; sleep 1; done"
         )
-        site.node.run(f"{waited}; exit 1", timeout=120)
+        site.node.run(f"{waited}; exit 1")
     finally:
         site.lab.san_path_heal()
     back = '[ "$(multipath -ll vmstore | grep -c "active ready running")" = 2 ] && exit'
-    site.node.run(f"for n in $(seq 60); do {back}; sleep 1; done; exit 1", timeout=120)
+    site.node.run(f"for n in $(seq 60); do {back}; sleep 1; done; exit 1")
 
 
 def test_a_disk_in_use_is_not_pulled_from_under_its_user(site):

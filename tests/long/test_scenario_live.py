@@ -8,10 +8,10 @@ import msgpack
 import pytest
 import yaml
 
-from tests.long.day_two import lived_in, run
+from tests.long.day_two import run
 from tests.simulated import call_log
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+pytestmark = pytest.mark.lab
 
 SCENARIO = Path(__file__).parents[1] / "simulated/scenarios/maintenance"
 
@@ -27,15 +27,15 @@ def changing_calls(salt: Path) -> dict[str, str]:
     }
 
 
-def test_a_maintenance_makes_the_calls_that_the_simulation_logs(tmp_path) -> None:
+@pytest.mark.disrupts(vms=["web1"])
+def test_a_maintenance_makes_the_calls_that_the_simulation_logs(story) -> None:
     steps = yaml.safe_load((SCENARIO / "scenario.yaml").read_text())["steps"]
     log = []
-    with lived_in("scenario", tmp_path) as story:
-        for step in steps:
-            earlier = changing_calls(story.lab.paths.salt)
-            run(story, step["run"])
-            calls = changing_calls(story.lab.paths.salt)
-            log += [f"$ {step['run']}", *(calls[jid] for jid in sorted(calls.keys() - earlier))]
+    for step in steps:
+        earlier = changing_calls(story.lab.paths.salt)
+        run(story, step["run"])
+        calls = changing_calls(story.lab.paths.salt)
+        log += [f"$ {step['run']}", *(calls[jid] for jid in sorted(calls.keys() - earlier))]
     # Where the VMs run at the beginning depends on timing, so their moves are not compared.
     simulated = (SCENARIO / "all_in_service.txt").read_text().splitlines()
     assert log == [line for line in simulated if line.startswith(("$ ", call_log.PREFIX))]

@@ -4,16 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.core.wait import eventually
-from tests.long.day_two import edited, lived_in, run
+from tests.cluster.storage_loss import recover
+from tests.long.day_two import edited, run
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with lived_in("snapshots", tmp_path_factory.mktemp("lab"), linux=True) as made:
-        yield made
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 
 def test_a_vm_with_a_lun_is_refused(story):
@@ -41,16 +35,17 @@ def test_a_vm_with_snapshots_migrates_and_its_disk_grows_and_moves(story):
     assert guest.status().boot == before.boot and not guest.losses(before)
 
 
+@pytest.mark.disrupts(hosts=1)
 def test_it_fails_over_with_all_writes(story):
     guest, host = story.guest("web1"), story.host_of("web1")
     before = guest.status()
     story.lab.off(host)
-    guest.wait(after=before, timeout=900)
+    guest.wait(after=before)
     assert not guest.losses(before)
-    story.lab.on(host)
-    eventually(lambda: "" if story.is_whole() else "a node is missing", timeout=900, interval=5)
+    recover(story)
 
 
+@pytest.mark.disrupts(reverts=["web1"])
 def test_it_is_reverted_and_its_snapshots_are_deleted(story):
     guest = story.guest("web1")
     before = guest.status()

@@ -17,9 +17,10 @@ from kvmha.core.wait import eventually
 from kvmha.health import timeline
 from kvmha.health.timeline import Sample
 from lab.errors import LabError
+from lab.shell import PATIENCE
 from tests.cluster.story import RUNNING_VMS, Story
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 DB, AP = ("db1", "db2"), ("ap1", "ap2")
 VIP = "192.168.56.200"
@@ -27,42 +28,44 @@ TIERS = {"db": DB, "ap": AP, "vip-ap": ("vip-ap",)}
 LOOK = f"{RUNNING_VMS}; ip -brief -4 address show to {VIP}"
 
 
-def test_replicas_are_on_different_hosts(breadth: Story) -> None:
-    up(breadth)
-    where = look(breadth, 0).where
+def test_replicas_are_on_different_hosts(story: Story) -> None:
+    up(story)
+    where = look(story, 0).where
     assert where["db1"] != where["db2"] and where["ap1"] != where["ap2"]
     assert where["vip-ap"] in (where["ap1"], where["ap2"])
 
 
-def test_applications_wait_until_a_database_answers(breadth: Story) -> None:
-    node = breadth.nodes[0]
+@pytest.mark.disrupts(vms=[*DB, *AP])
+def test_applications_wait_until_a_database_answers(story: Story) -> None:
+    node = story.nodes[0]
     for vm in (*AP, *DB):
         node.run(f"crm_resource -r vm-{vm} --meta -p target-role -v Stopped")
-    breadth.until(lambda: not {*DB, *AP, "vip-ap"} & {*look(breadth, 0).where})
+    story.until(lambda: not {*DB, *AP, "vip-ap"} & {*look(story, 0).where})
     for vm in (*AP, *DB):  # the applications are let go first, and have to wait
         node.run(f"crm_resource -r vm-{vm} --meta -d target-role")
-    up(breadth)
-    started = starts(breadth)
+    up(story)
+    started = starts(story)
     first_answer = min(started[vm][1] for vm in DB)
     assert min(started[vm][0] for vm in AP) >= first_answer - 1  # whole seconds are recorded
     assert min(started[vm][1] - started[vm][0] for vm in DB) > 0
 
 
-def test_a_host_is_lost_and_no_tier_is_without_a_member(breadth: Story) -> None:
-    up(breadth)
+@pytest.mark.disrupts(hosts=1, vms=["*"])
+def test_a_host_is_lost_and_no_tier_is_without_a_member(story: Story) -> None:
+    up(story)
     began = time.monotonic()
-    samples = [look(breadth, 0.0)]
+    samples = [look(story, 0.0)]
     before = samples[0].where
-    breadth.lab.kill(before["vip-ap"])
+    story.lab.kill(before["vip-ap"])
 
     def recovered() -> bool:
-        samples.append(look(breadth, time.monotonic() - began))
+        samples.append(look(story, time.monotonic() - began))
         now = samples[-1]
         hosts = {now.where.get(name) for name in (*DB, *AP, "vip-ap")}
         return None not in hosts and bool(now.answers["vip-ap"]) and before != now.where
 
     try:
-        eventually(lambda: "" if recovered() else str(samples[-1]), timeout=600, interval=1)
+        eventually(lambda: "" if recovered() else str(samples[-1]), timeout=PATIENCE, interval=1)
     finally:
         print(timeline.text(samples, TIERS))
     assert timeline.missing(samples, DB) == []
@@ -73,15 +76,15 @@ def test_a_host_is_lost_and_no_tier_is_without_a_member(breadth: Story) -> None:
     later = (one for one in samples if one.time >= gap.end)
     after = next(one for one in later if "vip-ap" in one.where)  # a look is not one moment
     assert after.where["vip-ap"] in up_before, "the address waited for a member that was starting"
-    breadth.until(breadth.is_whole)
+    story.until(story.is_whole)
 
 
-def test_scheduler_says_that_any_host_can_be_lost(breadth: Story) -> None:
-    breadth.until(breadth.is_whole)
-    up(breadth)
-    done = breadth.lab.master.run("salt --out=json --static ha-host1 pacemaker.capacity")
+def test_scheduler_says_that_any_host_can_be_lost(story: Story) -> None:
+    story.until(story.is_whole)
+    up(story)
+    done = story.lab.master.run("salt --out=json --static ha-host1 pacemaker.capacity")
     (found,) = json.loads(done.stdout).values()
-    assert {*found} == {node.name for node in breadth.nodes}
+    assert {*found} == {node.name for node in story.nodes}
     assert not [vm for lost in found.values() for vm in lost if vm[3:] in (*DB, *AP)]
 
 

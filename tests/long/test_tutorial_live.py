@@ -15,10 +15,9 @@ from pathlib import Path
 
 import pytest
 
-from lab.api import Lab
 from tests.conftest import ROOT
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3000)]
+pytestmark = pytest.mark.lab
 
 PAGE = (ROOT / "docs/tutorial/first-vm.md").read_text(encoding="utf-8")
 BLOCK = re.compile(r"```console\n(.*?)```(?:\n\n!\[[^]]*\]\([^)]*cast-(\w+)\.svg\))?", re.DOTALL)
@@ -57,10 +56,14 @@ def record(path: Path, command: str, lines: list[tuple[float, str]]) -> None:
     path.write_text("".join(f"{json.dumps(item)}\n" for item in [header, *events]))
 
 
-def test_the_tutorial_works_as_written(tmp_path):
-    assert not Lab().is_up(), "the tutorial needs the default lab for itself"
+@pytest.mark.disrupts(hosts=2, vms=["web1"])
+def test_the_tutorial_works_as_written(story, tmp_path):
+    assert not story.lab.is_up(), "the tutorial needs the default lab for itself"
     folder, wrong, pipe = Path(os.environ.get("KVMHA_CASTS", tmp_path)), [], subprocess.PIPE
-    with subprocess.Popen(["bash"], cwd=ROOT, stdin=pipe, stdout=pipe, text=True) as shell, Lab():
+    with (
+        subprocess.Popen(["bash"], cwd=ROOT, stdin=pipe, stdout=pipe, text=True) as shell,
+        story.lab,
+    ):
         for command, shown, cast in steps():
             status, lines = typed(shell, command)
             if status != int("# exit status 1" in command):

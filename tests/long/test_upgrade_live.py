@@ -1,26 +1,24 @@
 """A cluster that an earlier release deployed is upgraded by the manual, and no VM restarts.
 
-The lab runs from a copy of this checkout with the release's Salt code, which is then replaced.
-With ``KVMHA_KEEP_LAB`` the lab ``upgrade`` stays up, for ``test_storage_loss_live.py``.
+The lab's master runs a copy of the release's Salt code, which is then replaced.
 """
 
 from __future__ import annotations
 
 import json
-import os
 import re
 import shutil
 import subprocess
-import sys
+from pathlib import Path
 
 import pytest
 
-from lab.api import Lab
 from lab.model import CHECKOUT
-from tests.cluster.story import Story
-from tests.long.storage_site import DISK_OF, MEMORY, pillar
+from tests.cluster.drilling import SLOW
+from tests.long.day_two import edited
+from tests.pieces.pillars import DISK_OF
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 RELEASE = "71ad376a"
 PRODUCT = ("_executors", "_modules", "_pillar", "_runners", "_states", "_utils", "salt")
@@ -29,36 +27,27 @@ QEMU = "cat /run/libvirt/qemu/{}.pid"
 
 
 @pytest.fixture(scope="module")
-def copy(tmp_path_factory):
+def copy(story, tmp_path_factory):
+    """Deploy with the release; return the folder from which the master has it."""
     folder = tmp_path_factory.mktemp("release")
     archive = subprocess.check_output(["git", "-C", CHECKOUT, "archive", RELEASE, *PRODUCT])
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
-    for name in ("lab", "requirements"):
-        shutil.copytree(CHECKOUT / name, folder / name, symlinks=True)
-    (folder / "kvmha.sls").write_text(json.dumps(pillar()))
+    settings = story.lab.paths.salt_etc / "master"
+    settings.write_text(settings.read_text().replace(f'"{CHECKOUT}', f'"{folder}'))
+    for link in filter(Path.is_symlink, list((story.lab.paths.salt / "srv/salt").iterdir())):
+        target = folder / link.readlink().relative_to(CHECKOUT)
+        link.unlink()
+        link.symlink_to(target)
+    typed(story, "systemctl restart salt-master")
+    story.deploy()
     return folder
 
 
-@pytest.fixture(scope="module")
-def story(copy):
-    lab = Lab("upgrade")
-    options = [f"--name={lab.name}", "--salt=3008", f"--mem={MEMORY}", "--pillar=kvmha.sls"]
-    try:
-        subprocess.run([sys.executable, "-m", "lab", "up", *options], cwd=copy, check=True)
-        made = Story(lab)
-        made.deploy()
-        yield made
-    finally:
-        if not os.environ.get("KVMHA_KEEP_LAB"):
-            lab.down()
-
-
 def lives(story):
-    """Return, for each VM, its host, the process of QEMU there, and the boot of its guest."""
+    """Return, for each VM, its host and the process of QEMU there."""
     hosts = {vm: story.host_of(vm) for vm in DISK_OF}
     return {
-        vm: (host, story.lab.node(host).run(QEMU.format(vm)).stdout, story.guest(vm).wait().boot)
-        for vm, host in hosts.items()
+        vm: (host, story.lab.node(host).run(QEMU.format(vm)).stdout) for vm, host in hosts.items()
     }
 
 
@@ -77,7 +66,9 @@ def typed(story, command):
         story.lab.wait_minions()
         return ""
     assert command.split()[0] in {"salt", "salt-run"}, f"the lab cannot type: {command}"
-    done = story.lab.master.run(command, timeout=1500, check=False)
+    done = story.lab.master.run(
+        command.replace("kvmha.status", f"kvmha.status {SLOW}"), check=False
+    )
     print(done.stdout, done.stderr, flush=True)
     assert done.returncode == 0, command
     return done.stdout + done.stderr
@@ -98,7 +89,7 @@ def agents_in_use(story):
 
 
 def test_the_steps_of_the_manual_upgrade_the_cluster_and_restart_no_vm(story, copy):
-    before, boots = lives(story), [node.state()["boots"] for node in story.nodes]
+    before = lives(story)
     assert agents_in_use(story) == {"heartbeat"}
     story.lab.master.run("salt-run kvmha.backup")
     old_backups = backups(story)
@@ -114,16 +105,15 @@ def test_the_steps_of_the_manual_upgrade_the_cluster_and_restart_no_vm(story, co
     assert old_backups and old_backups <= backups(story)
     assert story.deploy()["changes"] == 0
     assert lives(story) == before
-    assert [node.state()["boots"] for node in story.nodes] == boots
 
 
 def test_migration_and_guest_checks_are_switched_on_without_a_restart(story):
-    before, changed = lives(story), pillar()
-    _, gfs1, vol1, _ = changed["kvmha"]["vms"]
-    vol1["migrate"] = True
-    gfs1["monitor"] = {"serial": {"max_age": "30s"}}
-    changed["kvmha"]["libvirt"] = {**changed["kvmha"]["libvirt"], "migration": {"bandwidth": 100}}
-    (story.lab.paths.salt / "srv/pillar/kvmha.sls").write_text(json.dumps(changed))
+    before = lives(story)
+    with edited(story) as pillar:
+        _, gfs1, vol1, _ = pillar["vms"]
+        vol1["migrate"] = True
+        gfs1["monitor"] = {"serial": {"max_age": "30s"}}
+        pillar["libvirt"]["migration"] = {"bandwidth": 100}
     assert story.deploy()["changes"]
     assert lives(story) == before
     assert story.succeeds("ha-host1", "crm_resource -r vm-vol1 -g migration_speed | grep -x 100")

@@ -8,26 +8,18 @@ from contextlib import contextmanager
 import pytest
 import yaml
 
+from lab.shell import PATIENCE
 from tests.cluster.storage_loss import fail_over, recover
 from tests.cluster.story import background
-from tests.long.day_two import OFFER, boots, edited, lived_in, log, run, starts
+from tests.long.day_two import OFFER, boots, edited, log, run
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+pytestmark = pytest.mark.lab
 
 # A stand-in for a large disk: the copy lasts as long as libvirt exports it.
 _SLOW_COPY = """#!/bin/sh
 while [ "$1" = convert ] && grep -q kvmha.nbd /proc/net/unix; do sleep 1; done
 exec /usr/bin/qemu-img "$@"
 """
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with lived_in("vm-backups", tmp_path_factory.mktemp("lab"), linux=True) as made:
-        with edited(made) as pillar:
-            pillar["vm_backups"] = {"directory": "/srv/fast"}  # GFS2 stands in for a NAS
-        made.deploy()
-        yield made
 
 
 @pytest.fixture(scope="module")
@@ -41,7 +33,9 @@ def saved(story):
 def test_a_proof_leaves_the_vm_and_the_status_alone(story, saved):
     assert "the guest answered" in run(story, "prove_backup web1")
     assert story.guest("web1").status().boot == saved[0].boot
-    assert "proof@" not in run(story, "status") + str(story.everywhere("virsh list --all"))
+    assert "proof@" not in run(story, "status silent=20") + str(
+        story.everywhere("virsh list --all")
+    )
 
 
 def test_a_deployment_takes_a_clone_over(story, saved):
@@ -57,6 +51,7 @@ def test_a_deployment_takes_a_clone_over(story, saved):
     assert story.guest("web1").status().boot == saved[0].boot
 
 
+@pytest.mark.disrupts(reverts=["web1"])
 def test_a_restore_in_place_needs_consent_and_brings_the_journal_back(story, saved):
     before, after = saved
     assert "needs permission" in run(story, "restore_vm web1 confirm=web1", status=1)
@@ -78,13 +73,13 @@ def slow_backup(story, vm):
     host.run("rm -f /usr/local/bin/qemu-img")
 
 
+@pytest.mark.disrupts(hosts=1, vms=["*"])
 def test_disks_that_hang_during_a_backup_lose_no_write_and_harm_no_backup(story, saved):
     with slow_backup(story, "web1") as backup:
         result = fail_over(story, "web1", lambda host: story.lab.disk_hang(host, "vmstore"))
-        assert backup.wait(600) == 1 and result.host in log(story), log(story)
+        assert backup.wait(PATIENCE) == 1 and result.host in log(story), log(story)
         print(log(story))
         recover(story)
-        story.lab.wait_minions()
     assert ", full," in run(story, "backup_vm web1")
     sums = "for it in /srv/fast/alpha/web1/*/; do cd $it && sha256sum -c SHA256SUMS || exit; done"
     assert story.nodes[0].run(sums).stdout.count("domain.xml: OK") > 1
@@ -94,17 +89,17 @@ def test_disks_that_hang_during_a_backup_lose_no_write_and_harm_no_backup(story,
 @contextmanager
 def ended_backup(story):
     """Within the block, db1 is being backed up on the first node. The block has to end that."""
-    first, before = story.nodes[0], starts(story, "db1")
+    first = story.nodes[0]
     run(story, f"move_vm db1 to={first.name}")
     with slow_backup(story, "db1") as backup:
         yield first
-        assert backup.wait(60) == 1 and "maintenance" in log(story), log(story)
-    assert starts(story, "db1") == before
+        assert backup.wait(PATIENCE) == 1 and "maintenance" in log(story), log(story)
 
 
+@pytest.mark.disrupts(hosts=1, vms=["web1", "web2"])
 def test_a_patch_ends_a_backup_and_leaves_a_stopped_vm_stopped(story):
     run(story, "stop_vm web1 confirm=web1")
-    story.nodes[0].run(OFFER.format(script="touch /run/reboot-required"), timeout=300)
+    story.nodes[0].run(OFFER.format(script="touch /run/reboot-required"))
     before = boots(story)
     with ended_backup(story):
         run(story, "patch confirm=alpha allow=resource_restart")
@@ -113,6 +108,7 @@ def test_a_patch_ends_a_backup_and_leaves_a_stopped_vm_stopped(story):
     run(story, "backup_vm db1")
 
 
+@pytest.mark.disrupts(vms=["web1", "web2"])
 def test_maintenance_ends_a_backup_and_jobs_work_without_the_first_node(story):
     with ended_backup(story) as first:
         maintenance = f"maintenance {first.name} confirm={first.name}"

@@ -7,9 +7,9 @@ import re
 
 import pytest
 
-from tests.long.day_two import backup, confirm, edited, kill_at, lived_in, run, starts, undisturbed
+from tests.long.day_two import backup, confirm, edited, kill_at, run, starts
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
+pytestmark = pytest.mark.lab
 # Stands in for a large guest: a migration from this host lasts until the file is deleted.
 HOLD_MIGRATIONS = """
 cat >/usr/local/bin/virsh <<'END' && chmod 755 /usr/local/bin/virsh
@@ -18,12 +18,6 @@ case " $* " in *" migrate "*) while [ -e "$0" ]; do sleep 1; done ;; esac
 exec /usr/bin/virsh "$@"
 END
 """
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with lived_in("commands", tmp_path_factory.mktemp("commands"), linux=True) as deployed:
-        yield deployed
 
 
 def listed(story, vm):
@@ -40,12 +34,12 @@ def test_a_guest_is_listed_with_its_address_and_seen_on_its_consoles(story, tmp_
 
 def test_a_live_move_disturbs_nothing_and_leaves_no_constraint(story):
     target = next(node.name for node in story.nodes if node.name != story.host_of("db1"))
-    with undisturbed(story, "db1"):
-        run(story, f"move_vm db1 to={target}")
+    run(story, f"move_vm db1 to={target}")
     assert story.host_of("db1") == target
     assert not story.succeeds(target, "cibadmin --query | grep -e kvmha-start -e kvmha-target")
 
 
+@pytest.mark.disrupts(vms=["web1"])
 def test_a_forced_restart_is_no_failure_and_loses_no_write(story):
     written, before = story.guest("web1").wait(), starts(story, "web1")
     run(story, "restart_vm web1 confirm=web1 force=True")
@@ -55,6 +49,7 @@ def test_a_forced_restart_is_no_failure_and_loses_no_write(story):
     assert "failed" not in run(story, "status silent=20")
 
 
+@pytest.mark.disrupts(vms=["web1"])
 def test_a_slow_guest_is_waited_for(story):
     guest = story.guest("web1")
     written = guest.wait()
@@ -66,6 +61,7 @@ def test_a_slow_guest_is_waited_for(story):
     assert not guest.losses(written)
 
 
+@pytest.mark.disrupts(vms=["web1"])
 def test_a_stopped_vm_stays_stopped_until_it_is_started(story):
     run(story, "stop_vm web1 confirm=web1")
     assert listed(story, "web1")["state"] == "stopped"
@@ -91,19 +87,21 @@ def test_the_migration_of_a_killed_deployment_is_not_diverted(story):
     (target,) = set(re.findall(r"db1 migrates live from \S+ to ([\w-]+)", run(story, "plan")))
     (third,) = {node.name for node in story.nodes} - {source, target}
     refusal, host = f"db1 is still migrating to {target}", story.lab.node(source)
-    with undisturbed(story, "db1"):
-        host.run(HOLD_MIGRATIONS)
-        try:
-            kill_at(story, "db1 is migrating", "kvmha.deploy")
-            assert refusal in run(story, f"move_vm db1 to={third}", 1)
-            avoid(target)
-            assert refusal in run(story, "deploy", 1)
-        finally:
-            host.run("rm /usr/local/bin/virsh")
-        story.until(lambda: not story.succeeds(third, "crm_mon -1 | grep -i migrating"))
-        assert "db1 migrates live" in run(story, "deploy")
+    host.run(HOLD_MIGRATIONS)
+    try:
+        kill_at(story, "db1 is migrating", "kvmha.deploy")
+        assert refusal in run(story, f"move_vm db1 to={third}", 1)
+        avoid(target)
+        assert refusal in run(story, "deploy", 1)
+    finally:
+        host.run("rm /usr/local/bin/virsh")
+    story.until(lambda: not story.succeeds(third, "crm_mon -1 | grep -i migrating"))
+    assert "db1 migrates live" in run(story, "deploy")
     assert story.host_of("db1") != target
     assert not story.succeeds(third, "cibadmin --query | grep kvmha-target")
+    with edited(story) as pillar:
+        del pillar["vms"][1]["avoid"]
+    story.deploy()
 
 
 def test_a_restored_constraint_moves_a_vm_live(story):
@@ -116,13 +114,13 @@ def test_a_restored_constraint_moves_a_vm_live(story):
         del pillar["vms"][1]["avoid"]
     story.deploy()
     run(story, f"move_vm db1 to={host}")
-    with undisturbed(story, "db1"):
-        assert "db1 migrates live" in run(story, f"restore {name} only=cib {confirm(story)}")
+    assert "db1 migrates live" in run(story, f"restore {name} only=cib {confirm(story)}")
     assert story.host_of("db1") != host
     assert not story.succeeds(host, "cibadmin --query | grep kvmha-target")
     assert "nothing to restore" in run(story, f"restore {name} only=cib test=True")
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_a_migration_that_fails_is_reported(story):
     source, before = story.host_of("db1"), starts(story, "db1")
     with edited(story) as pillar:
@@ -143,6 +141,7 @@ def test_a_migration_that_fails_is_reported(story):
     story.deploy()
 
 
+@pytest.mark.disrupts(vms=["db1"])
 def test_a_vm_that_dies_on_arrival_is_restarted_at_once(story):
     source, before = story.host_of("db1"), starts(story, "db1")
     target = next(node for node in story.nodes if node.name != source)
@@ -164,11 +163,10 @@ def test_highstates_take_migration_settings_away_without_a_restart(story):
     with edited(story) as pillar:
         pillar["libvirt"]["migration"] = {"user": "root"}
     story.deploy()
-    with undisturbed(story, "db1"):
-        for parameter, vm in (("migration_user", {}), ("migration_transport", {"migrate": False})):
-            assert story.succeeds(host, f"crm_resource -r vm-db1 -g {parameter}")
-            with edited(story) as pillar:
-                pillar["libvirt"].pop("migration", None)
-                pillar["vms"][1] |= vm
-            story.highstate(*names)
-            assert not story.succeeds(host, f"cibadmin --query | grep {parameter}")
+    for parameter, vm in (("migration_user", {}), ("migration_transport", {"migrate": False})):
+        assert story.succeeds(host, f"crm_resource -r vm-db1 -g {parameter}")
+        with edited(story) as pillar:
+            pillar["libvirt"].pop("migration", None)
+            pillar["vms"][1] |= vm
+        story.highstate(*names)
+        assert not story.succeeds(host, f"cibadmin --query | grep {parameter}")

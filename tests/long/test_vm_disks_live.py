@@ -7,23 +7,10 @@ import re
 import pytest
 
 from lab import san
-from tests.long.day_two import (
-    DISK,
-    LUN,
-    attach_san,
-    edited,
-    lived_in,
-    run,
-    undisturbed,
-)
+from tests.long.day_two import LUN, attach_san, edited, run
+from tests.pieces.pillars import DISK
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with lived_in("vm-disks", tmp_path_factory.mktemp("lab"), iscsi=True) as made:
-        yield made
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 
 MIB = 1024**2
@@ -43,9 +30,8 @@ def test_a_disk_moves_and_grows_while_its_guest_writes(story):
         pillar["vms"][1]["disks"] = [
             pillar["vms"][1]["disks"][0] | {"filesystem": "fast", "size": "8MiB"}
         ]
-    with undisturbed(story, "web1", "db1"):
-        run(story, "plan")
-        run(story, "deploy")
+    run(story, "plan")
+    run(story, "deploy")
     assert "/srv/fast/db1/disk0.raw" in on_host(story, "db1", "virsh domblklist db1")
     assert not story.succeeds("ha-host1", "test -e /srv/vmstore/db1/disk0.raw")
     assert sizes(story, "db1") == [8]
@@ -64,8 +50,7 @@ def test_a_vm_with_a_volume_and_a_lun_comes_and_the_disk_moves_back(story):
         web1 = pillar["vms"][0]
         pillar["vms"][2:] = [web1 | {"name": "big1", "disks": [*web1["disks"], *disks]}]
         pillar["vms"][1]["disks"][0].pop("filesystem", None)
-    with undisturbed(story, "web1", "db1"):
-        run(story, "deploy")
+    run(story, "deploy")
     assert not story.succeeds("ha-host1", "test -e /srv/fast/db1 || cibadmin -Q | grep disk-fast")
 
 
@@ -74,26 +59,25 @@ def test_volume_and_lun_grow(story):
     with edited(story) as pillar:
         pillar["storage"]["volume_groups"][0]["volumes"][0]["size"] = "32MiB"
         pillar["vms"][2]["disks"][2]["size"] = "300MiB"
-    with undisturbed(story, "web1", "db1", "big1"):
-        run(story, "plan")
-        run(story, "deploy")
+    run(story, "plan")
+    run(story, "deploy")
     assert sorted(sizes(story, "big1")) == [1, 32, 300]
 
 
+@pytest.mark.disrupts(vms=["big1"])
 def test_a_vm_leaves_and_then_its_disks(story):
     delete = "delete_disks big1 confirm=big1 allow='{data_loss: [big1]}'"
     assert "big1 is in the pillar" in run(story, delete, 1)
     with edited(story) as pillar:
         big1 = pillar["vms"].pop(2)
-    assert "big1 runs on" in run(story, "status drift=False")
+    assert "big1 runs on" in run(story, "status silent=20 drift=False")
     assert "runs on" in run(story, delete, 1)
     with edited(story) as pillar:
         pillar["vms"].append(big1 | {"state": "absent"})
-    with undisturbed(story, "web1", "db1"):
-        run(story, "deploy allow='{resource_restart: [big1]}'")
-        with edited(story) as pillar:
-            del pillar["vms"][2]
-        assert "folders without a VM: /srv/vmstore/big1" in run(story, "plan")
-        assert "needs permission" in run(story, "delete_disks big1 confirm=big1", 1)
-        run(story, delete)
+    run(story, "deploy allow='{resource_restart: [big1]}'")
+    with edited(story) as pillar:
+        del pillar["vms"][2]
+    assert "folders without a VM: /srv/vmstore/big1" in run(story, "plan")
+    assert "needs permission" in run(story, "delete_disks big1 confirm=big1", 1)
+    run(story, delete)
     assert not story.succeeds("ha-host1", "test -e /srv/vmstore/big1")

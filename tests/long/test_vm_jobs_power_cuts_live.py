@@ -12,14 +12,13 @@ from dataclasses import dataclass
 
 import pytest
 
-from lab.guest_client import Guest, address_of
 from lab.model import CHECKOUT
 from tests.cluster.storage_loss import recover
-from tests.long.day_two import edited, lived_in, run
+from tests.long.day_two import edited
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
-MACS = {"web1": "52:54:00:56:02:c9", "web2": "52:54:00:56:02:ca"}
+VMS = ("web1", "web2")
 _ON_NODE = f"""set -e; mkdir -p /run/checkout; cd /run
 mountpoint -q checkout || mount -t hostfs -o ro,{CHECKOUT} none checkout
 PYTHONPATH=checkout:checkout/_utils /opt/salt-3008/bin/python -m tests.long.job_steps"""
@@ -45,42 +44,29 @@ JOBS = {
     "backup": Job((ONE, "backup_vm"), "backup_vm", 15, 1),
 }
 STEPS = [(name, number) for name, job in JOBS.items() for number in range(1, job.steps + 1)]
-CUTS = [dict(zip(MACS, STEPS[at : at + 2], strict=False)) for at in range(0, len(STEPS), 2)]
+CUTS = [dict(zip(VMS, STEPS[at : at + 2], strict=False)) for at in range(0, len(STEPS), 2)]
 
 
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    """Each guest has one disk file. GFS2 stands in for a NAS."""
-    with lived_in("power-cuts", tmp_path_factory.mktemp("lab"), linux=True) as made:
-        with edited(made) as pillar:
-            web1, db1 = pillar["vms"][:2]
-            del web1["disks"][1:]
-            web2 = web1 | {"name": "web2", "interfaces": [{"network": "lan", "mac": MACS["web2"]}]}
-            pillar["vms"] = [web1, db1 | {"stopped": True}, web2]
-            pillar["vm_backups"] = {"directory": "/srv/fast", "keep": 1}
-        run(made, "deploy allow=resource_restart")
-        host = made.host_of("web1")
-        prefer(made, host)
-        made.until(lambda: made.host_of("web2") == host)
-        yield made
-        made.nodes[0].run("; ".join(f"crm_resource --clear -r vm-{vm}" for vm in MACS))
+@pytest.fixture(scope="module", autouse=True)
+def on_one_host(story):
+    host = story.host_of("web1")
+    prefer(story, host)
+    story.until(lambda: story.host_of("web2") == host)
+    yield
+    story.nodes[0].run("; ".join(f"crm_resource --clear -r vm-{vm}" for vm in VMS))
 
 
 def prefer(story, host: str) -> None:
     """Have both guests start on ``host``."""
-    for vm in MACS:
+    for vm in VMS:
         story.lab.node(host).run(f"crm_resource --move -r vm-{vm} -N {host}", check=False)
-
-
-def guest(story, vm: str) -> Guest:
-    return Guest(address_of(MACS[vm]), story.lab.master.run)
 
 
 def on_host(story, host: str, vm: str, *commands: str, last_step: int = 0) -> list[str]:
     """Preview and run ``commands``; kill the last one after ``last_step``, and return its steps."""
     with edited(story) as pillar:
         asked = {"pillar": pillar, "node": host, "vm": vm, "jobs": commands, "step": last_step}
-    done = story.lab.node(host).run(_ON_NODE, text=json.dumps(asked), timeout=600)
+    done = story.lab.node(host).run(_ON_NODE, text=json.dumps(asked))
     return json.loads(done.stdout)
 
 
@@ -93,8 +79,8 @@ def begin(story, host: str, vm: str, job: Job, last_step: int) -> list[str]:
 def acknowledged(story, host: str, vm: str) -> int:
     """Return the guest's last write; if it runs, a new one, which a stale XML would lose."""
     if story.succeeds(host, f"virsh domstate {vm} | grep running"):
-        count = guest(story, vm).wait().acknowledged
-        story.until(lambda: guest(story, vm).status().acknowledged > count)
+        count = story.guest(vm).wait().acknowledged
+        story.until(lambda: story.guest(vm).status().acknowledged > count)
     return story.counts(vm)[-1]
 
 
@@ -114,16 +100,19 @@ def sbd(story) -> str:
 
 
 @pytest.mark.parametrize("name", JOBS)
-def test_no_step_is_left_out(story, name):
-    guest(story, "web1").wait()
+def test_no_step_is_left_out(request, story, name):
+    request.applymarker(pytest.mark.disrupts(vms=VMS, reverts=VMS if name == "revert" else ()))
+    story.guest("web1").wait()
     assert len(begin(story, story.host_of("web1"), "web1", JOBS[name], 0)) == JOBS[name].steps
 
 
 @pytest.mark.parametrize(
     "cut", CUTS, ids=lambda cut: "+".join(f"{name}-{number}" for name, number in cut.values())
 )
-def test_the_guests_come_up_with_every_write_and_the_next_run_finishes(story, cut):
-    before = {vm: guest(story, vm).wait() for vm in cut}
+def test_the_guests_come_up_with_every_write_and_the_next_run_finishes(request, story, cut):
+    reverts = [vm for vm, (name, _) in cut.items() if name == "revert"]
+    request.applymarker(pytest.mark.disrupts(hosts=1, vms=VMS, reverts=reverts))
+    before = {vm: story.guest(vm).wait() for vm in cut}
     host, steps = story.host_of("web1"), {}
     for vm, (name, number) in cut.items():
         steps[vm] = begin(story, host, vm, JOBS[name], number)
@@ -134,15 +123,15 @@ def test_the_guests_come_up_with_every_write_and_the_next_run_finishes(story, cu
     host = cut_power(story, host)
 
     for vm, (name, number) in cut.items():
-        job, asked = JOBS[name], guest(story, vm)
+        job, asked = JOBS[name], story.guest(vm)
         if name == "revert":
-            story.lab.node(host).run("crm_resource --wait --timeout=5min", timeout=330)
+            story.lab.node(host).run("crm_resource --wait")
             on_host(story, host, vm, job.command)
-            after = asked.wait(after=before[vm], timeout=900)
+            after = asked.wait(after=before[vm])
             needed = before[vm].acknowledged
             assert after.found < written[vm] or number == job.steps, "it was not reverted"
         else:
-            after = asked.wait(after=before[vm], timeout=900)
+            after = asked.wait(after=before[vm])
             needed = written[vm]
             on_host(story, host, vm, job.command)
         print(f"\n| {name} | {number} {steps[vm][-1]} | needs {needed} | has {after.found} |")

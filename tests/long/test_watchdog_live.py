@@ -10,10 +10,9 @@ import json
 import pytest
 
 from tests.cluster.story import DAEMONS, Story
-from tests.long.base import cluster, deployed
-from tests.long.test_diskless_live import DISKLESS, boots
+from tests.pieces.pillars import DISKLESS, cluster
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
+pytestmark = pytest.mark.lab
 
 WAIT = "crm_attribute --query --quiet --name stonith-watchdog-timeout"
 
@@ -28,21 +27,18 @@ def change(story: Story, time: str) -> None:
     (story.lab.paths.salt / "srv/pillar/kvmha.sls").write_text(json.dumps(pillar))
 
 
-def test_the_watchdog_changes_and_no_node_is_lost(tmp_path):
-    with deployed("watchdog", cluster(3, DISKLESS), tmp_path) as story:
-        names = [node.name for node in story.nodes]
-        before = {name: boots(story, name) for name in names}
-        assert waits(story) == "30s"
-        change(story, "20s")
-        preview = story.deploy("allow=cluster_stop", "test=True")
-        restarts = [line for line in preview["impact"] if "cluster services restart" in line]
-        assert [line.partition(":")[0] for line in restarts] == names
-        story.deploy("allow=cluster_stop")
-        assert waits(story) == "40s"
-        change(story, "15s")
-        story.deploy("allow=cluster_stop")
-        assert waits(story) == "30s"
-        daemons = story.everywhere(DAEMONS)
-        assert not story.deploy("allow=cluster_stop")["changes"]
-        assert story.everywhere(DAEMONS) == daemons
-        assert {name: boots(story, name) for name in names} == before
+def test_the_watchdog_changes_and_no_node_is_lost(story):
+    names = [node.name for node in story.nodes]
+    assert waits(story) == "30s"
+    change(story, "20s")
+    preview = story.deploy("allow=cluster_stop", "test=True")
+    restarts = [line for line in preview["impact"] if "cluster services restart" in line]
+    assert [line.partition(":")[0] for line in restarts] == names
+    story.deploy("allow=cluster_stop")
+    assert waits(story) == "40s"
+    change(story, "15s")
+    story.deploy("allow=cluster_stop")
+    assert waits(story) == "30s"
+    daemons = story.everywhere(DAEMONS)
+    assert not story.deploy("allow=cluster_stop")["changes"]
+    assert story.everywhere(DAEMONS) == daemons

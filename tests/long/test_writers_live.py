@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from lab.shell import PATIENCE
 from tests.cluster.story import Story
 from tests.long import writer
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 FOLDER = "/srv/vmstore/writers"
 PROGRAM = "/run/writer.py"
@@ -22,11 +23,11 @@ def _acknowledged(text: str) -> list[tuple[int, float]]:
     return [(int(number), float(when)) for number, when in lines]
 
 
-def test_nothing_acknowledged_is_lost_when_a_node_dies(breadth: Story, record_property):
-    story = breadth
+@pytest.mark.disrupts(hosts=1, vms=["*"])
+def test_nothing_acknowledged_is_lost_when_a_node_dies(story: Story, record_property):
     source = Path(writer.__file__).read_text(encoding="utf-8")
     names = [node.name for node in story.nodes]
-    story.until(story.is_whole, timeout=900)
+    story.until(story.is_whole)
     for node in story.nodes:
         node.run(f"mkdir -p {FOLDER} && cat > {PROGRAM}", text=source)
     running = {
@@ -45,11 +46,10 @@ def test_nothing_acknowledged_is_lost_when_a_node_dies(breadth: Story, record_pr
     try:
         story.until(
             lambda: all(story.succeeds(name, f"test -s {FOLDER}/{name}") for name in names),
-            timeout=60,
         )
         story.lab.kill(victim)
         said = {
-            name: _acknowledged(process.communicate(timeout=SECONDS + 300)[0])
+            name: _acknowledged(process.communicate(timeout=PATIENCE)[0])
             for name, process in running.items()
         }
     finally:
@@ -57,7 +57,7 @@ def test_nothing_acknowledged_is_lost_when_a_node_dies(breadth: Story, record_pr
             process.kill()
             process.wait()
     story.lab.node(victim).wait()
-    story.until(story.is_whole, timeout=900)
+    story.until(story.is_whole)
 
     files = " ".join(f"{FOLDER}/{name}" for name in names)
     for reader in story.nodes:

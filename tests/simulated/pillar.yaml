@@ -1,4 +1,4 @@
-# The cluster of tests/long/day_two.py, in which the answers in recorded/ were given.
+# The cluster `lived_in` of tests/pieces/pillars.py, in which the answers in recorded/ were given.
 # web1 has to restart when it moves; db1 migrates live.
 example: lab
 changed:

@@ -11,14 +11,14 @@ from kvmha.pacemaker.resources.storage_watch import Watched, needed_by, watched
 from kvmha.pillar import load
 from kvmha.spec import timeouts
 from tests.conftest import ROOT
-from tests.long.storage_site import DISK, pillar
+from tests.pieces.pillars import DISK, DISK_OF, on_storage
 
 RELEASED = ROOT / "tests/cases/cib/released_cluster_gets_the_agents/observed.xml"
 TARGET = {"iqn": "iqn.2026-11.com.example:san1", "portals": ["192.0.2.1", "192.0.2.2"]}
 
 
 def test_each_vm_needs_its_own_storage():
-    spec = load(pillar()["kvmha"])
+    spec = load(on_storage(DISK_OF)["kvmha"])
     assert {vm.name: needed_by(spec, vm) for vm in spec.vms} == {
         "ocfs1": ["fs-vmstore"],
         "gfs1": ["fs-gfs"],
@@ -40,7 +40,7 @@ def test_the_disks_of_an_adopted_vm_are_watched_too(changed, disk, avoid, needed
     disks = [{"type": "block", "target": {"dev": "sdx", "bus": "scsi"}, **disk}]
     changes = {"vms[0].domain": {"devices": {"disks": disks}}, "vms[0].avoid": avoid}
     changes["storage.volume_groups[0].volumes[1]"] = {"name": "old", "size": "1GiB"}
-    spec = load(changed(pillar()["kvmha"], changes))
+    spec = load(changed(on_storage(DISK_OF)["kvmha"], changes))
     assert needed_by(spec, spec.vms[0]) == ["fs-vmstore", *needed]
     assert set(needed) <= {each.name for each in watched(spec)}
 
@@ -50,7 +50,7 @@ def test_volumes_are_watched_through_the_disks_of_their_group(changed):
     volumes.append({"name": "gfs", "size": "1GiB"})
     changes = {"storage.volume_groups[0].volumes": volumes}
     changes["storage.filesystems[1].device"] = "/dev/vg/gfs"
-    assert watched(load(changed(pillar()["kvmha"], changes)))[1:3] == [
+    assert watched(load(changed(on_storage(DISK_OF)["kvmha"], changes)))[1:3] == [
         Watched("fs-gfs", (f"{DISK}lvm",), ("/srv/gfs",)),
         Watched("vg-vg", (f"{DISK}lvm",), ("/dev/vg/vol1",)),
     ]

@@ -1,4 +1,4 @@
-"""A drill's preview and refusals, on the main job's cluster.
+"""A drill's preview and refusals.
 
 The drills themselves run in ``tests/long/test_drills_live.py``.
 """
@@ -10,7 +10,7 @@ import pytest
 from tests.cluster.drilling import drill
 from tests.cluster.story import Story
 
-pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.lab
 
 
 def test_partition3_is_planned_and_touches_nothing(story: Story) -> None:

@@ -1,0 +1,51 @@
+"""No long test is left out of the pieces, and each piece can begin."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+import pytest
+
+from kvmha.pillar import load
+from tests.check_all import check_all
+from tests.conftest import ROOT
+from tests.pieces.catalog import ALL, LONG
+
+SITES = {piece.name: piece.site for piece in ALL if piece.site}
+
+
+@pytest.fixture(scope="module")
+def tests():
+    """Return the fixtures of each long test, by its node ID."""
+    argv = [sys.executable, "-m", "pytest", "--setup-plan", "tests/long", "tests/cluster"]
+    done = subprocess.run(argv, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout[-3000:] + done.stderr
+    rows = (line.strip().partition(" (fixtures used: ") for line in done.stdout.splitlines())
+    return {test: fixtures for test, _, fixtures in rows if "::" in test}
+
+
+def test_each_long_test_is_in_a_piece(tests):
+    assert len(tests) > 200
+    assert not [test for test in tests if not any(piece.takes(test, ALL) for piece in LONG)]
+
+
+def test_each_test_of_a_file_with_a_lab_is_watched(tests):
+    unwatched = {test.partition("::")[0] for test in tests if "watched" not in tests[test]}
+    assert not [file for file in unwatched if "mark.lab" in (ROOT / file).read_text()]
+
+
+def test_each_file_and_word_of_a_piece_selects_a_test(tests):
+    assert len({piece.name for piece in ALL}) == len(ALL)
+    for piece in ALL:
+        own = [test.partition("::") for test in tests if piece.takes(test, ALL)]
+        for path, words in piece.tests.items():
+            assert (ROOT / "tests" / path).exists()
+            names = [name for file, _, name in own if file == f"tests/{path}"]
+            if path.endswith(".py"):
+                assert names and all(word in str(names) for word in words), (piece.name, path)
+
+
+@check_all("site", {name: site for name, site in SITES.items() if isinstance(site.pillar, dict)})
+def test_each_pillar_is_valid_and_has_its_hosts(site):
+    assert len(load(site.pillar["kvmha"]).nodes) <= site.nodes

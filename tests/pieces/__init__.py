@@ -1,0 +1,1 @@
+"""The long tests, in pieces that each have one lab at most. README.md has their last passes."""

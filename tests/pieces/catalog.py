@@ -1,0 +1,189 @@
+"""All pieces. After a change, run ``scripts/generate`` for the table in README.md.
+
+A file meets the lab as the files before it have left it. Sites that filter packets or mount XFS
+need the compiled kernel.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from tests.pieces import pillars
+from tests.pieces.piece import Piece, Site
+
+# A file's tests one after the other, files side by side. Many tests wait more than they compute.
+SIDE_BY_SIDE = ("-n", "3", "--dist", "loadfile", "--no-loadscope-reorder")
+REST = ()  # the tests of a file that no piece names
+
+
+def live(**words: Sequence[str]) -> dict[str, Sequence[str]]:
+    """Return ``Piece.tests`` for the files ``tests/long/test_KEYWORD_live.py``."""
+    return {f"long/test_{name}_live.py": chosen for name, chosen in words.items()}
+
+
+def whole(*names: str) -> dict[str, Sequence[str]]:
+    """Return ``Piece.tests`` for the files ``tests/long/test_NAME.py``."""
+    return {f"long/test_{name}.py": REST for name in names}
+
+
+_PROVEN = {"failover": True}
+_MAIN_JOB = {"cluster/test_main_job.py": REST}
+_BARE = Site(pillars.demo(validate=_PROVEN), image="bare", deployed=False)
+_DEMO = Site(pillars.demo())
+_NEW = Site(pillars.one_vm(validate=_PROVEN), deployed=False)
+_TWO_HOSTS = Site(pillars.cluster(2), nodes=2, deployed=False)
+_LIVED_IN = Site(pillars.lived_in())
+# GFS2 stands in for a NAS.
+_LINUX = Site(pillars.lived_in(linux=True, vm_backups={"directory": "/srv/fast"}))
+_BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
+_ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
+_POWER_CUTS = Site(pillars.two_linux_guests())
+
+# fmt: off
+QUICK = Piece("check", "the main job with a power loss, in the lab", _MAIN_JOB,
+              Site(pillars.demo(), release="bookworm", image="bare", deployed=False))
+
+# Together they show each promise of the project's README.
+CORE = (
+    Piece("deployment", "bare hosts to a failover: plan, consent, a killed run, a second run",
+          _MAIN_JOB, _BARE),
+    Piece("failures", "a host loses its storage or power; mail and webhook",
+          live(notifications=["delivers_a_test", "power_cut"], host_failures=REST, promises=REST),
+          _DEMO),
+    Piece("hosts", "maintenance with permission, and a rolling patch with live migration",
+          live(maintenance=["is_switched_off"], real_updates=REST), _LINUX),
+    Piece("guests", "import from VMware, a proven backup and its restore, snapshots",
+          whole("imported_guest_boots") | live(vm_backups=["a_proof", "in_place"], snapshots=REST),
+          _LINUX),
+    Piece("drills", "disk leases; drills that cut links and fence",
+          live(migration=["second_start", "by_virtlockd"], drills=["[partition3]", "[isolate]"]),
+          _BREADTH),
+    Piece("upgrade", "an upgrade by the manual restarts no VM", live(upgrade=REST),
+          Site(pillars.on_storage(["lun1"], ["ocfs1", "gfs1", "vol1"]), deployed=False)),
+    Piece("adoption", "a cluster of pcs is adopted", live(adopt_cluster=["[pcs]"]), _TWO_HOSTS),
+)
+
+FURTHER = (
+    Piece("debian-12", "the main job", _MAIN_JOB, replace(_BARE, release="bookworm")),
+    Piece("sles-15", "the main job", _MAIN_JOB, replace(_BARE, release="sles-15")),
+    Piece("sles-16", "the main job", _MAIN_JOB,
+          replace(_BARE, release="sles-16", pillar=pillars.demo("gfs2", validate=_PROVEN))),
+    *(Piece(f"from-{name}", f"the main job, installed from {source}",
+            {"long/test_installed_main_job.py": [f"{name}]"]}, replace(_BARE, image="prepared"))
+      for name, source in {"wheel": "the wheel", "git": "Git", "rpm": "the RPM"}.items()),
+    Piece("tutorial", "the tutorial as written", live(tutorial=REST),
+          replace(_DEMO, release="bookworm", kernel="compiled", booted=False)),
+    Piece("highstate", "from a saved form to a cluster", live(highstate=REST),
+          replace(_NEW, image="bare")),
+    Piece("preview", "a preview of every feature on bare hosts", live(preview=REST),
+          replace(_BREADTH, image="bare", deployed=False)),
+    Piece("killed", "a first deployment is killed at each step", live(killed=REST), _NEW),
+    Piece("losses", "a first deployment loses a minion and a host", live(losses=REST), _NEW),
+    # Its commands are those of crmsh 4, as on SLES 15.
+    Piece("adoption-crmsh", "a cluster of crmsh is adopted", live(adopt_cluster=REST),
+          replace(_TWO_HOSTS, release="bookworm")),
+    Piece("new-master", "a drill's preview; a new master takes over",
+          live(drill_preview=REST, new_master=REST), Site(pillars.one_vm(), kernel="compiled")),
+    Piece("notifications", "messages about a VM, storage and quorum", live(notifications=REST),
+          Site(pillars.one_vm())),
+
+    Piece("updates", "updates that fail or hang; stop and start",
+          live(maintenance=["trusts_votes", "updates_stop", "that_hangs", "stops_and_starts"]),
+          _LIVED_IN),
+    Piece("maintenance", "maintenance with a new key, a stubborn watchdog, no quorum",
+          live(scenario=REST, maintenance=REST), _LIVED_IN),
+    Piece("restore", "drift, and backups of the configuration", live(backup=REST), _LIVED_IN),
+    Piece("mishaps", "broken hosts, and changes during a deployment",
+          live(broken_host=REST, meanwhile=REST), _LIVED_IN),
+    Piece("settings", "key, links, cipher and name change", live(settings=REST), _LIVED_IN),
+    Piece("nodes", "from two nodes to five and back", live(nodes=REST),
+          Site(pillars.lived_in(2, slots=5), nodes=5)),
+    Piece("pair", "two nodes get a qdevice, become one, then three",
+          live(qdevice=REST, small=REST), Site(pillars.lived_in(2, slots=2))),
+    Piece("diskless", "SBD without disks; its timeout changes",
+          live(watchdog=REST, killed=["two_values"], diskless=["watchdogs_alone"]),
+          Site(pillars.cluster(3, pillars.DISKLESS))),
+    Piece("diskless-pair", "two nodes and a qdevice lose a node", live(diskless=["qdevice"]),
+          Site(pillars.diskless_pair(), deployed=False)),
+    Piece("firewalld", "deployment and a drill behind firewalld", live(firewalld=REST),
+          Site(pillars.one_vm(), kernel="compiled", deployed=False)),
+    Piece("links", "one of two links is lost", live(links=REST),
+          Site(pillars.two_links(), kernel="compiled", deployed=False)),
+
+    Piece("vm-commands", "list, move, stop, start and restart", live(vm_commands=REST), _LINUX),
+    Piece("failed-migrations", "migrations that fail, or whose deployment is killed",
+          live(vm_commands=["not_diverted", "is_reported", "on_arrival"]),
+          Site(pillars.lived_in(libvirt={}))),
+    Piece("hardware", "hot plug, UEFI and TPM, through libvirt-python", live(guests=REST),
+          replace(_DEMO, binding=True)),
+    Piece("vm-disks", "disks grow, move and go; new passwords",
+          live(vm_disks=REST, passwords=REST),
+          replace(_LIVED_IN, bmc=True, iscsi=True, kernel="compiled")),
+    Piece("vm-backups", "a clone; backups beside hanging disks and maintenance",
+          live(vm_backups=REST), _LINUX),
+    Piece("cuts-snapshot", "power cuts while a snapshot is taken or reverted to",
+          live(vm_jobs_power_cuts=["[create", "[revert"]), _POWER_CUTS),
+    Piece("cuts-merge", "power cuts while a snapshot is deleted",
+          live(vm_jobs_power_cuts=["[delete"]), _POWER_CUTS),
+    Piece("cuts-backup", "power cuts during a backup", live(vm_jobs_power_cuts=REST), _POWER_CUTS),
+
+    Piece("lost-filesystems", "OCFS2 and GFS2 fail and hang",
+          live(storage_loss=["[ocfs1]", "[gfs1]", "withdraws"]),
+          Site(pillars.on_storage(["ocfs1", "gfs1"]))),
+    Piece("lost-luns", "slow guests; a volume and a LUN fail and hang",
+          live(slow_guests=REST, storage_loss=REST), Site(pillars.on_storage(["vol1", "lun1"]))),
+    Piece("stalls", "the array stalls under a guest on each kind of storage",
+          live(storage_loss=["stall"]), Site(pillars.on_storage(pillars.DISK_OF))),
+    Piece("lost-paths", "iSCSI paths fail", live(storage_loss_iscsi=REST),
+          replace(_ISCSI, pillar=pillars.on_iscsi(), nodes=2)),
+    Piece("san", "the states for iSCSI and multipath", live(san=REST),
+          replace(_ISCSI, nodes=1, deployed=False)),
+    Piece("iscsi", "a deployment on iSCSI", live(stores=["behind_iscsi"]), _ISCSI),
+    Piece("o2cb", "OCFS2's own stack without Pacemaker", live(filesystems=["classic"]), _NEW),
+    Piece("o2cb-pacemaker", "that stack and XFS under Pacemaker", live(stores=["classic"]),
+          Site(pillars.o2cb_and_xfs(), kernel="compiled")),
+    Piece("xfs", "XFS on a volume; the only SBD disk is lost", live(stores=REST, diskless=REST),
+          Site(pillars.xfs_on_a_volume(), nodes=2, kernel="compiled")),
+
+    Piece("states", "single states for storage, libvirt and metrics; adoption of VMs",
+          live(filesystems=REST, clvm=REST, disks=REST, domain=REST, networks_pools=REST,
+               metrics=REST, adopt=REST) | whole("race_of_nodes"), _BREADTH),
+    Piece("tiers", "tiers, guest monitors and migration",
+          live(tiers=REST, monitors=REST, migration=REST), _BREADTH),
+    Piece("fencing", "IPMI and SBD; writers lose a host", live(fencing=REST, writers=REST),
+          _BREADTH),
+    Piece("faults", "each fault is made and healed", live(faults=REST), _BREADTH),
+    Piece("drills-refused", "a drill on the screen; clusters that are not fit for one",
+          live(drill_watched=REST, planted=REST), _BREADTH),
+    Piece("drills-hosts", "drills that cost a host",
+          live(drills=["[partition3_fencing]", "[freeze]", "[power_off]", "[crash_dc]"]), _BREADTH),
+    Piece("drills-daemons", "drills that kill a process", live(drills=["[kill_"]), _BREADTH),
+    Piece("drills-storage", "drills that take storage away",
+          live(drills=["_san]", "_disk]", "[lose_array]"]), _BREADTH),
+    Piece("drills-limits", "the deadlines and verdicts of storage drills",
+          live(drills=["longer_deadline", "lost_lun", "without_storage_failover"]), _BREADTH),
+    Piece("drills-ended", "drills that are ended in the middle",
+          live(drills=["_heals", "starts_twice"]), _BREADTH),
+    Piece("drills-others", "all other drills", live(drills=REST), _BREADTH),
+
+    Piece("slow", "the tests marked slow that need no lab",
+          dict.fromkeys(["simulated/", "salt/", "contract/", "unit/", "manual/"], REST),
+          options=(*SIDE_BY_SIDE, "-m", "slow")),
+    Piece("salt-3006", "all tests of Salt, on 3006", {"salt/": REST}, options=SIDE_BY_SIDE,
+          venv=".venv-3006"),
+    Piece("tools", "the lab's commands; installations, restic and Borg; an old swtpm",
+          {"lab/": REST} | whole("install_live", "backups_off_site", "tpm_migrates")),
+    *(Piece(f"programs-{release}", "all contract tests",
+            {"contract/": REST} | whole("tpm_migrates"), options=SIDE_BY_SIDE, chroot=release)
+      for release in ("trixie", "sid")),
+    Piece("libvirt-guests", "real guests under libvirt or Pacemaker, without a lab",
+          whole("busy_guest_migrates", "cloud_image_boots", "firmware_follows", "vms_leave_live",
+                "running_guest_changes", "notifications_of_three"), chroot="trixie"),
+    Piece("libvirt-jobs", "snapshots, backups and restores are killed, without a lab",
+          whole("snapshot_kills", "vm_backup_killed", "restore_and_proof"), chroot="trixie"),
+)
+# fmt: on
+
+LONG = (*CORE, *FURTHER)
+ALL = (QUICK, *LONG)

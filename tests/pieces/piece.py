@@ -1,0 +1,106 @@
+"""A piece of the long tests, and the lab that its tests share."""
+
+from __future__ import annotations
+
+import json
+import os
+import tempfile
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from lab.api import Lab
+from tests.cluster.story import Story
+
+BUDGET = 40  # minutes of a piece on two cores, without building images
+SALT = "3008"
+
+
+@dataclass(frozen=True)
+class Site:
+    """A lab with its pillar; most fields are arguments of ``Lab.up``.
+
+    deployed: False leaves the first deployment to the tests. binding: the nodes get
+    libvirt-python, so kvmha does not call virsh. booted: False leaves even the boot to the tests.
+    """
+
+    pillar: dict[str, Any] | Path
+    nodes: int = 3
+    release: str = "trixie"
+    image: str = "prepared"
+    kernel: str = "packaged"
+    bmc: bool = False
+    iscsi: bool = False
+    binding: bool = False
+    deployed: bool = True
+    booted: bool = True
+
+    @contextmanager
+    def opened(self, name: str) -> Iterator[Story]:
+        """Yield the cluster. A lab that ``KVMHA_LAB`` names is taken as it is, and stays up."""
+        if not self.booted:
+            yield Story(Lab())
+            return
+        kept = os.environ.get("KVMHA_LAB")
+        story = Story(Lab(kept or name))
+        with ExitStack() as stack:
+            if not (kept and story.lab.is_up()):
+                self._boot(story.lab, stays=bool(kept))
+                if not kept:
+                    stack.enter_context(story.lab)
+                self._prepare(story)
+            yield story
+
+    def _boot(self, lab: Lab, *, stays: bool) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            pillar = self.pillar
+            if not isinstance(pillar, Path):
+                pillar = Path(folder, "kvmha.sls")
+                pillar.write_text(json.dumps(self.pillar), encoding="utf-8")  # JSON is YAML
+            lab.up(
+                self.nodes, SALT, self.image, pillar=pillar, release=self.release,
+                kernel=self.kernel, bmc=self.bmc, iscsi=self.iscsi, stays=stays,
+            )  # fmt: skip
+
+    def _prepare(self, story: Story) -> None:
+        if self.binding:
+            for node in story.nodes:
+                node.run("apt-get update -qq && apt-get install -y -qq python3-libvirt && sync")
+        has_binding = story.succeeds("ha-host1", "/opt/salt/bin/python -c 'import libvirt'")
+        assert has_binding == self.binding, "see python3-libvirt in lab/recipe.py"
+        if self.deployed:
+            story.deploy()
+
+
+@dataclass(frozen=True)
+class Piece:
+    """Tests that one run of pytest takes, file by file in the order of ``tests``.
+
+    tests: for a path below ``tests/``, parts of the names of its tests; without any, those that no
+    piece names. options: for pytest. chroot: the Debian on which pytest runs, if not this one.
+    """
+
+    name: str
+    subject: str
+    tests: Mapping[str, Sequence[str]]
+    site: Site | None = None
+    options: Sequence[str] = ()
+    chroot: str = ""
+    venv: str = ".venv"
+
+    @property
+    def arguments(self) -> list[str]:
+        """The arguments with which pytest runs this piece."""
+        return [f"--piece={self.name}", *self.options, *(f"tests/{path}" for path in self.tests)]
+
+    def takes(self, test: str, pieces: Sequence[Piece]) -> bool:
+        """Return True if the test with the node ID ``test`` is in this one of ``pieces``."""
+        file, _, name = test.removeprefix("tests/").partition("::")
+        path = next((path for path in self.tests if file.startswith(path)), None)
+        if path is None:
+            return False
+        if self.tests[path]:
+            return any(word in name for word in self.tests[path])
+        return not any(word in name for piece in pieces for word in piece.tests.get(path, ()))

@@ -1,0 +1,178 @@
+"""The pillars of the long tests. Their timeouts suit a slow day; a start that times out fences."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any
+
+import yaml
+
+from lab import san
+from lab.model import CHECKOUT
+
+Pillar = dict[str, Any]
+
+EXAMPLES = CHECKOUT / "pillar/examples"
+BREADTH = EXAMPLES / "lab_breadth.sls"
+LINK = "192.168.56.10"
+SECOND_LINK = "10.0.56.10"
+DISK = "/dev/disk/by-id/scsi-lab-"
+DISK_OF = {"ocfs1": "vmstore", "gfs1": "gfs", "vol1": "lvm", "lun1": "raw"}  # see on_storage
+DISKLESS = {"devices": [], "watchdog_timeout": "15s", "watchdog_module": "softdog"}
+SBD = DISKLESS | {"devices": [f"{DISK}sbd"]}
+
+_DEFAULT_SBD = {"devices": [f"{DISK}sbd"], "watchdog_module": "softdog"}
+_DEADLINES = {"answer": "2min", "check": "30s", "heartbeat": "10min", "membership": "10min"}
+_DEADLINES |= {"resources": "20min", "failover": "20min"}
+_LIBVIRT = {"networks": [{"name": "lan", "type": "direct", "dev": "vec0"}]}
+_STORE = {"name": "vmstore", "device": f"{DISK}vmstore", "mount": "/srv/vmstore", "max_nodes": 4}
+_LVM = {"filter": ["r|^/dev/ubd|"]}  # the lab has each disk under two names
+_FILE = {"file": "disk0.raw"}
+_VM = {"type": "qemu", "heartbeat": "serial", "start_timeout": "10min", "monitor_timeout": "5min"}
+
+
+def nodes(*numbers: int) -> list[Pillar]:
+    """Return the pillar's ``nodes`` for these hosts."""
+    return [{"name": f"ha-host{n}", "id": n, "links": [f"{LINK}{n}"]} for n in numbers]
+
+
+def cluster(members: int = 3, sbd: Pillar = SBD, **more: Any) -> Pillar:
+    """Return a cluster that can fence, with the keys of ``more``."""
+    return {
+        "kvmha": {
+            "cluster": {"name": "alpha"},
+            "nodes": nodes(*range(1, members + 1)),
+            "corosync": {"token": "10s", **more.pop("corosync", {})},
+            "fencing": {"sbd": sbd},
+            "deadlines": _DEADLINES,
+            **more,
+        }
+    }
+
+
+def _boot_sector(name: str, disk: Pillar = _FILE) -> Pillar:
+    """Return a VM whose guest boots at once, and only counts."""
+    image = {"size": "1MiB", "source": "salt://kvmha-lab/heartbeat.img", "bus": "ide"}
+    return {"name": name, "memory": "32MiB", "disks": [image | disk], **_VM}
+
+
+def _linux(name: str, number: int, disk: Pillar = _FILE) -> Pillar:
+    """Return a VM whose guest has the address 192.168.56.(200 + number)."""
+    image = {"size": "32MiB", "source": "salt://kvmha-lab/linux.img"}
+    card = {"network": "lan", "mac": f"52:54:00:56:02:{200 + number:02x}"}
+    return {"name": name, "memory": "160MiB", "disks": [image | disk], "interfaces": [card], **_VM}
+
+
+def demo(filesystem: str = "", **more: Any) -> Pillar:
+    """Return the demo's cluster, optionally with another type of ``filesystem``."""
+    document = yaml.safe_load((EXAMPLES / "demo.sls").read_text(encoding="utf-8"))["kvmha"]
+    if filesystem:
+        document["storage"]["filesystems"][0]["type"] = filesystem
+    return {"kvmha": document | more}
+
+
+def one_vm(**more: Any) -> Pillar:
+    """Return three nodes with OCFS2, and a boot sector as web1."""
+    return cluster(storage={"filesystems": [_STORE]}, vms=[_boot_sector("web1")], **more)
+
+
+def two_links() -> Pillar:
+    """Return ``one_vm`` with a second link."""
+    pillar = one_vm()
+    for node in pillar["kvmha"]["nodes"]:
+        node["links"].append(f"{SECOND_LINK}{node['id']}")
+    return pillar
+
+
+def _two_filesystems(slots: int = 3) -> Pillar:
+    fast = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}
+    return {"filesystems": [each | {"max_nodes": slots} for each in (_STORE, fast)]}
+
+
+def lived_in(members: int = 3, slots: int = 3, *, linux: bool = False, **more: Any) -> Pillar:
+    """Return a cluster in which web1 has to restart when it moves, and db1 migrates live.
+
+    With ``linux``, web1 is the Linux guest, and has a LUN as its second disk.
+    """
+    web1, db1 = _boot_sector("web1"), _boot_sector("db1") | {"migrate": True}
+    if linux:
+        more["libvirt"], web1 = _LIBVIRT, _linux("web1", 1)
+        web1["disks"].append({"device": f"{DISK}raw", "size": "64MiB"})
+        # The boot sector never flushes: with a snapshot's qcow2, a power cut would lose its counts.
+        write_through = {"target": {"dev": "hda"}, "driver": {"cache": "directsync"}}
+        db1["domain"] = {"devices": {"disks": [write_through]}}
+    vms = [vm | {"monitor_interval": "60s"} for vm in (web1, db1)]
+    return cluster(members, storage=_two_filesystems(slots), vms=vms, **more)
+
+
+def two_linux_guests() -> Pillar:
+    """Return web1 and web2 with one disk file each. GFS2 stands in for a NAS."""
+    vms, backups = [_linux("web1", 1), _linux("web2", 2)], {"directory": "/srv/fast", "keep": 1}
+    return cluster(storage=_two_filesystems(), libvirt=_LIBVIRT, vms=vms, vm_backups=backups)
+
+
+def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) -> Pillar:
+    """Return OCFS2, GFS2, a shared volume and a LUN, with these VMs of DISK_OF on them.
+
+    Fencing has its default timeouts.
+    """
+    group = {"name": "vg", "devices": [f"{DISK}lvm"], "access": "shared"}
+    gfs = {"name": "gfs", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/gfs"}
+    storage = {
+        "filesystems": [_STORE, gfs | {"max_nodes": 3}],
+        "lvm": _LVM,
+        "volume_groups": [group | {"volumes": [{"name": "vol1", "size": "32MiB"}]}],
+    }
+    kinds: dict[str, tuple[Pillar, Pillar]] = {
+        "ocfs1": (_FILE, {"monitor": {"serial": {"max_age": "30s"}}}),
+        "gfs1": (_FILE, {"filesystem": "gfs"}),
+        "vol1": ({"volume": "vg/vol1", "size": "32MiB"}, {}),
+        "lun1": ({"device": f"{DISK}raw", "size": "64MiB"}, {}),
+    }
+    vms = [
+        (_linux(vm, number, disk) if vm in linux else _boot_sector(vm, disk)) | more
+        for number, (vm, (disk, more)) in enumerate(kinds.items(), 1)
+        if vm in (*linux, *boot_sectors)
+    ]
+    # A node has one CPU: at a load of 1, Pacemaker would start one VM at a time in the cluster.
+    cib = {"properties": {"load-threshold": "1000%"}}
+    return cluster(3, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=cib)
+
+
+def on_iscsi() -> Pillar:
+    """Return two nodes with a Linux guest on multipath, which queues without a path."""
+    target = {"iqn": san.TARGET, "portals": list(san.PORTALS), "user": san.USER, "secret": "san"}
+    alias = {"name": "vmstore", "wwid": "360000000000000000e00000000010001"}
+    storage = {
+        "iscsi": {"initiator_prefix": "iqn.2026-11.com.example", "targets": [target]},
+        "multipath": {
+            "defaults": {"find_multipaths": "yes"},
+            "blacklist": {"devnodes": ["^ubd[a-z]"]},
+            "aliases": [alias | {"options": {"no_path_retry": "queue"}}],
+        },
+        "filesystems": [_STORE | {"device": "/dev/mapper/vmstore", "max_nodes": 2}],
+    }
+    pillar = cluster(2, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=[_linux("web1", 1)])
+    return pillar | {"kvmha_secrets": {"san": san.PASSWORD}}
+
+
+def diskless_pair() -> Pillar:
+    """Return two nodes without SBD disks, whose qdevice is on the third host."""
+    net = {"host": f"{LINK}3", "algorithm": "ffsplit", "tls": "off"}
+    quorum = {"device": {"model": "net", "votes": 1, "sync_timeout": "30s", "net": net}}
+    return cluster(2, DISKLESS | {"watchdog_timeout": "35s"}, corosync={"quorum": quorum})
+
+
+def o2cb_and_xfs() -> Pillar:
+    """Return OCFS2 on its own stack, and XFS on a LUN."""
+    xfs = {"name": "archive", "type": "xfs", "device": f"{DISK}gfs", "mount": "/srv/archive"}
+    return cluster(storage={"ocfs2": {"stack": "o2cb"}, "filesystems": [_STORE, xfs]})
+
+
+def xfs_on_a_volume() -> Pillar:
+    """Return two nodes with XFS on an exclusive volume."""
+    group = {"name": "vg-vms", "devices": [f"{DISK}lvm"], "access": "exclusive"}
+    groups = [group | {"volumes": [{"name": "dbfiles", "size": "400MiB"}]}]
+    xfs = {"name": "dbfiles", "type": "xfs", "device": "/dev/vg-vms/dbfiles"}
+    filesystems = [_STORE, xfs | {"mount": "/srv/dbfiles"}]
+    return cluster(2, storage={"lvm": _LVM, "volume_groups": groups, "filesystems": filesystems})

@@ -1,0 +1,104 @@
+"""Gives each test the lab of its piece, checks the promises after it, and renews a failed lab."""
+
+from __future__ import annotations
+
+import pytest
+
+from lab import control
+from lab.api import Lab
+from tests.cluster.promises import Disruptions
+from tests.cluster.watch import Watch
+from tests.pieces import catalog
+from tests.pieces.piece import Piece
+
+PIECE = pytest.StashKey[Piece]()  # of a test with a lab; of the session, that of the running test
+_FAILED = pytest.StashKey[bool]()
+_GIVEN_UP = pytest.StashKey[str]()  # of a file: why its other tests cannot run
+
+
+def pytest_addoption(parser):
+    names = [piece.name for piece in catalog.ALL]
+    parser.addoption("--piece", choices=names, metavar="NAME", help="only its tests, in its lab")
+
+
+def pytest_collection_modifyitems(config, items):
+    chosen = config.getoption("piece")
+    pieces = [piece for piece in catalog.ALL if chosen in (None, piece.name)]
+    if chosen:
+        items[:] = [item for item in items if pieces[0].takes(item.nodeid, catalog.ALL)]
+    for item in items:
+        if "story" in item.fixturenames:
+            own = [it for it in pieces if it.site and it.takes(item.nodeid, catalog.ALL)]
+            if not own:
+                raise pytest.UsageError(f"{item.nodeid} has no lab: see tests/pieces/catalog.py")
+            item.stash[PIECE] = own[0]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    if reason := item.parent.stash.get(_GIVEN_UP, ""):
+        pytest.skip(reason)
+    if PIECE in item.stash:
+        item.session.stash[PIECE] = item.stash[PIECE]
+
+
+@pytest.fixture(scope="session")
+def watched(request):
+    """Yield the cluster of the running piece, and its watch."""
+    site = request.session.stash[PIECE].site
+    with site.opened("tests") as story, Watch(story.lab).running() as watch:
+        yield story, watch
+
+
+@pytest.fixture(scope="session")
+def story(watched):
+    return watched[0]
+
+
+@pytest.fixture(autouse=True)
+def promises(request):
+    """Fail a lab test that broke a promise; see ``Disruptions`` for what it may announce."""
+    if PIECE not in request.node.stash:
+        yield
+        return
+    story, watch = request.getfixturevalue("watched")
+    yield
+    if request.session.exitstatus == pytest.ExitCode.INTERRUPTED:
+        return
+    mark = request.node.get_closest_marker("disrupts")
+    has_failed = _FAILED in request.node.stash  # then a guest may hang for ever
+    incidents = watch.take(wait=not has_failed)
+    if broken := list(incidents.beyond(Disruptions(**mark.kwargs if mark else {}))):
+        if not has_failed and story.lab.is_up():
+            print(f"evidence: {story.lab.evidence()}")
+        pytest.fail(f"broken promises: {'; '.join(broken)}", pytrace=False)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item):
+    """Keep the journals of the lab in which a test has failed: they end with the lab."""
+    report = yield
+    if report.skipped and PIECE in item.stash and item.config.getoption("piece"):
+        item.session.testsfailed += 1  # the table must not claim more than has run
+    if report.failed and item.get_closest_marker("lab"):
+        item.stash[_FAILED] = True
+        if report.when == "setup" or item.get_closest_marker("sequence"):
+            item.parent.stash[_GIVEN_UP] = f"not run, because {item.name} has failed"
+        if report.when != "teardown":
+            for lab in filter(Lab.is_up, map(Lab, control.names())):
+                report.sections.append(("evidence", str(lab.evidence())))
+    return report
+
+
+@pytest.hookimpl(wrapper=True, trylast=True)
+def pytest_runtest_teardown(item, nextitem):
+    """End the lab after a failure, and before another piece; the next test builds a new one."""
+    stays = False
+    try:
+        yield
+        is_same = nextitem and nextitem.stash.get(PIECE, None) is item.stash.get(PIECE, None)
+        stays = is_same and _FAILED not in item.stash
+    finally:
+        if PIECE in item.stash and not stays:
+            # pytest has no public way to end all fixtures, such as those that prepared the lab.
+            item.session._setupstate.teardown_exact(None)
