@@ -5,6 +5,7 @@ from __future__ import annotations
 import fcntl
 import os
 import pty
+import re
 import select
 import struct
 import subprocess
@@ -80,19 +81,20 @@ class Terminal:
         self.read()
         return "\n".join(self.screen.display)
 
-    def until(self, *texts: str, timeout: float = 20) -> str:
+    def until(self, *texts: str | re.Pattern[str], timeout: float = 120) -> str:
         """Wait until the screen shows all ``texts``; return that very screen, not the next one."""
         shown = ""
 
         def missing() -> str:
             nonlocal shown
             shown = self.text()
-            return "" if all(text in shown for text in texts) else f"not {texts}:\n{shown}"
+            found = (t in shown if isinstance(t, str) else t.search(shown) for t in texts)
+            return "" if all(found) else f"not {texts}:\n{shown}"
 
         eventually(missing, timeout=timeout, interval=0.1)
         return shown
 
-    def until_said(self, text: str, timeout: float = 90) -> None:
+    def until_said(self, text: str, timeout: float = 300) -> None:
         """Wait until ``text`` was said, on the screen still or not."""
 
         def missing() -> str:

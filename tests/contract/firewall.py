@@ -58,13 +58,15 @@ def running(host: str, folder: Path) -> Iterator[Guarded]:
             inside = [hosts.IP, "netns", "exec", host, *argv]
             env = {**os.environ, **runner.env}
             started.append(subprocess.Popen(inside, env=env, stdout=-3, stderr=-3))
-            eventually(lambda: "" if bus.exists() else "there is no bus", timeout=20, interval=0.05)
-        eventually(lambda: _missing(runner), timeout=60, interval=0.2)
+            eventually(
+                lambda: "" if bus.exists() else "there is no bus", timeout=120, interval=0.05
+            )
+        eventually(lambda: _missing(runner), timeout=120, interval=0.2)
         yield runner
     finally:
         for process in reversed(started):
             process.terminate()
-            process.wait(timeout=20)
+            process.wait(timeout=120)
 
 
 def _missing(runner: Guarded) -> str:

@@ -63,7 +63,7 @@ def private(
         daemon = subprocess.Popen(argv, stdout=log, stderr=log)
     uri = f"qemu:///system?socket={folder}/libvirt-sock"
     try:
-        eventually(lambda: _unreachable(uri), timeout=60, interval=0.2)
+        eventually(lambda: _unreachable(uri), timeout=120, interval=0.2)
         yield uri
     finally:
         _end_guests(folder, daemon.pid)

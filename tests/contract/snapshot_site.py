@@ -85,7 +85,7 @@ class Site:
         daemon = (self.cib.parent / "pid").read_text().strip()
         pid = Path(f"/proc/{daemon}/root/run/libvirt/qemu/web1.pid").read_text()
         os.kill(int(pid), signal.SIGKILL)
-        eventually(lambda: self.blocks.run("list", "--name").strip(), timeout=60, interval=0.1)
+        eventually(lambda: self.blocks.run("list", "--name").strip(), timeout=120, interval=0.1)
 
     def disks(self) -> list[Any]:
         """Return the disks from which the VM would start."""

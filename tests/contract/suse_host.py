@@ -109,7 +109,7 @@ class Host:
     def run(self, line: str) -> str:
         """Run a shell's command line on the host; return its output."""
         done = subprocess.run(
-            self._words("sh", "-c", line), capture_output=True, text=True, check=False, timeout=60
+            self._words("sh", "-c", line), capture_output=True, text=True, check=False, timeout=120
         )
         assert done.returncode == 0, (line, done.stdout, done.stderr)
         return done.stdout

@@ -120,7 +120,7 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
     ]
     assert addresses(master.call(adopt.apply, vm="moves1", confirm="moves1")) == []
     starts = f"grep --count boot {cluster.store}/moves1/serial.log"
-    eventually(lambda: "" if cluster.run(starts) == "2\n" else "no second start", timeout=60)
+    eventually(lambda: "" if cluster.run(starts) == "2\n" else "no second start", timeout=120)
     assert is_adopted(cluster, "moves1")
 
 

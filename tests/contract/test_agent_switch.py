@@ -53,7 +53,7 @@ def desired(agent, **params):
 def deploy(node, wanted):
     agents = partial(system_switch.apply, node, wanted, print)
     done, left = pacemaker.apply(node, wanted, allow="reload", switch_agents=agents)
-    pacemaker.settle(node, 60)
+    pacemaker.settle(node, 120)
     assert not left
     return done
 
@@ -128,13 +128,13 @@ def test_a_switch_ends_by_itself_when_its_job_is_killed(node):
     library = f"PYTHONPATH={ROOT}:{ROOT}/_utils"
     with subprocess.Popen([*inside(node.pid), "env", library, sys.executable, "-c", job]):
         held = lambda: "" if pacemaker.marks(node, None) else "not held yet"  # noqa: E731
-        eventually(held, timeout=60, interval=0.2)
+        eventually(held, timeout=120, interval=0.2)
         node.run(["pkill", "-KILL", "-f", "system_switch.run"])
     (mark,) = pacemaker.marks(node, None)
     assert "set unmanaged by a deployment" in mark["text"]
     node.run(["rm", "/run/slow"])
-    eventually(lambda: str(pacemaker.marks(node, None) or ""), timeout=60)
-    pacemaker.settle(node, 60)
+    eventually(lambda: str(pacemaker.marks(node, None) or ""), timeout=120)
+    pacemaker.settle(node, 120)
     assert agents_in_use(node) == ["kvmha"]
     assert_never_stopped(node)
 
@@ -158,7 +158,7 @@ def test_holds_expire(node):
     assert not managed()
     node.run(["crm_resource", "-r", "behind", "--meta", "-p", "target-role", "-v", "Stopped"])
     stopped = lambda: node.run(["ls", "/run/behind"], ok=None).stdout  # noqa: E731
-    eventually(stopped, timeout=60)
+    eventually(stopped, timeout=120)
 
 
 @pytest.mark.slow
@@ -168,7 +168,7 @@ def test_a_hold_cancels_the_monitor_and_its_end_starts_it_again(node):
     wanted = desired(AGENT, shutdown_timeout=20)
     edited = switch.edit(pacemaker.query(node), wanted)
     pacemaker.edit(node, lambda root: switch.begin(root, edited, 2**31))
-    pacemaker.settle(node, 60)
+    pacemaker.settle(node, 120)
     assert not parse(pacemaker.query(node)).xpath(monitors)
     deploy(node, wanted)
     assert parse(pacemaker.query(node)).xpath(f"{monitors}/@rc-code") == ["0"]

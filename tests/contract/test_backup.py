@@ -131,14 +131,14 @@ def cluster(example):
     with started() as pid:
         node, here = Inside(pid), Here(load(example("lab")), "ha-host1", "/none", {"fake"})
         pacemaker.apply(node, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
-        pacemaker.settle(node, 60)
+        pacemaker.settle(node, 120)
         yield node, here, {"cib": collect(node, here)["objects"]["cib"]}
 
 
 def by_hand(node, *commands: str) -> None:
     for command in commands:
         node.run(command.split())
-    pacemaker.settle(node, 60)
+    pacemaker.settle(node, 120)
 
 
 def test_one_resource_comes_back_with_its_constraint_and_its_price(cluster):
@@ -178,7 +178,7 @@ def test_the_archive_tells_who_changed_a_value(cluster):
     folder = Path(f"/proc/{node.pid}/root{archive.FOLDER}")
     by_hand(node, "crm_attribute -n batch-limit -v 7")
     is_recorded = 'update-client="crm_attribute"' in node.run(["cibadmin", "--query"]).stdout
-    eventually(lambda: "" if archive.authors([address], folder) else "not written", timeout=30)
+    eventually(lambda: "" if archive.authors([address], folder) else "not written", timeout=120)
     by_hand(node, "crm_resource -r vm-a --meta -p priority -v 4")
     known = archive.authors([address, "cib:property/batch"], folder)
     assert list(known) == [address]

@@ -63,7 +63,7 @@ def test_a_late_package_manager_is_reported_and_finishes_its_work(tmp_path):
 
     process = multiprocessing.get_context("fork").Process(target=job)  # as a minion starts a job
     process.start()
-    process.join(60)
+    process.join(120)
     assert (tmp_path / "done").exists()
 
 

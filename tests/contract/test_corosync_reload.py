@@ -57,7 +57,7 @@ def reloaded(pillar: dict) -> str:
     texts = [corosync_conf.render(built(part)) for part in (BASE, pillar)]
     spaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--fork", "--mount-proc"]
     argv = ["unshare", *spaces, "--kill-child", "sh", "-c", SCRIPT, *texts]
-    done = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run(argv, capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 

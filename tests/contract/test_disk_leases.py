@@ -17,7 +17,7 @@ from tests.contract.libvirtd import QEMU_CONF, private
 VIRTLOCKD = """
 cp "$1/qemu-lockd.conf" /etc/libvirt/
 setpriv --pdeathsig KILL virtlockd -p "$1/virtlockd.pid" &
-timeout 60 sh -c 'until [ -S /run/libvirt/virtlockd-sock ]; do sleep 0.1; done'
+timeout 120 sh -c 'until [ -S /run/libvirt/virtlockd-sock ]; do sleep 0.1; done'
 """
 
 

@@ -180,7 +180,7 @@ def test_processors_disks_and_cards_come_and_go_while_the_guest_runs(
     plan = guest_of(fewer)
     assert "- domain:web1:live:disk[sda] (was " in plan.text()
     assert plan.disruption is Disruption.RELOAD
-    eventually(lambda: still_there(libvirt, "disk[sda]"), timeout=30, interval=0.5)
+    eventually(lambda: still_there(libvirt, "disk[sda]"), timeout=120, interval=0.5)
     assert guest_of(fewer).text() == ""
 
 

@@ -31,9 +31,9 @@ def test_failures_are_forgotten():
 
         part = load_part(SPEC)
         pacemaker.apply(runner, build.of_words(part.cib, unmanaged=part.unmanaged))
-        pacemaker.settle(runner, 60)
+        pacemaker.settle(runner, 120)
         assert failed() == ()
         runner.run(["crm_resource", "--resource", "vm-web", "--fail", "--node", "ha-host1"])
-        eventually(lambda: "" if failed() == ("vm-web",) else f"{failed()}", timeout=60)
+        eventually(lambda: "" if failed() == ("vm-web",) else f"{failed()}", timeout=120)
         drill_orders.cleanup(runner, ["vm-web"])
-        eventually(lambda: f"{failed()}" if failed() else "", timeout=60)
+        eventually(lambda: f"{failed()}" if failed() else "", timeout=120)

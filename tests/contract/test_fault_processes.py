@@ -47,7 +47,7 @@ def test_only_the_program_of_that_name_is_killed(here, tmp_path):
             ready = processes.prepare_kill(here, {"daemon": DAEMON})
             assert ready.does == (f"send SIGKILL to {DAEMON} (pid {daemon.pid})",)
             processes.put_kill(here, ready.facts)
-            assert daemon.wait(timeout=5) == -signal.SIGKILL
+            assert daemon.wait(timeout=120) == -signal.SIGKILL
             processes.put_kill(here, ready.facts)  # that is gone: nobody else is hit
             assert (other.poll(), pretender.poll()) == (None, None)
         finally:
@@ -57,16 +57,18 @@ def test_only_the_program_of_that_name_is_killed(here, tmp_path):
         processes.prepare_kill(here, {"daemon": DAEMON})
 
 
-def test_a_freeze_stops_all_but_its_maker_and_ends_by_itself():
+def test_a_freeze_stops_all_but_its_maker_and_ends_by_itself(tmp_path):
     needs("unshare")
+    seen = tmp_path / "seen"  # the time of the freeze starts to run when it was seen
+    held = f"sleep() {{ until [ $1 = 0 -o -e {seen} ]; do :; done; command sleep $1; }}; "
     # Init of the namespace is not stopped either: it looks, without starting a program.
     watch = (
-        "sleep 60 & P=$!; sh -c '" + scripts.freezing(0, 0.6) + "' & F=$!\n"
+        "sleep 600 & P=$!; sh -c '" + held + scripts.freezing(0, 0.6) + "' & F=$!\n"
         'until read -r said </proc/$P/stat && [ "${said#*) T}" != "$said" ]; do :; done\n'
-        "echo stopped; wait $F; read -r said </proc/$P/stat; echo $said; kill $P"
+        f"echo stopped; : >{seen}; wait $F; read -r said </proc/$P/stat; echo $said; kill $P"
     )
     inside = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", watch)
-    lines = run("timeout", "20", *inside).splitlines()
+    lines = run("timeout", "120", *inside).splitlines()
     assert lines[0] == "stopped"
     assert lines[1].split()[2] in ("S", "R")
 

@@ -105,7 +105,7 @@ def flushing(host):
 
 def has_flushers(host, count):
     pattern = f"^[^ ]*bash {host.site.folder}/.* flush-state run1"
-    until(host, f"test $(pgrep --count --full '{pattern}') = {count}", timeout=30)
+    until(host, f"test $(pgrep --count --full '{pattern}') = {count}", timeout=120)
 
 
 @contextmanager
@@ -156,7 +156,7 @@ def test_a_flush_that_fails_once_is_logged_and_repeated_but_a_renamed_file_is_no
         stand_in(host, "sync", failing),
     ):
         word = write(host, flushing, "uefi")
-        until(host, "test -s /run/logged -a ! -s /run/answers", timeout=15)
+        until(host, "test -s /run/logged -a ! -s /run/answers", timeout=120)
         reaches_the_disk(host, word)
     (logged,) = host.run("cat /run/logged").splitlines()
     assert f"of run1, and goes on trying: {answers[1]} (hint: " in logged
@@ -172,7 +172,7 @@ def test_a_disk_that_hangs_delays_no_monitor_and_gets_the_state_when_it_is_back(
     disks.run("fsfreeze", "--freeze", str(array))
     try:
         write(host, flushing, "uefi")
-        until(host, "pgrep --exact --runstates D sync > /dev/null", timeout=15)
+        until(host, "pgrep --exact --runstates D sync > /dev/null", timeout=120)
         host.act("monitor", "run1")
         host.run(f"printf {word} | dd of={first} conv=notrunc status=none")
         host.run(f"touch {first.parent}")  # as swtpm's renaming does

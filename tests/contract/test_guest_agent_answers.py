@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -25,7 +26,8 @@ def asked_by_agent(example, changed, tmp_path):
     changes = {
         "storage.filesystems[0].mount": str(tmp_path / "vmstore"),
         "vms[0].memory": "128MiB",
-        "vms[0].monitor": {"guest_agent": True, "timeout": "3s"},
+        "vms[0].monitor": {"guest_agent": True, "timeout": "2min"},
+        "vms[0].monitor_timeout": "4min",
         "vms[0].domain": {"os": agent_guest.boot()},
     }
     return load(changed(example("lab"), changes))
@@ -38,7 +40,7 @@ def ask(spec, tmp_path):
     def run():
         done = subprocess.run(
             [*as_system(tmp_path), guest_monitor.path(spec, spec.vms[0])],
-            capture_output=True, text=True, check=False, timeout=60,
+            capture_output=True, text=True, check=False, timeout=120,
         )  # fmt: skip
         return done.returncode, (done.stdout + done.stderr).strip()
 
@@ -55,8 +57,10 @@ def test_guest_is_up_while_its_agent_answers_and_not_after_a_panic(spec, libvirt
 
     virsh(libvirt, "inject-nmi", "web1")
     eventually(
-        lambda: "" if "Kernel panic" in log.read_text() else "it lives", timeout=30, interval=0.1
+        lambda: "" if "Kernel panic" in log.read_text() else "it lives", timeout=120, interval=0.1
     )
+    impatient = replace(spec.vms[0], monitor=replace(spec.vms[0].monitor, timeout=3000))
+    Path(guest_monitor.path(spec, impatient)).write_text(guest_monitor.script(spec, impatient))
     assert ask() == (1, "the guest agent does not answer")
     code, output = agent("monitor")
     assert code == 1

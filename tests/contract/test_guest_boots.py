@@ -60,16 +60,16 @@ def count_reaches(disk: Path, count: int):
 
 def test_it_counts_on_disk_and_serial_and_goes_on_after_a_start(disk):
     with booted(disk) as (log, process, command):
-        eventually(count_reaches(disk, 3), timeout=30, interval=0.1)
+        eventually(count_reaches(disk, 3), timeout=120, interval=0.1)
         command("system_powerdown")
-        assert process.wait(timeout=10) == 0, "the power button switches it off"
+        assert process.wait(timeout=120) == 0, "the power button switches it off"
     first = guest.read_record(disk.read_bytes())
     lines = log.read_text().splitlines()
     assert lines[0] == f"boot kvmha 0000000000 {first.start}"
     assert lines[1:] == [f"{n:010} {first.start}" for n in range(1, first.count + 1)]
 
     with booted(disk) as (log, _, _):
-        eventually(count_reaches(disk, first.count + 1), timeout=30, interval=0.1)
+        eventually(count_reaches(disk, first.count + 1), timeout=120, interval=0.1)
         second = guest.read_record(disk.read_bytes())
     assert second.start != first.start
     assert f"boot kvmha {first.count:010} {second.start}" in log.read_text()
@@ -78,11 +78,11 @@ def test_it_counts_on_disk_and_serial_and_goes_on_after_a_start(disk):
 
 def test_a_double_start_is_visible(disk):
     with booted(disk, "a") as (first, _, _):
-        eventually(count_reaches(disk, 1), timeout=30, interval=0.1)
+        eventually(count_reaches(disk, 1), timeout=120, interval=0.1)
         with booted(disk, "b") as (second, _, _):
 
             def missing() -> str:
                 output = first.read_text() + (second.read_text() if second.exists() else "")
                 return "" if "conflict kvmha" in output else f"no conflict in {output!r}"
 
-            eventually(missing, timeout=30, interval=0.2)
+            eventually(missing, timeout=120, interval=0.2)

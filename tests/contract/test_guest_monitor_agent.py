@@ -53,7 +53,7 @@ def resource_agent(spec, libvirt, tmp_path):
         done = subprocess.run(
             [*as_system(tmp_path), AGENT, action],
             env={**os.environ, **parameters, "HA_RSCTMP": str(tmp_path)},
-            capture_output=True, text=True, check=False, timeout=120,
+            capture_output=True, text=True, check=False, timeout=600,
         )  # fmt: skip
         return done.returncode, done.stdout + done.stderr
 

@@ -16,6 +16,8 @@ from kvmha.pillar import load
 from kvmha.vms import desired_monitor as guest_monitor
 from tests.contract.libvirtd import as_system
 
+PATIENT = "10min"  # longer than a test waits for the program
+
 
 class Pages(http.server.BaseHTTPRequestHandler):
     """Answers each path with the status that it is."""
@@ -56,21 +58,26 @@ def listening(*, accept=True):
 
 @pytest.fixture
 def asked(example, changed, tmp_path):
-    """Return a function that asks as ``monitor`` says: its end, its words, its seconds."""
+    """Return a function that asks as ``monitor`` says: its exit code and its output.
 
-    def ask(**monitor):
+    ``stand_in`` is a function of bash that takes the place of a program.
+    """
+
+    def ask(stand_in="", **monitor):
         changes = {
             "vms[0].monitor": {"timeout": "1s", **monitor},
+            "vms[0].monitor_timeout": "20min",
             "storage.filesystems[0].mount": str(tmp_path),
         }
         spec = load(changed(example("lab"), changes))
         program = tmp_path / "monitor"
         program.write_text(guest_monitor.script(spec, spec.vms[0]))
         program.chmod(0o755)
-        begun = time.monotonic()
-        done = subprocess.run([program], capture_output=True, text=True, check=False, timeout=30)
+        (tmp_path / "stand-in").write_text(stand_in)
+        argv = ["env", f"BASH_ENV={tmp_path}/stand-in", program]
+        done = subprocess.run(argv, capture_output=True, text=True, check=False, timeout=120)
         assert not done.stderr
-        return done.returncode, done.stdout.strip(), time.monotonic() - begun
+        return done.returncode, done.stdout.strip()
 
     return ask
 
@@ -86,28 +93,27 @@ def log(tmp_path):
 
 def test_guest_that_speaks_is_alive_at_once(asked, log):
     assert log.exists()
-    code, output, seconds = asked(serial={"max_age": "30s"}, timeout="20s")
-    assert (code, output) == (0, "") and seconds < 10
+    assert asked("sleep() { echo paused; }", serial={}, timeout=PATIENT) == (0, "")
 
 
 def test_silence_is_told_with_its_length(asked, log):
-    os.utime(log, (time.time() - 100, time.time() - 100))
-    code, output, seconds = asked(serial={"max_age": "30s"})
-    assert code == 1 and output.startswith("silent on its serial line for 10")
-    assert 1 <= seconds < 20
+    last = int(time.time()) - 100
+    os.utime(log, (last, last))
+    code, output = asked(serial={"max_age": "30s"})
+    assert code == 1 and output.startswith("silent on its serial line for ")
+    assert 99 <= int(output.split()[-2]) <= time.time() - last
 
 
 def test_guest_that_speaks_within_the_timeout_is_alive(asked, log):
     os.utime(log, (0, 0))
-    threading.Timer(1.5, os.utime, (log,)).start()
-    code, output, seconds = asked(serial={"max_age": "30s"}, timeout="20s")
-    assert (code, output) == (0, "") and seconds < 18
+    speaks_in_the_pause = f"sleep() {{ touch {log}; }}"
+    assert asked(speaks_in_the_pause, serial={"max_age": "30s"}, timeout=PATIENT) == (0, "")
 
 
 def test_a_log_that_only_qemu_has_made_is_not_a_guest_that_speaks(asked, log):
     log.write_text("")
     message = "silent on its serial line since its first start"
-    assert asked(serial={"max_age": "30s"})[:2] == (1, message)
+    assert asked(serial={"max_age": "30s"}) == (1, message)
 
 
 def test_what_a_guest_wrote_before_its_start_does_not_end_that_start(asked, log, monkeypatch):
@@ -115,27 +121,28 @@ def test_what_a_guest_wrote_before_its_start_does_not_end_that_start(asked, log,
     starting.touch()
     monkeypatch.setenv("KVMHA_STARTING", str(starting))
     os.utime(log, (time.time() - 5,) * 2)
-    assert asked(serial={"max_age": "30s"})[:2] == (1, "silent on its serial line since its start")
+    assert asked(serial={"max_age": "30s"}) == (1, "silent on its serial line since its start")
     log.touch()
     assert asked(serial={"max_age": "30s"})[0] == 0
 
 
 def test_missing_serial_log_is_named(asked, tmp_path):
-    assert asked(serial={})[:2] == (1, f"{tmp_path}/web1/serial.log cannot be read")
+    assert asked(serial={}) == (1, f"{tmp_path}/web1/serial.log cannot be read")
 
 
 def test_port_that_listens_and_one_that_does_not(asked):
     with listening() as port:
-        assert asked(tcp={"host": "127.0.0.1", "port": port})[:2] == (0, "")
+        assert asked(tcp={"host": "127.0.0.1", "port": port}, timeout=PATIENT) == (0, "")
     message = f"127.0.0.1 port {port} takes no connection"
-    assert asked(tcp={"host": "127.0.0.1", "port": port})[:2] == (1, message)
+    assert asked(tcp={"host": "127.0.0.1", "port": port}) == (1, message)
 
 
-def test_port_that_never_answers_costs_no_more_than_the_timeout(asked):
+def test_port_that_never_answers_costs_no_more_than_the_timeout(asked, tmp_path):
+    recording = f'timeout() {{ echo $1 >> {tmp_path}/limits; command timeout "$@"; }}'
     with listening(accept=False) as port:
-        code, output, seconds = asked(tcp={"host": "127.0.0.1", "port": port}, timeout="2s")
+        code, output = asked(recording, tcp={"host": "127.0.0.1", "port": port}, timeout="2s")
     assert code == 1 and "takes no connection" in output
-    assert 2 <= seconds < 20
+    assert (tmp_path / "limits").read_text().split() in (["2"], ["1"], ["2", "1"], ["1", "1"])
 
 
 @pytest.mark.parametrize(
@@ -150,9 +157,10 @@ def test_port_that_never_answers_costs_no_more_than_the_timeout(asked):
     ],
 )
 def test_page_is_judged_by_status_and_text(asked, path, expect, message):
+    unhurried = 'timeout() { command timeout 120 "${@:2}"; }'  # the last try gets only a second
     with served() as port:
         url = f"http://127.0.0.1:{port}{path}"
-        code, output, _ = asked(http={"url": url, "expect": expect})
+        code, output = asked(unhurried, http={"url": url, "expect": expect})
     assert (code, output) == (int(bool(message)), message.format(url=url))
 
 
@@ -160,26 +168,26 @@ def test_page_of_nobody_does_not_answer(asked):
     with listening() as port:
         pass
     url = f"http://127.0.0.1:{port}/"
-    assert asked(http={"url": url})[:2] == (1, f"{url} does not answer")
+    assert asked(http={"url": url}) == (1, f"{url} does not answer")
 
 
 def test_what_listens_and_says_nothing_does_not_answer(asked):
     with listening() as port:
         url = f"http://127.0.0.1:{port}/"
-        code, output, seconds = asked(http={"url": url}, timeout="2s")
-    assert (code, output) == (1, f"{url} does not answer") and seconds < 20
+        code, output = asked(http={"url": url}, timeout="2s")
+    assert (code, output) == (1, f"{url} does not answer")
 
 
 def test_all_has_to_be_true(asked, log):
     assert log.exists()
     with listening() as port:
         there = {"host": "127.0.0.1", "port": port}
-        assert asked(serial={}, tcp=there)[0] == 0
+        assert asked(serial={}, tcp=there, timeout=PATIENT)[0] == 0
     assert asked(serial={}, tcp=there)[0] == 1
 
 
 def test_agent_that_is_not_there_does_not_answer(asked):
-    assert asked(guest_agent=True)[:2] == (1, "the guest agent does not answer")
+    assert asked(guest_agent=True) == (1, "the guest agent does not answer")
 
 
 @pytest.mark.parametrize(("running", "status"), [("<devices/>", 0), ("org.qemu.guest_agent.0", 1)])

@@ -21,7 +21,7 @@ def test_a_guest_of_plain_qemu_shows_that_a_host_is_in_use(arguments, counts):
         line = f"a virtual machine runs there, {QEMU[0]} (pid {guest.pid})"
         try:
             if counts:
-                eventually(lambda: "" if line in host_facts.in_use() else "not seen", timeout=20)
+                eventually(lambda: "" if line in host_facts.in_use() else "not seen", timeout=120)
             assert (line in host_facts.in_use()) is counts
             assert guest.poll() is None
         finally:

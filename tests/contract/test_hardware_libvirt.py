@@ -121,7 +121,7 @@ def test_linux_boots_on_the_default_hardware_and_loses_the_right_disk(site):
     assert int(site.read("/sys/block/vda/queue/discard_max_bytes"))
     assert running.find("devices/graphics/listen").get("socket")
     with open(running.find("devices/serial/source").get("path"), "rb", opener=_no_terminal) as pty:
-        assert select.select([pty], [], [], 60)[0] and pty.read1()
+        assert select.select([pty], [], [], 120)[0] and pty.read1()
 
     added = {"file": "3.raw", "size": "3MiB"}
     assert site.deploy(site.spec(disks=[data, system], heartbeat="serial"), live=True).pending == ()

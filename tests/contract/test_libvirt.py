@@ -109,7 +109,7 @@ def test_the_guest_runs_under_a_real_libvirtd_and_stops_when_told(spec, libvirt)
     Path(build.xml_path(spec, vm)).write_text(build.desired_xml(spec, vm, build.Observed()))
 
     virsh(libvirt, "create", build.xml_path(spec, vm))
-    eventually(lambda: is_below(disk, 2), timeout=60, interval=0.2)
+    eventually(lambda: is_below(disk, 2), timeout=120, interval=0.2)
     running = libvirt.domains()["web1"]
     assert (running.state, running.active) == ("running", True)
     assert running.cpu_time > 0
@@ -123,7 +123,7 @@ def test_the_guest_runs_under_a_real_libvirtd_and_stops_when_told(spec, libvirt)
 
     virsh(libvirt, "shutdown", "web1")
     eventually(
-        lambda: "still there" if "web1" in libvirt.domains() else "", timeout=30, interval=0.2
+        lambda: "still there" if "web1" in libvirt.domains() else "", timeout=120, interval=0.2
     )
     assert "conflict" not in Path(build.serial_log(spec, vm)).read_text()
 

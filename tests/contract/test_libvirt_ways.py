@@ -160,7 +160,7 @@ def test_a_busy_domain_hides_no_domain(libvirt, uri):
 
     with subprocess.Popen([*virsh, "suspend", name]):
         try:
-            eventually(is_free, timeout=60, interval=0.1)
+            eventually(is_free, timeout=120, interval=0.1)
             seen, errors = at_once({"domains": libvirt.domains}, 25)
         finally:
             os.kill(qemu, signal.SIGCONT)
@@ -196,7 +196,7 @@ def test_a_running_domain_is_changed_and_its_definition_is_not(libvirt, tmp_path
         assert running.find(f"metadata/{{{NAMESPACE}}}spec").get("asked") == "1"
         libvirt.change(name, "detach-device", xml=device)  # a SCSI disk goes without the guest
         gone = lambda: "disk" if "<disk" in libvirt.xml(name) else ""  # noqa: E731
-        eventually(gone, timeout=60, interval=0.1)
+        eventually(gone, timeout=120, interval=0.1)
         assert libvirt.xml(name, inactive=True) == before
     finally:
         with contextlib.suppress(CommandFailed):

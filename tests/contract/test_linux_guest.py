@@ -149,7 +149,7 @@ def test_a_second_writer_is_noticed(boot):
         found = first.guest.losses(before) + second.guest.losses(before)
         return "" if "a second guest wrote the disk" in found else "no conflict"
 
-    eventually(missing, timeout=60, interval=0.5)
+    eventually(missing, timeout=120, interval=0.5)
     assert any(line.startswith("conflict kvmha") for line in first.serial() + second.serial())
 
 
@@ -177,7 +177,7 @@ def test_it_answers_while_its_disk_stalls_or_fails_and_then_goes_on(boot):
     before = machine.guest.wait()
     limits = {"device": "disk", "bps": 0, "bps_rd": 0, "iops": 0, "iops_rd": 0, "iops_wr": 0}
     machine.qemu("block_set_io_throttle", **limits, bps_wr=1)
-    eventually(lambda: "it still writes" if advances(machine) else "", timeout=60, interval=0)
+    eventually(lambda: "it still writes" if advances(machine) else "", timeout=120, interval=0)
     machine.qemu("block_set_io_throttle", **limits, bps_wr=0)
     assert machine.writes(1).disk_errors == 0
 

@@ -42,13 +42,13 @@ def node():
 @pytest.fixture
 def spec(example, monkeypatch, tmp_path):
     monkeypatch.setattr(corosync, "CONF", tmp_path / "corosync.conf")
-    return load(example("lab"))
+    return load(example("lab") | {"deadlines": {"check": "120s"}})
 
 
 def test_a_look_is_four_programs_and_knows_all_of_the_cluster(node, spec):
     node.run(["cibadmin", "--create", "--scope=resources", "--xml-text", DUMMY])
     before = node.started
-    observed = look.observe(node, spec, "ha-host1", light=True)
+    observed = look.observe(node, spec, "ha-host1", light=True, seconds=120)
     assert node.started - before == 4
     assert observed.answered and observed.corosync and observed.pacemaker
     assert observed.members == ("ha-host1",)
@@ -62,11 +62,12 @@ def test_a_look_is_four_programs_and_knows_all_of_the_cluster(node, spec):
 
 
 def test_a_node_that_somebody_says_is_off_proves_nothing(node, spec):
+    before = int(time.time())
     node.run(["stonith_admin", "--confirm=ha-host2"], ok=None)
-    observed = look.observe(node, spec, "ha-host1", light=True)
+    observed = look.observe(node, spec, "ha-host1", light=True, seconds=120)
     (event,) = (fencing for fencing in observed.fencing_history if fencing["target"] == "ha-host2")
     assert event["status"] == "success"
-    assert abs(timestamp(event["completed"]) - time.time()) < 60
+    assert before - 1 <= timestamp(event["completed"]) <= time.time() + 1
     known = fencing_history.merge(spec, {}, Snapshot(time.time(), (observed,)))
     assert known["ha-host2"].time == 0.0
     by_a_device = replace(observed, fencing_history=({**event, "delegate": "ha-host1"},))

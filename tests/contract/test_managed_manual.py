@@ -109,7 +109,7 @@ def test_an_action_chain_empties_its_host_until_that_restarts():
     assert last == "crm cluster stop"  # crmsh is not here
     with cluster_of_one.started() as pid:
         node = cluster_of_one.Inside(pid)
-        node.run(["sh", "-c", command], timeout=60)
+        node.run(["sh", "-c", command], timeout=120)
         assert "standby" in node.run(["crm_mon", "-1"]).output
         nodes_text = node.run(["cibadmin", "--query", "--scope", "nodes"]).output
         assert "standby" not in nodes_text

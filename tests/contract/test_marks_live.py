@@ -80,12 +80,12 @@ def node():
     with started() as pid:
         runner = Inside(pid)
         pacemaker.apply(runner, wanted())
-        eventually(lambda: "" if runs(runner) else "web does not run", timeout=60)
+        eventually(lambda: "" if runs(runner) else "web does not run", timeout=120)
         for argv, _, _ in DONE.values():
             runner.run(argv)
             # What is changed before the last change is on the disk is no version of its own.
-            eventually(lambda: unwritten(runner), timeout=20, interval=0.05)
-            eventually(lambda: "web still runs" if runs(runner) else "", timeout=60)
+            eventually(lambda: unwritten(runner), timeout=120, interval=0.05)
+            eventually(lambda: "web still runs" if runs(runner) else "", timeout=120)
         yield runner
 
 

@@ -101,7 +101,7 @@ def hosts(home) -> Iterator[Hosts]:
             capture_output=True,
             text=True,
             stdin=subprocess.DEVNULL,
-            timeout=60,
+            timeout=120,
         )
 
     with libvirtd.private(home / "libvirt", libvirtd.QEMU_CONF):

@@ -63,8 +63,8 @@ def test_a_real_cluster_is_told_as_it_is(node, spec):
 
 
 def test_a_fencing_has_its_time(node, spec):
-    eventually(lambda: "" if "fencing-null" in _registered(node) else "not registered", timeout=60)
-    node.run(["stonith_admin", "--reboot", "ha-host9"], timeout=60)
+    eventually(lambda: "" if "fencing-null" in _registered(node) else "not registered", timeout=120)
+    node.run(["stonith_admin", "--reboot", "ha-host9"], timeout=120)
     values = figures(node, spec)[1]
     now = float(
         subprocess.run(["date", "+%s.%N"], capture_output=True, text=True, check=True).stdout
@@ -95,7 +95,7 @@ def exporter(tmp_path):
     process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
 
     def scraped():
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=5) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=120) as answer:
             return answer.read().decode()
 
     def missing():
@@ -105,7 +105,7 @@ def exporter(tmp_path):
             return str(error)
 
     try:
-        eventually(missing, timeout=20, interval=0.2)
+        eventually(missing, timeout=120, interval=0.2)
         yield folder, scraped
     finally:
         process.kill()

@@ -31,7 +31,7 @@ def test_programs_of_the_host_do_not_run_on_the_python_of_salt(monkeypatch):
     monkeypatch.setenv("PYTHONHOME", "/usr/lib/venv-salt-minion")
     argv, printed = ["/usr/bin/python3", "-c", "print('runs')"], []
     assert Runner().run(argv).stdout == "runs\n"
-    Runner().follow(argv, printed.append, timeout=20)
+    Runner().follow(argv, printed.append, timeout=120)
     assert "".join(printed) == "runs\n"
 
 

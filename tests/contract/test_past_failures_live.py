@@ -58,11 +58,11 @@ def test_fencer_that_failed_and_runs_again_is_a_note_with_the_command_that_clear
                 is_there = (resource["role"], resource["failed"]) == (until, False)
                 return "" if is_there and status["failures"] else str(status)
 
-            eventually(missing, timeout=60)
+            eventually(missing, timeout=120)
             return pacemaker.status(node)
 
         pacemaker.apply(node, build.of_words(load_part({"cib": CIB}).cib, unmanaged="keep"))
-        pacemaker.settle(node, 60)
+        pacemaker.settle(node, 120)
         past = fail(1, until="Started")
         problems, (note,) = judged(spec, past)
         assert problems == []
@@ -70,7 +70,7 @@ def test_fencer_that_failed_and_runs_again_is_a_note_with_the_command_that_clear
             "fencing-x is running, but failed earlier: fencing-x_monitor"
         )
         node.run(note.hint.partition("on a node: ")[2].split())
-        eventually(lambda: str(pacemaker.status(node)["failures"] or ""), timeout=30)
+        eventually(lambda: str(pacemaker.status(node)["failures"] or ""), timeout=120)
         present = fail(99, until="Stopped")
         problems, notes = judged(spec, present)
         assert notes == []

@@ -49,7 +49,7 @@ class Site:
         running_disks.apply(cluster or Runner(), blocks, self.spec(**disk), lambda _: print)
 
     def assert_counts_on(self, disk: Path) -> None:
-        eventually(count_reaches(disk, guest.read_record(disk.read_bytes()).count + 1), timeout=60)
+        eventually(count_reaches(disk, guest.read_record(disk.read_bytes()).count + 1), timeout=120)
         assert "conflict" not in self.xml.with_name("serial.log").read_text()
         assert str(disk) in self.xml.read_text() and self.old.exists() != self.new.exists()
 
@@ -68,7 +68,7 @@ def site(example, changed, tmp_path_factory):
         site.xml.write_text(build.desired_xml(site.spec(), site.spec().vms[0], build.Observed()))
         site.xml.chmod(0o600)
         site.blocks.run("create", str(site.xml))
-        eventually(count_reaches(site.old, 1), timeout=60)
+        eventually(count_reaches(site.old, 1), timeout=120)
         yield site
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import subprocess
-import time
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -13,6 +12,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
+from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pillar import load
 from kvmha.storage import system_answers as answers
@@ -53,53 +53,60 @@ def silence(store, **how):
 
 
 def test_filesystem_that_answers_has_nothing_to_say(store):
-    answers.require(store, 5)
+    answers.require(store, 120)
     assert Path(store.mount, answers.FOLDER, "answers").stat().st_size == 4096
 
 
-def test_frozen_filesystem_is_told_in_time_and_holds_one_process(store):
-    answers.require(store, 5)
+def test_frozen_filesystem_is_told_in_time_and_holds_one_process(store, monkeypatch):
+    limits = []
+
+    class Recording(Runner):
+        def run(self, argv, **options):
+            limits.append(options["timeout"])
+            return super().run(argv, **options)
+
+    answers.require(store, 120)
+    monkeypatch.setattr(answers, "Runner", Recording)
     disks.run("fsfreeze", "-f", store.mount)
     try:
-        began = time.monotonic()
         first = silence(store)
         assert first.startswith("no response since ")
-        assert time.monotonic() - began < 30, "a program gets 60 s by default"
+        assert max(limits) <= 0.5, "a program gets 60 s by default"
         assert silence(store) == first
         assert silence(store, light=True) == first
         assert len(waiting(store)) == 1
     finally:
         disks.run("fsfreeze", "-u", store.mount)
-    eventually(lambda: " ".join(waiting(store)), timeout=5, interval=0.1)
-    answers.require(store, 5)
+    eventually(lambda: " ".join(waiting(store)), timeout=120, interval=0.1)
+    answers.require(store, 120)
 
 
 def test_readers_wait_as_long_as_the_pillar_says(store, example):
     """Chaos, seed 192: with deadlines.check raised, they still gave up after 3.5 seconds."""
-    spec = load(example("lab") | {"deadlines": {"check": "60s"}})
-    answers.require(store, 5)
+    spec = load(example("lab") | {"deadlines": {"check": "180s"}})
+    answers.require(store, 120)
     disks.run("fsfreeze", "-f", store.mount)
     with subprocess.Popen(["sh", "-c", 'sleep 5; fsfreeze -u "$0"', store.mount]):
         reader = partial(answers.before_reading, spec, store)
-        assert at_once({"heartbeats": reader, "proofs": reader}, 60)[1] == {}
+        assert at_once({"heartbeats": reader, "proofs": reader}, 180)[1] == {}
 
 
 def test_many_looks_at_once_do_not_disturb_each_other(store):
     """Also when the last one was long ago, and while light ones only take the lock."""
-    answers.require(store, 5)
+    answers.require(store, 120)
     os.utime(answers._LOCKS / "answers-vmstore", (0, 0))
-    looks = {str(n): partial(answers.require, store, 5, light=n % 2 == 0) for n in range(12)}
-    assert at_once(looks, 10)[1] == {}
+    looks = {str(n): partial(answers.require, store, 120, light=n % 2 == 0) for n in range(12)}
+    assert at_once(looks, 240)[1] == {}
 
 
 def test_filesystem_that_takes_no_write_is_told_in_its_words(store):
     disks.run("mount", "-o", "remount,ro", store.mount)
     with pytest.raises(KvmhaError, match="Read-only file system"):
-        answers.require(store, 5)
+        answers.require(store, 120)
 
 
 def test_nothing_is_written_where_nothing_is_mounted(tmp_path):
-    answers.require(Filesystem(name="a", device="/dev/null", mount=str(tmp_path)), 5)
+    answers.require(Filesystem(name="a", device="/dev/null", mount=str(tmp_path)), 120)
     assert list(tmp_path.iterdir()) == []
 
 

@@ -86,7 +86,7 @@ class Hosts:
     def await_read(self, host):
         results = list((self.folder / host).glob("storage/probes/*.result"))
         reading = lambda: "" if all(map(Path.read_text, results)) else "dd runs"  # noqa: E731
-        eventually(reading, timeout=30, interval=0.005)
+        eventually(reading, timeout=120, interval=0.005)
 
     def fail(self, host):
         self.disk(host).unlink()

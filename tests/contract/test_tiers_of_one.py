@@ -51,34 +51,34 @@ def running(node):
 
 def test_address_is_there_while_a_member_is_up(node, wanted):
     pacemaker.apply(node, wanted)
-    pacemaker.settle(node, 90)
+    pacemaker.settle(node, 120)
     everything = {"vm-db1", "vm-db2", "vm-ap1", "vm-ap2", "up-ap1", "up-ap2", "vip-ap"}
     missing = lambda: "" if running(node) == everything else str(running(node))  # noqa: E731
-    eventually(missing, timeout=60)
+    eventually(missing, timeout=120)
     assert ADDRESS in addresses(node)
     assert not pacemaker.plan(node, wanted)
 
 
 def test_address_stays_with_one_member_and_goes_with_the_last(node):
     stop(node, "vm-ap1")
-    pacemaker.settle(node, 60)
+    pacemaker.settle(node, 120)
     assert ADDRESS in addresses(node)
     stop(node, "vm-ap2")
-    eventually(lambda: "vip-ap" if "vip-ap" in running(node) else "", timeout=60)
+    eventually(lambda: "vip-ap" if "vip-ap" in running(node) else "", timeout=120)
     assert ADDRESS not in addresses(node)
 
 
 def test_a_member_is_restarted_and_the_address_comes_back(node):
     for name in ("vm-ap1", "vm-ap2"):
         node.run(["crm_resource", "--resource", name, "--meta", "--delete-parameter=target-role"])
-    eventually(lambda: "" if ADDRESS in addresses(node) else "no address", timeout=60)
+    eventually(lambda: "" if ADDRESS in addresses(node) else "no address", timeout=120)
 
 
 def test_databases_that_stop_take_along_what_cannot_start_without(node):
     for name in ("vm-db1", "vm-db2"):
         stop(node, name)
-    eventually(lambda: "" if running(node) == set() else str(running(node)), timeout=60)
-    eventually(lambda: ADDRESS if ADDRESS in addresses(node) else "", timeout=60)  # in no order
+    eventually(lambda: "" if running(node) == set() else str(running(node)), timeout=120)
+    eventually(lambda: ADDRESS if ADDRESS in addresses(node) else "", timeout=120)  # in no order
 
 
 def stop(node, name):

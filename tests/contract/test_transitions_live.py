@@ -48,7 +48,7 @@ def node():
 def spec(example, changed, monkeypatch, tmp_path):
     monkeypatch.setattr(corosync, "CONF", tmp_path / "corosync.conf")
     vms = [{"name": name, "memory": "1GiB", "disks": [DISK]} for name in ("db1", "web1")]
-    return load(changed(example("lab"), {"vms": vms, "deadlines": {"check": "60s"}}))
+    return load(changed(example("lab"), {"vms": vms, "deadlines": {"check": "120s"}}))
 
 
 def under_way(node, spec):
@@ -96,7 +96,7 @@ def test_a_restart_is_told_from_its_scheduling_to_its_end(node, spec, tmp_path):
 
     node.run(["rm", "/run/hold-start"])
     pacemaker.settle(node, 120)
-    eventually(lambda: "; ".join(under_way(node, spec)), timeout=60)
+    eventually(lambda: "; ".join(under_way(node, spec)), timeout=120)
 
 
 def test_the_cluster_has_not_settled_while_its_last_action_runs(node):

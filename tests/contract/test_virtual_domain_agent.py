@@ -76,7 +76,7 @@ def host(example, changed, tmp_path):
     with private(tmp_path, QEMU_CONF):
         assert made.act("start") == 0
         log = made.xml.parent / "serial.log"
-        eventually(lambda: "" if log.read_text() else "the guest is silent", timeout=60)
+        eventually(lambda: "" if log.read_text() else "the guest is silent", timeout=120)
         yield made
         if Path("/proc", (tmp_path / "pid").read_text().strip()).exists():
             made.signal_libvirtd(signal.SIGCONT)
@@ -210,7 +210,7 @@ def test_a_start_does_not_take_output_of_the_last_run_for_the_new_guests(host):
 
     with ThreadPoolExecutor() as pool:
         start = pool.submit(host.act, "start", monitor_scripts=script)
-        eventually(lambda: "" if statuses.read_text() else "the guest is not checked", timeout=60)
+        eventually(lambda: "" if statuses.read_text() else "the guest is not checked", timeout=120)
         with (host.xml.parent / "serial.log").open("a") as log:
             log.write("booted\n")
         assert start.result() == 0

@@ -23,7 +23,7 @@ def node():
     with started() as pid:
         inside = Inside(pid)
         pacemaker.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
-        pacemaker.settle(inside, 60)
+        pacemaker.settle(inside, 120)
         yield inside
 
 
@@ -62,7 +62,7 @@ def test_the_next_restart_continues_one_that_died(node):
 
 def test_the_vm_comes_back_by_itself_when_nobody_continues(node):
     kill_half_way(node, 15)
-    eventually(lambda: "" if hosts(node) else "web1 is still stopped", timeout=60)
+    eventually(lambda: "" if hosts(node) else "web1 is still stopped", timeout=120)
 
 
 @pytest.fixture

@@ -109,7 +109,7 @@ def test_who_has_the_repository_is_told(pillar, tmp_path):
 @pytest.mark.parametrize("other", ["zypper -n install slow", "rpm -i packages/*/slow-*.rpm"])
 def test_other_package_manager_is_waited_for_and_named(pillar, tmp_path, other):
     with make_host(tmp_path, pillar) as host, host.started(other):
-        eventually(lambda: "" if (tmp_path / "run/begun").exists() else other, timeout=60)
+        eventually(lambda: "" if (tmp_path / "run/begun").exists() else other, timeout=120)
         refused = host.prepared(["sbd"])
         assert re.search(rf"\b{other.partition(' ')[0]} \(process \d+\) holds the package", refused)
         host.write("run/go-on", "")

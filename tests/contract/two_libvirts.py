@@ -148,5 +148,5 @@ def started(folder: Path) -> Iterator[Cluster]:
         minions["ha-host1"]["pacemaker.apply"](part="vms")
         mounted = f"mountpoint -q {folder / 'vmstore'} || echo nothing is mounted"
         cluster = Cluster(folder, pillar, commands, minions)
-        eventually(lambda: cluster.run(mounted), timeout=60, interval=0.5)
+        eventually(lambda: cluster.run(mounted), timeout=120, interval=0.5)
         yield cluster

@@ -47,7 +47,7 @@ def starting() -> Iterator[subprocess.Popen[str]]:
 def test_an_interrupted_up_takes_the_lab_down(starting: subprocess.Popen[str], how: int) -> None:
     traces = Traces(NAME)
     starting.send_signal(how)
-    output, _ = starting.communicate(timeout=30)
+    output, _ = starting.communicate(timeout=120)
     assert starting.returncode == 130
     assert output.endswith("interrupted\n")
     assert "Traceback" not in output
@@ -67,7 +67,7 @@ def test_a_killed_daemon_takes_everything_with_it(starting: subprocess.Popen[str
     daemon = control.daemon_pid(PATHS)
     assert daemon
     os.kill(daemon, signal.SIGKILL)
-    output, _ = starting.communicate(timeout=30)
+    output, _ = starting.communicate(timeout=120)
     assert starting.returncode == 1
     assert "Traceback" not in output
     assert traces.left() == []
@@ -77,7 +77,7 @@ def test_down_leaves_nothing(starting: subprocess.Popen[str]) -> None:
     traces = Traces(NAME)
     Lab(NAME).down()
     assert not Lab(NAME).is_up()
-    starting.communicate(timeout=30)  # what it had running in the lab ends with it
+    starting.communicate(timeout=120)  # what it had running in the lab ends with it
     assert traces.left() == []
 
 

@@ -111,7 +111,7 @@ def test_a_frozen_node_goes_on_where_it_was(one_node: Lab) -> None:
 def test_a_node_that_resets_itself_ends_its_commands_and_boots_again(one_node: Lab) -> None:
     node = one_node.node(NODE)
     boots = node.state()["boots"]
-    done = node.run("echo b >/proc/sysrq-trigger; sleep 60", check=False, timeout=30)
+    done = node.run("echo b >/proc/sysrq-trigger; sleep 600", check=False, timeout=120)
     assert done.returncode == 255
     eventually(lambda: node.state()["power"] == "off", "it has not reset")
     assert node.state()["wanted"], "it would stay off"

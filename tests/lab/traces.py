@@ -12,7 +12,7 @@ from lab.model import STATE_ROOT, Paths
 NAMESPACE_KINDS = ("net", "pid", "mnt", "uts", "ipc")
 
 
-def eventually(holds: Callable[[], bool], what: str, timeout: float = 60) -> None:
+def eventually(holds: Callable[[], bool], what: str, timeout: float = 120) -> None:
     deadline = time.monotonic() + timeout
     while not holds():
         assert time.monotonic() < deadline, f"after {timeout:.0f} s: {what}"

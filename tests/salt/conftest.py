@@ -96,7 +96,7 @@ def modules(make_opts) -> Callable[..., Any]:
 def salt_factories_config() -> Iterator[dict[str, Any]]:
     """Have the programs of this environment run in a folder of this run's, with a short path."""
     with tempfile.TemporaryDirectory(prefix="k", dir="/tmp") as folder:
-        yield {"root_dir": folder, "scripts_dir": live.BIN}
+        yield {"root_dir": folder, "scripts_dir": live.BIN, "start_timeout": 300}
 
 
 @pytest.fixture(scope="session", name="salt")

@@ -46,9 +46,9 @@ def forging(salt: Salt, minion: str, answers: dict[str, Any], log: Path) -> Iter
     argv = [sys.executable, __file__, salt.minions[minion].config_file, json.dumps(answers), log]
     with subprocess.Popen(argv) as process:
         try:
-            eventually(deaf, timeout=90, interval=1)
+            eventually(deaf, timeout=120, interval=1)
             yield
-            eventually(missing, timeout=60, interval=1)
+            eventually(missing, timeout=120, interval=1)
         finally:
             process.terminate()
             with contextlib.suppress(subprocess.TimeoutExpired):

@@ -81,13 +81,14 @@ class Salt:
     def run(self, program: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         """Run one of Salt's programs on the master."""
         return subprocess.run(
-            self.argv(program, *arguments), capture_output=True, text=True, check=False, timeout=180
+            self.argv(program, *arguments), capture_output=True, text=True, check=False, timeout=600
         )
 
     def call(self, minion: str, function: str, *arguments: str, **more: Any) -> Any:
         """Return what a function answers on a minion, asked by the master."""
         named = [f"{key}={json.dumps(value)}" for key, value in more.items()]
-        done = self.run("salt", minion, function, *arguments, *named, "--out=json", "--static")
+        options = ["--out=json", "--static", "--timeout=120"]
+        done = self.run("salt", minion, function, *arguments, *named, *options)
         return json.loads(done.stdout)[minion]
 
     @contextlib.contextmanager

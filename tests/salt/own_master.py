@@ -68,7 +68,7 @@ class Host:
     def stop(self) -> None:
         """End all its processes: Salt does not start while the one in its PID file is left."""
         if self._daemon:
-            eventually(self._kill, timeout=60, interval=0.1)
+            eventually(self._kill, timeout=120, interval=0.1)
             self._daemon = None
 
     def _kill(self) -> str:

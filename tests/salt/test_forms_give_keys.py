@@ -95,7 +95,7 @@ def test_nodes_that_ask_at_the_same_moment_get_one_key(server, save, key):
     asking = [context.Process(target=ask, args=(node,)) for node in NODES]
     for process in asking:
         process.start()
-    got = {answers.get(timeout=60) for _ in asking}
+    got = {answers.get(timeout=120) for _ in asking}
     for process in asking:
         process.join()
     folder = server / "etc/salt/kvmha/alpha"

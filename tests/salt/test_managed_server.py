@@ -37,7 +37,7 @@ def server(salt_factories, example):
 
 
 def test_a_highstate_brings_modules_and_key_to_hosts_that_have_neither(server):
-    done = server.salt_cli(timeout=240).run("state.highstate", "test=True", minion_tgt="*")
+    done = server.salt_cli(timeout=600).run("state.highstate", "test=True", minion_tgt="*")
     fingerprints = set()
     for node in NODES:
         states = done.data[node]
@@ -57,7 +57,7 @@ def test_salt_run_takes_the_cluster_from_its_form(server):
     """The form is in the pillar of its hosts, not in that of the master."""
 
     def run(function, *arguments):
-        return server.salt_run_cli(timeout=240).run(f"kvmha.{function}", *arguments).data
+        return server.salt_run_cli(timeout=600).run(f"kvmha.{function}", *arguments).data
 
     problems = run("plan")["problems"]  # of the only cluster that the master knows
     assert any("ha-host3: has no address 192.168.56.103" in line for line in problems)
@@ -70,5 +70,5 @@ def test_salt_run_takes_the_cluster_from_its_form(server):
     )
     (problem,) = run("status")["problems"]
     assert f"minion={NODES[0]} (alpha) or minion=b1 (beta)" in problem
-    status = run("status", f"minion={NODES[1]}", "drift=False", "silent=10")
+    status = run("status", f"minion={NODES[1]}", "drift=False", "silent=120")
     assert [node["answered"] for node in status["snapshot"]["nodes"]] == [True, True, True]

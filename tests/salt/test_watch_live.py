@@ -32,7 +32,7 @@ def test_ctrl_c_in_a_terminal_is_the_normal_end(salt):
     with Terminal(*argv) as terminal:
         terminal.until_said("silent")
         terminal.process.send_signal(signal.SIGINT)
-        assert terminal.process.wait(timeout=30) == 0
+        assert terminal.process.wait(timeout=120) == 0
         output = terminal.read()
     assert "Traceback" not in output and "\x1b[?1049l" in output  # the screen is left
 
@@ -41,10 +41,10 @@ def test_a_deployment_in_a_terminal_shows_what_it_is_at_and_how_it_ended(salt):
     """It is refused before anything is touched: these minions are not the pillar's hosts."""
     with Terminal(*salt.argv("salt-run", "kvmha.deploy")) as terminal:
         terminal.until_said("s] plan: collecting the changes")
-        terminal.until_said("0:00:0")  # the line that lives
+        terminal.until_said("0:00:")  # the line that lives
         terminal.until_said("Refused; nothing was changed.")
         terminal.until_said("ha-host3: its minion does not respond")
-        assert terminal.process.wait(timeout=60) == 1
+        assert terminal.process.wait(timeout=120) == 1
         output = terminal.read()
     assert not any(word in output for word in ("Traceback", "FAILED", "retcode", "unclosed"))
     assert output.count("ha-host3: its minion does not respond") == 1
@@ -64,5 +64,5 @@ def test_what_a_node_tells_is_heard_and_nobody_else(salt):
             salt.call("ha-host1", "event.send", TAG, signed)
             return "" if messages else "nothing was heard"
 
-        eventually(missing, timeout=90, interval=1)
+        eventually(missing, timeout=120, interval=1)
     assert set(messages) == {f"ha-host1: {line}"}

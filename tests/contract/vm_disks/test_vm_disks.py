@@ -7,7 +7,6 @@ import http.server
 import os
 import stat
 import threading
-import time
 from pathlib import Path
 
 import pytest
@@ -156,15 +155,14 @@ def test_progress_is_told_in_percents_that_rise(tmp_path, device):
     assert disks.read(device)[: 8 * MIB] == source.read_bytes()
 
 
+@pytest.mark.timeout(300)
 def test_a_program_that_is_followed_fails_like_any_other():
     with pytest.raises(CommandFailed, match=r"exited with 3: no luck"):
-        Runner().follow(["sh", "-c", "echo no luck >&2; exit 3"], print, timeout=5)
-    began = time.monotonic()
-    with pytest.raises(CommandFailed, match="timed out"):
-        Runner().follow(["sleep", "60"], print, timeout=0.3)
-    assert time.monotonic() - began < 10
+        Runner().follow(["sh", "-c", "echo no luck >&2; exit 3"], print, timeout=120)
+    with pytest.raises(CommandFailed, match=r"timed out.*stopped after 0\.3 s"):
+        Runner().follow(["sleep", "infinity"], print, timeout=0.3)
     with pytest.raises(CommandFailed):
-        Runner().follow(["no-such-program"], print, timeout=5)
+        Runner().follow(["no-such-program"], print, timeout=120)
 
 
 def test_a_seed_is_a_disk_that_cloud_init_finds(defined, pillar, device, folder):

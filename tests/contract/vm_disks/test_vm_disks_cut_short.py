@@ -102,10 +102,10 @@ def test_a_killed_conversion_ends_with_its_run_and_is_begun_again(
     argv = [sys.executable, "-c", HALF, json.dumps(pillar), str(source)]
     run = subprocess.Popen(argv, env=environment)
     begun = lambda: "" if Path(device).stat().st_blocks > 2048 else "nothing written"  # noqa: E731
-    eventually(begun, timeout=30, interval=0.01)
+    eventually(begun, timeout=120, interval=0.01)
     run.send_signal(signal.SIGKILL)
     run.wait()
-    eventually(lambda: "it goes on" * written_to(device), timeout=10)
+    eventually(lambda: "it goes on" * written_to(device), timeout=120)
     assert '"started"' in (folder / "disks.json").read_text()
     assert disks.read(device)[: 64 * MIB] != source.read_bytes()
 

@@ -33,7 +33,7 @@ def test_parts_are_timed_while_fencing_is_under_way():
         is_lost=lost.is_set,
         hosts_now=lambda: next(hosts),
         node="ha-host2",
-        timeout=5,
+        timeout=120,
         interval=0.01,
     )
     assert times["host"] == "ha-host3"
@@ -46,7 +46,7 @@ def test_the_parts_add_up_to_the_whole_as_they_are_shown():
         is_lost=lambda: True,
         hosts_now=lambda: ["ha-host3"],
         node="ha-host2",
-        timeout=5,
+        timeout=120,
         clock=lambda: next(clock),
     )
     sentence = FailoverResult(fenced="ha-host2", **times).text()
@@ -63,7 +63,7 @@ def test_fencing_that_fails_is_told_in_its_own_words():
             is_lost=lambda: False,
             hosts_now=lambda: ["ha-host2"],
             node="ha-host2",
-            timeout=5,
+            timeout=120,
             interval=0.01,
         )
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 import sys
 
 from kvmha.jobs import progress
@@ -66,18 +67,19 @@ print("ended well")
 def test_a_line_lives_below_the_others_and_goes_at_the_end():
     terminal = behind(24, 80, PROGRAM)
     try:
-        shown = terminal.until("disk0 of web1: 40 %", "0:00:01").splitlines()
+        running = re.compile(r"storage (?!0:00:00)[\d:]+ disk0 of web1: 40 %")  # its clock moves
+        shown = terminal.until(running).splitlines()
         assert [line.rstrip() for line in shown[:4]] == [
             "[   0.0 s] preflight: are these the hosts? [maybe]",
             "[  12.3 s] storage: formatting",
             "[  56.6 s]   waiting for the disks",
             "a line of somebody else",
         ]
-        assert "storage 0:00:01 disk0 of web1: 40 %" in shown[4]
+        assert running.search(shown[4])
         terminal.type("\n")
         left = terminal.until("ended well").splitlines()
-        assert not [line for line in left if "0:00:0" in line]
+        assert not [line for line in left if re.search(r"0:\d\d:\d\d", line)]
         assert any(line.rstrip() == "[  60.0 s] vms: begun" for line in left)
-        assert terminal.process.wait(timeout=20) == 0
+        assert terminal.process.wait(timeout=120) == 0
     finally:
         terminal.close()

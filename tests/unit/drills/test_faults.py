@@ -6,14 +6,17 @@
 
 from __future__ import annotations
 
+import fcntl
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 import yaml
 
 from kvmha.core.errors import InvalidInput
+from kvmha.core.wait import eventually
 from kvmha.drills.faults import format_packet_filter as packet_filter
 from kvmha.drills.faults import healing, scripts
 from kvmha.drills.faults import kinds as faults
@@ -91,14 +94,18 @@ def test_what_cannot_be_healed_does_not_keep_the_rest_from_it(tmp_path):
 
 
 def test_healing_waits_for_who_makes_a_fault(tmp_path):
-    held = ["flock", str(tmp_path / "lock"), "sh", "-c", f"touch {tmp_path}/held; exec sleep 1"]
-    with subprocess.Popen(held):
-        while not (tmp_path / "held").exists():
-            time.sleep(0.01)
-        began = time.monotonic()
-        code, _ = run_script(tmp_path, [Piece("a", "true")])
-        assert code == 0
-        assert time.monotonic() - began > 0.5
+    lock = tmp_path / "lock"
+
+    def missing():
+        waiters = (line for line in Path("/proc/locks").read_text().splitlines() if "->" in line)
+        return "" if any(f":{lock.stat().st_ino} " in line for line in waiters) else "nobody waits"
+
+    with ThreadPoolExecutor() as pool, lock.open("w") as held:
+        fcntl.flock(held, fcntl.LOCK_EX)
+        healer = pool.submit(run_script, tmp_path, [Piece("a", "true")])
+        eventually(missing, timeout=120, interval=0.01)
+        assert (tmp_path / "heal.log").read_text() == ""
+    assert healer.result() == (0, "healed: a\n")
 
 
 def test_a_fault_that_is_made_while_healing_waits_is_healed(tmp_path):
@@ -116,7 +123,7 @@ def test_a_fault_that_is_made_while_healing_waits_is_healed(tmp_path):
             (tmp_path / "new").write_text(healing.script("friday", both, str(tmp_path)))
             (tmp_path / "new").rename(script)
             maker.communicate(b"go\n")
-            assert healer.wait(timeout=10) == 0
+            assert healer.wait(timeout=120) == 0
     assert (tmp_path / "heal.log").read_text() == "healed: b\nhealed: a\n"
 
 

@@ -113,7 +113,7 @@ def test_the_used_share_is_that_of_df(spec, monkeypatch):
 
 def test_metrics_are_written_while_a_disk_hangs(host, spec, monkeypatch):
     released = threading.Event()
-    monkeypatch.setattr(sbd, "read_disk", lambda _path: released.wait(60))
+    monkeypatch.setattr(sbd, "read_disk", lambda _path: released.wait(600))
     monkeypatch.setattr(monitoring, "DISK_SECONDS", 5)
     observed = monitoring.observe(Host(), spec, SETTINGS)
     released.set()

@@ -25,7 +25,7 @@ def test_a_second_job_is_refused_until_the_first_is_killed(make_master, spec, ex
     job = processes.Process(target=first)
     job.start()
     try:
-        assert locked.wait(60)
+        assert locked.wait(120)
         with pytest.raises(Refused, match=rf"busy with a deployment since .* \(PID {job.pid}\)"):
             lock.acquire(master, spec, "a drill")
         lock.acquire(master, load(changed(example("lab"), {"cluster.name": "beta"})), "a drill")

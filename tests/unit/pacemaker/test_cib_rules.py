@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import copy
+import cProfile
 import functools
-import time
 
 import pytest
 import yaml
@@ -21,8 +21,6 @@ from tests.conftest import ROOT
 from tests.junk import spoil
 
 CASES = ROOT / "tests/cases/spec"
-# Seconds of processor time; a few hundredths are usual, and squares of thousands take minutes.
-TOO_LONG = 20.0
 
 
 def dummy(name, **more):
@@ -341,15 +339,27 @@ def test_what_could_not_be_read_is_not_told_to_be_missing(codes, resources):
     assert "RESOURCE_UNKNOWN" not in problems
 
 
-def test_thousands_of_constraints_are_no_matter(codes):
-    count = 2000
+def chain(count):
+    """Return a CIB of ``count`` resources, each with an order and a colocation."""
     constraints = []
     for i in range(1, count):
         near, far = f"p{i - 1}", f"p{i // 2}"
         constraints += [order(f"o{i}", near, f"p{i}"), colocation(f"c{i}", f"p{i}", far)]
-    resources = [dummy(f"p{i}") for i in range(count)]
-    started = time.process_time()
-    assert codes({"resources": resources, "constraints": constraints}) == []
-    assert time.process_time() - started < TOO_LONG
+    return {"resources": [dummy(f"p{i}") for i in range(count)], "constraints": constraints}
+
+
+def test_the_work_does_not_grow_with_the_square_of_the_constraints(codes):
+    def calls(count):
+        with cProfile.Profile() as profile:
+            assert codes(chain(count)) == []
+        return sum(entry.callcount for entry in profile.getstats())
+
+    codes(chain(2))  # fills the caches
+    assert calls(400) < 4.5 * calls(100)
+
+
+def test_thousands_of_constraints_are_no_matter(codes):
+    count = 2000
+    assert codes(chain(count)) == []
     unknown = [order(f"u{i}", f"x{i}", f"p{i}") for i in range(count)]
-    assert codes({"resources": resources, "constraints": unknown}) == ["RESOURCE_UNKNOWN"] * count
+    assert codes(chain(count) | {"constraints": unknown}) == ["RESOURCE_UNKNOWN"] * count

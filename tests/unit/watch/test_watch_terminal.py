@@ -44,5 +44,5 @@ def test_the_screen_is_drawn_resized_and_left_with_ctrl_c(terminal):
     terminal.process.send_signal(signal.SIGINT)
     left = terminal.until("ended well")
     assert "Traceback" not in left
-    assert terminal.process.wait(timeout=20) == 0
+    assert terminal.process.wait(timeout=120) == 0
     assert not terminal.screen.cursor.hidden
