@@ -81,7 +81,13 @@ def as_system(folder: Path) -> list[str]:
     What the program started ends with it.
     """
     alone = ["unshare", "--mount", "--pid", "--fork", "--kill-child"]
-    return [*alone, "sh", "-c", 'mount --bind "$0" /run/libvirt && exec "$@"', str(folder)]
+    return [
+        *alone,
+        "sh",
+        "-c",
+        'mkdir -p /run/libvirt && mount --bind "$0" /run/libvirt && exec "$@"',
+        str(folder),
+    ]
 
 
 def _end_guests(folder: Path, daemon: int) -> None:
