@@ -1,0 +1,61 @@
+"""shellcheck reads the resource agents and the guest monitor, as they are installed on nodes."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from kvmha.core.runner import Runner
+from kvmha.pacemaker.agents import system as agents
+from kvmha.pillar import load
+from kvmha.vms import desired_monitor
+
+# For each code, what must match "MESSAGE | LINE OF THE SCRIPT". A directive in the script itself
+# would be a change to deploy on every cluster.
+INTENDED = {
+    1007: r"\b(held|nvram|logged|changed|OCF_RESKEY_snapshot)= ",  # set to the empty string
+    1091: r'source "\$dir/state"',  # the agent writes this file itself
+    2016: r"within bash -c '",  # the inner shell expands its arguments
+    2030: r"^Modification of disk ",  # the pipeline's `disk` feeds the loop's own `disk`
+    2031: r"^disk was modified ",
+    2086: r'is_reached_by "\$1" \$renewed;',  # a list of hosts
+    2154: r"^OCF_RESKEY_\w+ is referenced",  # Pacemaker sets these
+    2174: r'-m (700 "\$found"|711 "\$folder/tpm"|711 \$tpms)',  # the mode is not for the parents
+}
+CHECKS = {
+    "guest_agent": True,
+    "serial": {"max_age": "30s"},
+    "tcp": {"host": "192.0.2.1", "port": 5432},
+    "http": {"url": "http://192.0.2.1/health", "expect": "ready"},
+}
+
+
+def findings(script: Path) -> list[str]:
+    done = Runner().run(
+        ["shellcheck", "--norc", "--format=json", str(script)], ok=(0, 1), timeout=300
+    )
+    lines, found = script.read_text().splitlines(), []
+    for item in json.loads(done.stdout):
+        code, text = item["code"], f"{item['message']} | {lines[item['line'] - 1].strip()}"
+        if code not in INTENDED or not re.search(INTENDED[code], text):
+            found.append(f"{script.name}:{item['line']}: SC{code} {text}")
+    return found
+
+
+def test_the_resource_agents(tmp_path):
+    agents.install(tmp_path)
+    scripts = sorted(tmp_path.iterdir())
+    assert scripts
+    assert [line for script in scripts for line in findings(script)] == []
+
+
+@pytest.mark.parametrize("checks", [*([name] for name in CHECKS), list(CHECKS)], ids="+".join)
+def test_the_guest_monitor(example, changed, tmp_path, checks):
+    """The script has only the functions that its checks need."""
+    keys = {f"vms[0].monitor.{name}": CHECKS[name] for name in checks}
+    spec = load(changed(example("lab"), keys))
+    (tmp_path / "monitor").write_text(desired_monitor.script(spec, spec.vms[0]))
+    assert findings(tmp_path / "monitor") == []
