@@ -17,6 +17,10 @@ from lab.errors import LabError
 
 HERE = Path(__file__).parent
 DPKG_OPTIONS = HERE / "image/overlay/etc/dpkg/dpkg.cfg.d/lab"
+PACEMAKER_PACKAGES = (
+    "pacemaker", "pacemaker-cli-utils", "corosync",
+    "bash", "coreutils", "dash", "grep", "hostname", "iproute2", "mount", "sed", "util-linux",
+)  # fmt: skip
 
 
 def words(release: str) -> list[str]:
@@ -26,23 +30,34 @@ def words(release: str) -> list[str]:
     return ["unshare", *spaces, "sh", *map(str, places)]
 
 
+def pacemaker_usr(release: str) -> Path:
+    """Return a folder to mount on /usr, with the Pacemaker and corosync of ``release``.
+
+    The packages are only unpacked, which is quick. Users and /etc stay those of this machine.
+    """
+    return _bootstrapped("pacemaker", release, "extract", PACEMAKER_PACKAGES) / "root/usr"
+
+
 def _made(release: str) -> Path:
     if release not in recipe.CHROOTS:
         known = ", ".join(recipe.CHROOTS)
         raise LabError(f"no release is called '{release}'", f"releases: {known}")
     chosen = recipe.CHROOTS[release]
     packages = (*recipe.BUILD_PACKAGES, *chosen.split_off, *chosen.test_packages)
+    return _bootstrapped("chroot", release, "apt", packages)
 
+
+def _bootstrapped(name: str, release: str, variant: str, packages: tuple[str, ...]) -> Path:
     def make(folder: Path) -> None:
         lists = folder / "host.sources"
         files.write(lists, sources.of_suite(release))
         argv = [
             "unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
-            "mmdebstrap", "--variant=apt", f"--include={','.join(packages)}",
+            "mmdebstrap", f"--variant={variant}", f"--include={','.join(packages)}",
             '--aptopt=APT::Install-Recommends "false"',
             *(f"--aptopt={line}" for line in sources.date_settings()),
             f"--dpkgopt={DPKG_OPTIONS}", release, folder / "root", lists,
         ]  # fmt: skip
-        cache.run_logged("chroot", argv)
+        cache.run_logged(name, argv)
 
-    return cache.made("chroot", cache.digest(release, packages), make)
+    return cache.made(name, cache.digest(release, packages), make)
