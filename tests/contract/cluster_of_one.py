@@ -48,6 +48,7 @@ PROPERTIES = """\
 CIB = EMPTY.replace("<crm_config/>", PROPERTIES)
 START = """\
 set -e
+[ -z "$USR" ] || mount --bind "$USR" /usr
 AGENTS=/usr/lib/ocf/resource.d/kvmha
 for place in /run /dev/shm /var/lib/pacemaker /var/lib/corosync /etc/corosync /var/log $AGENTS; do
     mkdir -p "$place"
@@ -56,7 +57,8 @@ done
 printf '%s' "$VIRTUAL_DOMAIN" > $AGENTS/VirtualDomain
 printf '%s' "$STORAGE_WATCH" > $AGENTS/StorageWatch
 chmod 755 $AGENTS/*
-hostname ha-host1
+hostname "$NAME"
+eval "$PREPARE"
 ip link set lo up
 mkdir -p /var/lib/pacemaker/cib /var/lib/pacemaker/pengine /var/lib/pacemaker/cores /run/lock
 mkdir -p /var/lib/pacemaker/blackbox /run/crm /var/log/pacemaker
@@ -109,27 +111,45 @@ def started(conf: str = CONF, cib: str = CIB, first: str = "") -> Iterator[int]:
     ``conf`` is its corosync.conf, ``cib`` what Pacemaker starts with; the shell does ``first``
     right before that.
     """
-    spaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--fork", "--mount-proc"]
-    # However this process ends, the node ends with it.
-    dying = ["setpriv", "--pdeathsig=KILL"]
-    argv = [*dying, "unshare", *spaces, "--kill-child", "sh", "-c", START]
-    environment = os.environ | {"CIB": cib, "FIRST": first}
-    environment |= {"VIRTUAL_DOMAIN": virtual_domain.SCRIPT, "STORAGE_WATCH": storage_watch.SCRIPT}
-    with subprocess.Popen(argv, stdin=subprocess.PIPE, text=True, env=environment) as process:
-        assert process.stdin
-        process.stdin.write(conf)
-        process.stdin.close()
+    with booting(conf, cib, first) as (process, pid):
+        _wait_for_dc(process, pid)
+        yield pid
+
+
+@contextlib.contextmanager
+def running(argv: list[str], **options) -> Iterator[subprocess.Popen]:
+    """Yield a program that is killed afterwards, or with this process, however that ends."""
+    with subprocess.Popen(["setpriv", "--pdeathsig=KILL", *argv], **options) as process:
         try:
-            yield _up(process)
+            yield process
         finally:
             process.kill()
 
 
-def _up(process: subprocess.Popen[str]) -> int:
-    children = Path(f"/proc/{process.pid}/task/{process.pid}/children")
-    eventually(lambda: "" if children.read_text() else "no namespace", timeout=10, interval=0.1)
-    pid = int(children.read_text())
+@contextlib.contextmanager
+def booting(
+    conf: str, cib: str, first: str, **variables: str
+) -> Iterator[tuple[subprocess.Popen[str], int]]:
+    """As ``started``, without waiting; yield the process whose end ends the node, and the pid.
 
+    ``variables`` are those of START: the host's NAME, a folder USR to mount on /usr, the texts of
+    the agents, and shell to PREPARE the host before corosync starts.
+    """
+    spaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--fork", "--mount-proc"]
+    argv = ["unshare", *spaces, "--kill-child", "sh", "-c", START]
+    environment = os.environ | {"CIB": cib, "FIRST": first}
+    environment |= {"NAME": "ha-host1", "USR": "", "PREPARE": ""}
+    environment |= {"VIRTUAL_DOMAIN": virtual_domain.SCRIPT, "STORAGE_WATCH": storage_watch.SCRIPT}
+    with running(argv, stdin=subprocess.PIPE, text=True, env=environment | variables) as process:
+        assert process.stdin
+        process.stdin.write(conf)
+        process.stdin.close()
+        children = Path(f"/proc/{process.pid}/task/{process.pid}/children")
+        eventually(lambda: "" if children.read_text() else "no namespace", timeout=60, interval=0.1)
+        yield process, int(children.read_text())
+
+
+def _wait_for_dc(process: subprocess.Popen[str], pid: int) -> None:
     def missing() -> str:
         if process.poll() is not None:
             raise AssertionError("the node has ended: see what it printed")
@@ -140,4 +160,3 @@ def _up(process: subprocess.Popen[str]) -> int:
         return "" if status["dc"] else f"no DC: {status['nodes']}"
 
     eventually(missing, timeout=120)
-    return pid
