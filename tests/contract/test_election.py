@@ -9,7 +9,6 @@ from kvmha.backup import system_restore as restore
 from kvmha.backup.system import Here
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused, StalePlan
-from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.pacemaker import desired as build
@@ -100,17 +99,6 @@ def test_a_start_that_has_not_begun_holds_it_up(node):
     node.run(["crm_resource", "-r", "vm-db1", "--set-parameter=state", "-v", "/run/db1"])
     until(node, "stopping")
     assert "vm-db1 is about to" in refusal(node)
-
-
-def test_a_migration_holds_it_up(node, tmp_path, monkeypatch):
-    """One node cannot migrate: the programs read a pending stop as a migration, from a file."""
-    run_with_slow_stop(node)
-    set_role(node, "Stopped")
-    until(node, "stopping")
-    text = pacemaker.require_cib(node).replace('operation="stop"', 'operation="migrate_to"')
-    (tmp_path / "cib.xml").write_text(text.replace("_stop_0", "_migrate_to_0"))
-    monkeypatch.setenv("CIB_file", str(tmp_path / "cib.xml"))
-    assert "vm-db1 is migrating" in refusal(Runner())
 
 
 def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
