@@ -39,10 +39,7 @@ EXCEPTIONS = {
         ("ClusterSpec.allow", "Vm.allow"),
         "tests/salt/test_allow.py: what a run may do, no part of a document",
     ),
-    **dict.fromkeys(
-        ("Deadlines.membership", "Deadlines.failover"),
-        "tests/unit/health/test_gates.py: how long gates wait",
-    ),
+    "Deadlines.failover": "tests/unit/health/test_gates.py: how long gates wait",
 }
 
 

@@ -77,7 +77,7 @@ def test_orchestration_compiles(name, example, compiler):
 def test_keys_left_empty_compile(example, compiler):
     """An empty `storage:` is valid: the SLS files read the document as it is loaded."""
     tried = {}
-    for name, key in itertools.product(EXAMPLES, ("storage", *example("demo"))):
+    for name, key in itertools.product(EXAMPLES, ("storage", "validate", *example("demo"))):
         document = example(name) | {key: None}
         with contextlib.suppress(KvmhaError):
             load(document)
