@@ -91,6 +91,7 @@ def test_preflight_names_all_that_is_wrong_with_the_hosts_at_once(story: Story) 
     assert "package:" not in said, "a node was touched"
 
 
+@pytest.mark.slow
 def test_foreign_content_on_the_san_stops_the_run(story: Story) -> None:
     first = story.nodes[0]
     first.run(f"mkswap -L payroll {SAN}vmstore && blockdev --flushbufs {SAN}vmstore")
@@ -144,6 +145,7 @@ def test_second_run_changes_and_restarts_nothing(story: Story) -> None:
     assert (story.fingerprint(), story.daemons()) == before
 
 
+@pytest.mark.slow
 def test_preview_of_a_converged_cluster_is_empty(story: Story) -> None:
     before = story.fingerprint(), story.daemons()
     status, said = story.orchestrate("test=True")

@@ -101,6 +101,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
     assert addresses(master.call(adopt.apply, vm="stays1", test=True)) == []
 
 
+@pytest.mark.slow
 def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, define):
     define("moves1")
     cluster.run(f"{VIRSH} start moves1")

@@ -87,6 +87,7 @@ def agents_in_use(node):
     return parse(pacemaker.query(node)).xpath("//lrm_resource[@id='vm-switched']/@provider")
 
 
+@pytest.mark.slow
 def test_agent_and_settings_change_without_a_restart(node):
     wanted = desired(AGENT, shutdown_timeout=180, migration_transport="ssh")
     plan = pacemaker.plan(node, wanted)
@@ -105,11 +106,13 @@ def test_agent_and_settings_change_without_a_restart(node):
     assert pacemaker.plan(node, elsewhere).disruption is Disruption.RESOURCE_RESTART
 
 
+@pytest.mark.slow
 def test_a_switch_does_not_hide_a_change_that_needs_a_restart(node):
     plan = pacemaker.plan(node, desired(AGENT, hypervisor="qemu:///session"))
     assert plan.disruption is Disruption.RESOURCE_RESTART
 
 
+@pytest.mark.slow
 def test_nothing_is_switched_while_a_node_lacks_the_agent(node):
     node.run(["rm", "-r", f"{AGENTS}/kvmha"])
     with pytest.raises(KvmhaError, match="agent is missing on ha-host1"):
@@ -118,6 +121,7 @@ def test_nothing_is_switched_while_a_node_lacks_the_agent(node):
     assert_never_stopped(node)
 
 
+@pytest.mark.slow
 def test_a_switch_ends_by_itself_when_its_job_is_killed(node):
     job = (
         "from kvmha.core.runner import Runner\n"

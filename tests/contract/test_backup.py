@@ -160,6 +160,7 @@ def test_one_resource_comes_back_with_its_constraint_and_its_price(cluster):
     system_restore.apply(*cluster)
 
 
+@pytest.mark.slow
 def test_a_resource_that_runs_is_not_dropped_and_standby_stays(cluster):
     node, new = cluster[0], '<primitive id="new" class="ocf" provider="pacemaker" type="Dummy"/>'
     node.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=new)

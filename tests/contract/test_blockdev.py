@@ -260,6 +260,7 @@ def test_a_name_that_moves_on_does_not_move_the_disk(tmp_path):
         assert [item.type for item in blockdev.probe(Runner(), two)] == ["ext4"]
 
 
+@pytest.mark.slow
 def test_a_second_run_waits_for_the_disk_and_then_gives_up(disk, monkeypatch):
     monkeypatch.setattr(blockdev, "_LOCK_TIMEOUT", 0.3)
     with (

@@ -119,6 +119,7 @@ def test_what_is_saved_on_a_partition_after_a_wipe_cut_short_stays(
         disks.run("losetup", "--detach", partition)
 
 
+@pytest.mark.slow
 def test_after_the_wipe_the_same_line_is_needed_still(use, device, monkeypatch):
     """SBD writes its header at once; a filesystem or an image takes its time."""
     if use.kind == "sbd":

@@ -72,6 +72,7 @@ def drift_of(libvirt, text, load_vm, path):
     return planned(load_vm(vm), dumped) + planned(load_vm(again), dumped)
 
 
+@pytest.mark.slow
 def test_what_libvirt_makes_of_a_domain_is_no_drift(libvirt, example, changed, tmp_path):
     drift, refused = {}, {}
     for folder in sorted(CASES.iterdir()):

@@ -164,6 +164,7 @@ def die_after(host: Host, allowed: int) -> None:
         os._exit(0)
 
 
+@pytest.mark.slow
 def test_a_portal_is_cut_and_its_host_is_not(host):
     address = hosts.links(2)[0]
     with hosts.serving(2, 3260):

@@ -69,6 +69,7 @@ def test_the_filesystem_of_another_name_is_refused(disk, spec_for):
         plan(spec_for(disk))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("when", [1, 2, 3, 5, 8, 20, 50])
 def test_mkfs_cut_short_is_begun_again_without_consent(disk, spec_for, when):
     with disks.loop(disk) as device:

@@ -80,6 +80,7 @@ def test_the_nodes_speak_through_the_firewall_and_nobody_else_does(host):
     assert not host.answers(3)
 
 
+@pytest.mark.slow
 def test_a_policy_that_was_written_and_not_read_is_read_by_the_next_run(host):
     host.apply()
     Path(host.file).unlink()

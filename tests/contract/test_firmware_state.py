@@ -14,7 +14,6 @@ from pathlib import Path
 import pytest
 
 from kvmha.vms.firmware.desired_xml import STORES, TPMS
-from tests.conftest import slow
 from tests.contract import disks, firmware_hosts
 from tests.contract.firmware_hosts import VIRSH, until
 
@@ -71,6 +70,7 @@ def test_libvirt_sets_a_new_tpm_up_and_cannot_delete_it(host):
     host.run(f"test -s {folder}/tpm/tpm2/tpm2-00.permall; test -s {folder}/new1_VARS.fd")
 
 
+@pytest.mark.slow
 def test_a_stop_ends_while_the_filesystem_hangs_and_the_state_arrives_later(host):
     folder = write_xml(host, "old1", in_folder=False)
     host.run(f"{VIRSH} create --paused {folder}/old1.xml")
@@ -135,7 +135,8 @@ def reaches_the_disk(host, word):
     until(host, f"grep -qaF {word} {host.site.folder}/disk", timeout=15)  # the kernel: 30 s
 
 
-@pytest.mark.parametrize("kind", ["uefi", slow("tpm")])
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["uefi", "tpm"])
 def test_what_a_running_vm_writes_reaches_the_disk_before_the_kernel_writes(host, flushing, kind):
     host.run(f"sync --file-system {flushing}")
     reaches_the_disk(host, write(host, flushing, kind))

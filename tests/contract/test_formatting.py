@@ -15,6 +15,7 @@ from kvmha.pillar import load
 from kvmha.storage.gfs2 import system as gfs2
 from kvmha.storage.local import system as local
 from kvmha.storage.ocfs2 import system as ocfs2
+from tests.conftest import slow
 from tests.contract import disks
 
 
@@ -44,7 +45,7 @@ def disk(tmp_path):
     return disks.sparse(tmp_path / "disk", 320 * disks.MIB)
 
 
-@pytest.fixture(params=MAKERS)
+@pytest.fixture(params=[kind if kind == "gfs2" else slow(kind) for kind in MAKERS])
 def kind(request):
     return request.param
 

@@ -78,6 +78,7 @@ def test_the_volume_of_another_cluster_is_refused_until_consent(disk, spec_for):
     assert gfs2.inspect(disk).table == "alpha:vmstore"
 
 
+@pytest.mark.slow
 def test_mkfs_killed_anywhere_is_begun_again_without_consent(tmp_path, spec_for):
     counted = disks.sparse(tmp_path / "counted", SIZE)
     spec = spec_for(counted)

@@ -60,6 +60,7 @@ def resource_agent(spec, libvirt, tmp_path):
     return act
 
 
+@pytest.mark.slow
 def test_start_waits_for_the_guest_and_a_hung_one_is_restarted(spec, libvirt, agent):
     log = Path(build.serial_log(spec, spec.vms[0]))
     code, output = agent("start")

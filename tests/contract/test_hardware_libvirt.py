@@ -142,6 +142,7 @@ def _no_terminal(path, flags):
     return os.open(path, flags | os.O_NOCTTY)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("machine", ["", "q35"])
 def test_an_older_vm_keeps_the_addresses_that_libvirt_gave_it(site, machine):
     disks = [

@@ -100,6 +100,7 @@ def test_a_daemon_that_is_away_is_an_error_and_not_an_empty_host(tmp_path):
         away.domains()
 
 
+@pytest.mark.slow
 def test_the_guest_runs_under_a_real_libvirtd_and_stops_when_told(spec, libvirt):
     vm = spec.vms[0]
     folder = Path(spec.folder_of(vm))

@@ -134,6 +134,7 @@ def test_a_domain_is_defined_and_forgotten(libvirt):
     assert name not in libvirt.domains()
 
 
+@pytest.mark.slow
 def test_a_domain_runs_gets_less_memory_and_is_stopped(libvirt):
     name = f"run-{libvirt.backend}"
     libvirt.create(DOMAIN.format(name=name))
@@ -147,6 +148,7 @@ def test_a_domain_runs_gets_less_memory_and_is_stopped(libvirt):
     assert name not in libvirt.domains()
 
 
+@pytest.mark.slow
 def test_a_busy_domain_hides_no_domain(libvirt, uri):
     """libvirt lets a query wait 30 s for a domain whose QEMU is starting, or does not answer."""
     name, virsh = f"busy-{os.getpid()}", ["virsh", "-q", "-c", uri]

@@ -103,6 +103,7 @@ def test_removal_after_an_update_of_the_server(run, server):
     assert files(server) == before
 
 
+@pytest.mark.slow
 def test_an_action_chain_empties_its_host_until_that_restarts():
     whole = re.search(r"into one chain.*?```sh\n(.*?)```", MANUAL, re.S)[1]
     command, _, last = whole.strip().rpartition(" && ")

@@ -112,6 +112,7 @@ def without_feature(name):
     return lambda facts: facts["cpus"]["qemu"]["host_features"].remove(name)
 
 
+@pytest.mark.slow
 def test_a_named_cpu_and_the_usual_devices_may_go_to_equal_hosts(cluster):
     cluster.write(NAMED, USUAL)
     assert cluster.row() == ["ok", "ok", "ok"]

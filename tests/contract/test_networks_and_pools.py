@@ -190,6 +190,7 @@ def test_a_network_that_runs_without_a_definition_gets_one(libvirt, state):
     assert list(done["changes"]) == ["network:lan:autostart"]
 
 
+@pytest.mark.slow
 def test_a_network_in_use_is_not_restarted_or_removed(libvirt, state, pillar, changed):
     settled(state, "network_defined", "lan")
     xml = DOMAIN.format(name="guest").replace("</domain>", f"{HOOKED}</domain>")
@@ -257,6 +258,7 @@ def test_a_folder_with_foreign_files_is_taken_as_it_is(libvirt, state, tmp_path)
     assert (folder / "plain.raw").read_bytes() == b"somebody's" * 100
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["file", "volume"])
 def test_a_pool_or_volume_in_use_is_not_removed(how, libvirt, state, pillar, changed):
     path = Path(pillar["libvirt"]["pools"][0]["path"], "plain.raw")

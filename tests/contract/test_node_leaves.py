@@ -50,6 +50,7 @@ def node():
         yield cluster_of_one.Inside(pid)
 
 
+@pytest.mark.slow
 def test_pacemaker_and_sbd_forget_it_while_they_run(node, example, tmp_path):
 
     spec = load(example("lab"))

@@ -113,6 +113,7 @@ def writes(disk, spec):
         return sum(line.startswith("pwrite64") for line in stream)
 
 
+@pytest.mark.slow
 def test_mkfs_killed_anywhere_is_begun_again_without_consent(tmp_path, spec_for):
     counted = disks.sparse(tmp_path / "counted", SIZE)
     count = writes(counted, spec_for(counted))

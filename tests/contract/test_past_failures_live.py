@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from kvmha.core.wait import eventually
 from kvmha.health import problems_vms as vms
 from kvmha.health.snapshot import ObservedNode, Snapshot
@@ -43,6 +45,7 @@ def judged(spec, status):
     return list(vms.resources(spec, whole)), list(vms.past_failures(whole))
 
 
+@pytest.mark.slow
 def test_fencer_that_failed_and_runs_again_is_a_note_with_the_command_that_clears_it(example):
     spec = load(example("lab"))
     with started(first=AGENT) as pid:

@@ -16,6 +16,7 @@ from tests.contract import disks
 from tests.contract.cluster_of_one import CONF, Inside, started
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", planted.CASES, ids=lambda folder: folder.name)
 def test_the_cib_of_a_case_is_what_the_tools_write(folder, example, changed, tmp_path):
     case = yaml.safe_load((folder / "case.yaml").read_text())

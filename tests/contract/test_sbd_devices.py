@@ -130,6 +130,7 @@ def test_other_timeouts_are_refused_until_consent(file, device, spec_for):
     assert not sbd.plan_devices(Runner(), spec_for(device))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("make", "message"), disks.FOREIGN.items(), ids=disks.name)
 def test_what_others_put_on_a_disk_is_refused_until_consent(file, device, spec_for, make, message):
     make(file)

@@ -67,6 +67,7 @@ def test_each_turn_begins_where_the_one_before_has_left_the_vms(cluster):
     ]
 
 
+@pytest.mark.slow
 def test_a_running_cluster_takes_each_switch_on_and_off():
     with started() as pid:
         node = Inside(pid)

@@ -93,6 +93,7 @@ def test_a_vm_is_monitored_and_shut_down_without_its_xml(host, fault):
     assert host.act("monitor") == 7
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["dead", "hanging"])
 def test_a_vm_is_monitored_and_powered_off_without_libvirt(host, fault):
     host.signal_libvirtd(fault)
@@ -125,6 +126,7 @@ def test_a_vm_that_has_lost_its_storage_does_not_migrate_and_is_powered_off(host
     assert (host.runs, host.power_was_cut) == (False, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("job", ["backup", "commit"])
 def test_a_migration_aborts_what_libvirt_would_refuse_it_for(host, job):
     def virsh(verb, *arguments):
@@ -147,6 +149,7 @@ def test_a_migration_aborts_what_libvirt_would_refuse_it_for(host, job):
     assert virsh("domblklist") == disks
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "outcome", "is_recorded"),
     [
@@ -170,6 +173,7 @@ def test_the_stop_after_a_failed_migration_is_recorded_once(host, action, outcom
     assert not list(record.glob("*"))
 
 
+@pytest.mark.slow
 def test_a_failed_migration_that_was_cleaned_up_is_not_recorded(host):
     """Pacemaker then probes the VM, and leaves it running."""
     agent = host.folder / "agents/VirtualDomain"
@@ -178,12 +182,14 @@ def test_a_failed_migration_that_was_cleaned_up_is_not_recorded(host):
     assert not (host.folder / "run/failed-migration").exists()
 
 
+@pytest.mark.slow
 def test_a_vm_that_has_died_since_it_arrived_is_not_waited_for(host):
     assert host.act("migrate_from", CRM_meta_migrate_source="elsewhere") == 0
     assert host.act("stop", shutdown_timeout=0) == 0
     assert host.act("migrate_from", CRM_meta_migrate_source="elsewhere") == 1
 
 
+@pytest.mark.slow
 def test_the_loss_of_other_storage_changes_nothing(host):
     host.storage("unreachable", "lost fs-vmstore2 31\nstalled fs-vmstore 5")
     assert host.act("stop") == 0
@@ -198,6 +204,7 @@ def test_a_silent_guest_is_no_failure_while_its_storage_stalls(host):
     assert host.act("monitor", monitor_scripts="/bin/false") == 0
 
 
+@pytest.mark.slow
 def test_a_start_does_not_take_output_of_the_last_run_for_the_new_guests(host):
     monitor = Monitor(serial=SerialProbe(max_age=300_000), timeout=1000)
     script, statuses = host.folder / "monitor", host.folder / "statuses"

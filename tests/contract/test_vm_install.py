@@ -108,6 +108,7 @@ def installer(spec, libvirt, tree, tmp_path, monkeypatch):
     return Installation(spec, tmp_path / "dvd.iso")
 
 
+@pytest.mark.slow
 def test_an_installer_that_fails_shows_its_console_and_the_next_run_installs(installer, libvirt):
     with pytest.raises(KvmhaError, match=r"ended and left disk0\.qcow2 empty") as error:
         installer.run("password=hunter2")

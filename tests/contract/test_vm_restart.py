@@ -60,6 +60,7 @@ def test_the_next_restart_continues_one_that_died(node):
     assert restart.apply(node, "web1", todo, 60) == "ha-host1"
 
 
+@pytest.mark.slow
 def test_the_vm_comes_back_by_itself_when_nobody_continues(node):
     kill_half_way(node, 15)
     eventually(lambda: "" if hosts(node) else "web1 is still stopped", timeout=120)

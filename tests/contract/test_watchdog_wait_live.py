@@ -34,6 +34,7 @@ def test_only_what_a_running_cluster_has_not_read_takes_a_restart(example):
     ]
 
 
+@pytest.mark.slow
 def test_pacemaker_starts_with_a_longer_watchdog(tmp_path, example, changed):
     stopped = tmp_path / watchdog_wait.STOPPED
     stopped.parent.mkdir(parents=True)

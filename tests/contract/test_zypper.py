@@ -54,6 +54,7 @@ def test_packages_are_installed_once(example, tmp_path):
         assert host.install(pillar)["changes"] == {}
 
 
+@pytest.mark.slow
 def test_each_refusal_names_the_command_that_leads_on(pillar, tmp_path):
     with make_host(tmp_path, pillar) as host:
         host.run("zypper modifyrepo --disable ha && zypper addlock 'sb*'")
@@ -106,6 +107,7 @@ def test_who_has_the_repository_is_told(pillar, tmp_path):
         assert "Software > Software Channels" in way_out(host.install(pillar))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("other", ["zypper -n install slow", "rpm -i packages/*/slow-*.rpm"])
 def test_other_package_manager_is_waited_for_and_named(pillar, tmp_path, other):
     with make_host(tmp_path, pillar) as host, host.started(other):

@@ -12,8 +12,8 @@ from dataclasses import replace
 from tests.pieces import pillars
 from tests.pieces.piece import Piece, Site
 
-# A file's tests one after the other, files side by side. Many tests wait more than they compute.
-SIDE_BY_SIDE = ("-n", "3", "--dist", "loadfile", "--no-loadscope-reorder")
+# A file's tests one after the other, files side by side.
+SIDE_BY_SIDE = ("-n", "logical", "--dist", "loadfile", "--no-loadscope-reorder")
 REST = ()  # the tests of a file that no piece names
 
 

@@ -64,6 +64,7 @@ def ask(tmp_path_factory, example, changed) -> Callable[..., list[dict[str, Any]
     return made
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("role", "program"),
     [("ha-host1", "salt-minion"), (MASTER, "salt-master"), (RUNNER, "salt-master")],

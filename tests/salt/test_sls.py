@@ -54,6 +54,7 @@ def assert_requisites_resolve(high, chunks):
             assert next(iter(requisite.items())) in known, f"{chunk['__id__']} wants {requisite}"
 
 
+@pytest.mark.slow
 @check_all(("name", "grains"), itertools.product(EXAMPLES, GRAINS))
 def test_highstate_of_a_node_compiles(name, grains, example, compiler):
     document = example(name)
@@ -88,6 +89,7 @@ def test_keys_left_empty_compile(example, compiler):
             compiled(compiler(minion, {"kvmha": document}), "kvmha")
 
 
+@pytest.mark.slow
 @check_all("name", EXAMPLES)
 def test_every_sls_of_a_node_compiles_by_itself(name, example, compiler):
     document = example(name)
@@ -138,6 +140,7 @@ def test_a_highstate_configures_no_cluster_before_all_nodes_have_joined(name, ex
     assert expected <= waiting_for("All nodes have joined the new cluster", chunks)
 
 
+@pytest.mark.slow
 @check_all("name", EXAMPLES)
 def test_a_highstate_does_nothing_before_the_packages_are_installed(name, example, compiler):
     document = example(name)

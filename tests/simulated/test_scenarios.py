@@ -33,6 +33,8 @@ from tests.simulated.scenario_player import Run, interruptions, run
 SCENARIOS = Path(__file__).with_name("scenarios")
 OUT = {"all_in_service": None, "first_out": 0, "last_out": -1}
 NAMES = sorted(path.name for path in SCENARIOS.iterdir())
+STARTS = ["all_in_service", slow("first_out"), slow("last_out")]
+QUICK_KILLS = ("maintenance", "vm_added", "vm_move")
 
 
 def _scenario(name: str) -> dict[str, Any]:
@@ -66,7 +68,7 @@ def play(site_with, changed) -> Callable[[str, str], tuple[str, list[Run]]]:
 
 
 @pytest.mark.parametrize("name", NAMES)
-@pytest.mark.parametrize("start", OUT)
+@pytest.mark.parametrize("start", STARTS)
 def test_log(play, name: str, start: str) -> None:
     log, path = play(name, start)[0], SCENARIOS / name / f"{start}.txt"
     if os.environ.get("KVMHA_WRITE_LOGS"):
@@ -74,8 +76,8 @@ def test_log(play, name: str, start: str) -> None:
     assert log == path.read_text()
 
 
-@pytest.mark.parametrize("name", NAMES)
-@pytest.mark.parametrize("start", ["all_in_service", slow("first_out"), slow("last_out")])
+@pytest.mark.parametrize("name", [name if name in QUICK_KILLS else slow(name) for name in NAMES])
+@pytest.mark.parametrize("start", STARTS)
 def test_a_killed_run_is_continued_to_the_same_end(request, play, name: str, start: str) -> None:
     if reason := _scenario(name).get("known_faults", {}).get(start):
         request.applymarker(pytest.mark.xfail(reason=reason, strict=False))
