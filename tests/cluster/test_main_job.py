@@ -156,6 +156,7 @@ def test_preview_of_a_converged_cluster_is_empty(story: Story) -> None:
     assert (story.fingerprint(), story.daemons()) == before
 
 
+@pytest.mark.slow
 def test_highstate_of_a_converged_cluster_changes_nothing(story: Story) -> None:
     before = story.fingerprint(), story.daemons()
     assert story.highstate_changes() == {node.name: [] for node in story.nodes}

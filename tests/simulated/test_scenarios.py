@@ -34,7 +34,7 @@ SCENARIOS = Path(__file__).with_name("scenarios")
 OUT = {"all_in_service": None, "first_out": 0, "last_out": -1}
 NAMES = sorted(path.name for path in SCENARIOS.iterdir())
 STARTS = ["all_in_service", slow("first_out"), slow("last_out")]
-QUICK_KILLS = ("maintenance", "vm_added", "vm_move")
+SLOW_KILLS = ("cluster_wide_change", "node_removal")
 
 
 def _scenario(name: str) -> dict[str, Any]:
@@ -76,7 +76,7 @@ def test_log(play, name: str, start: str) -> None:
     assert log == path.read_text()
 
 
-@pytest.mark.parametrize("name", [name if name in QUICK_KILLS else slow(name) for name in NAMES])
+@pytest.mark.parametrize("name", [slow(name) if name in SLOW_KILLS else name for name in NAMES])
 @pytest.mark.parametrize("start", STARTS)
 def test_a_killed_run_is_continued_to_the_same_end(request, play, name: str, start: str) -> None:
     if reason := _scenario(name).get("known_faults", {}).get(start):
