@@ -27,7 +27,7 @@ def pytest_collection_modifyitems(config, items):
     if chosen:
         items[:] = [item for item in items if pieces[0].takes(item.nodeid, catalog.ALL)]
     for item in items:
-        if "story" in item.fixturenames:
+        if "watched" in item.fixturenames:
             own = [it for it in pieces if it.site and it.takes(item.nodeid, catalog.ALL)]
             if not own:
                 raise pytest.UsageError(f"{item.nodeid} has no lab: see tests/pieces/catalog.py")
