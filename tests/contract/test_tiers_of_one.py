@@ -64,8 +64,9 @@ def test_address_stays_with_one_member_and_goes_with_the_last(node):
     pacemaker.settle(node, 120)
     assert ADDRESS in addresses(node)
     stop(node, "vm-ap2")
-    eventually(lambda: "vip-ap" if "vip-ap" in running(node) else "", timeout=120)
-    assert ADDRESS not in addresses(node)
+    eventually(lambda: ADDRESS if ADDRESS in addresses(node) else "", timeout=120)
+    pacemaker.settle(node, 120)
+    assert "vip-ap" not in running(node)
 
 
 def test_a_member_is_restarted_and_the_address_comes_back(node):
