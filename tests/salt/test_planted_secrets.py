@@ -15,6 +15,8 @@ import yaml
 
 from tests.salt import live
 
+pytestmark = pytest.mark.slow
+
 CONTROL = "PLANTED-CONTROL"
 SECRET = re.compile(r"PLANTED_[A-Z_]+")
 PILLAR = """
