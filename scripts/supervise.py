@@ -40,11 +40,16 @@ def main(command: Sequence[str]) -> int:
     if status > 128 or not os.environ.get("KVMHA_LAB"):  # that lab is meant to stay
         _kill_descendants()
     if failed := failures.read_text(encoding="utf-8"):
-        print(f"\n== Failed\n{failed}", end="")
+        _say(f"\n== Failed\n{failed.rstrip()}")
     elif status > 128:
-        print(f"\n== Ended by signal {status - 128}; no test had failed")
+        _say(f"\n== Ended by signal {status - 128}; no test had failed")
     files.remove(failures)
     return status
+
+
+def _say(text: str) -> None:
+    with suppress(OSError):  # the terminal may be gone, and the processes must still be ended
+        print(text, flush=True)
 
 
 def _wait(child: int) -> int:
@@ -54,6 +59,7 @@ def _wait(child: int) -> int:
             is_ctrl_c = received.si_signo == signal.SIGINT and not received.si_pid
             if not is_ctrl_c:  # that has reached pytest already, and a second one ends its cleanup
                 _send(signal.SIGINT)
+            _say(f"\n== Ending: the tests have {_CLEANUP_SECONDS} s to clean up")
             deadline = time.monotonic() + _CLEANUP_SECONDS
             while child not in _reap() and time.monotonic() < deadline:
                 time.sleep(0.1)
@@ -65,7 +71,7 @@ def _kill_descendants() -> None:
     began, has_told = time.monotonic(), False
     while left := _descendants(os.getpid()):
         if not has_told and time.monotonic() > began + 5:
-            print(f"waiting for apt-get or for I/O: ps -fp {','.join(map(str, left))}", flush=True)
+            _say(f"waiting for apt-get or for I/O: ps -fp {','.join(map(str, left))}")
             has_told = True
         _send(signal.SIGKILL)
         time.sleep(0.1)

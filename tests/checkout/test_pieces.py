@@ -32,7 +32,8 @@ def test_each_long_test_is_in_a_piece(tests):
 
 def test_each_test_of_a_file_with_a_lab_is_watched(tests):
     unwatched = {test.partition("::")[0] for test in tests if "watched" not in tests[test]}
-    assert not [file for file in unwatched if "mark.lab" in (ROOT / file).read_text()]
+    files = [file for file in unwatched if "mark.lab" in (ROOT / file).read_text()]
+    assert not files, "each test in these files needs the fixture story"
 
 
 def test_each_file_and_word_of_a_piece_selects_a_test(tests):

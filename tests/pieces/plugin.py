@@ -30,8 +30,23 @@ def pytest_collection_modifyitems(config, items):
         if "watched" in item.fixturenames:
             own = [it for it in pieces if it.site and it.takes(item.nodeid, catalog.ALL)]
             if not own:
-                raise pytest.UsageError(f"{item.nodeid} has no lab: see tests/pieces/catalog.py")
+                _refuse(item, "is in no piece with a lab: add it in tests/pieces/catalog.py")
+            if not item.get_closest_marker("lab"):
+                _refuse(item, "uses a lab: add pytestmark = pytest.mark.lab to its file")
+            _announced(item)
             item.stash[PIECE] = own[0]
+
+
+def _refuse(item, reason):
+    raise pytest.UsageError(f"{item.nodeid} {reason}")
+
+
+def _announced(item):
+    mark = item.get_closest_marker("disrupts", pytest.mark.disrupts.mark)
+    try:
+        return Disruptions(*mark.args, **mark.kwargs)
+    except TypeError:
+        return _refuse(item, "has a wrong mark: disrupts takes hosts, vms, reverts and twice")
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -65,10 +80,9 @@ def promises(request):
     yield
     if request.session.exitstatus == pytest.ExitCode.INTERRUPTED:
         return
-    mark = request.node.get_closest_marker("disrupts")
     has_failed = _FAILED in request.node.stash  # then a guest may hang for ever
     incidents = watch.take(wait=not has_failed)
-    if broken := list(incidents.beyond(Disruptions(**mark.kwargs if mark else {}))):
+    if broken := list(incidents.beyond(_announced(request.node))):
         if not has_failed and story.lab.is_up():
             print(f"evidence: {story.lab.evidence()}")
         pytest.fail(f"broken promises: {'; '.join(broken)}", pytrace=False)

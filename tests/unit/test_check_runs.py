@@ -104,6 +104,18 @@ def test_a_failure_and_a_broken_promise_are_named_last_and_renew_the_lab():
     ]
 
 
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"c": case("in_no_piece")},
+        {"a": "del pytestmark\n" + case("unmarked")},
+        {"a": "@pytest.mark.disrupts(host=1)\n" + case("misspelt")},
+    ],
+)
+def test_a_mistake_in_a_lab_test_is_refused_before_its_lab_boots(files):
+    assert check(**files)[:2] == (pytest.ExitCode.USAGE_ERROR, "")
+
+
 def test_a_sequence_ends_at_its_failure():
     sequence = "pytestmark += [pytest.mark.sequence]\n" + case("one", "1 / 0") + case("two")
     assert check(a=sequence, b=case("three"))[1] == "up one down up three down"
