@@ -59,6 +59,7 @@ def test_pillar_with_mistakes_is_refused_before_any_node_is_asked(story: Story) 
     wrong = {
         "kvmha": {"cluster": {"nam": "alpha"}, "nodes": [{"name": "n1", "id": 0, "links": []}]}
     }
+    wrong["kvmha"]["validate"] = {"failover": True}  # which needs a second node
     status, said = story.orchestrate(f"pillar={json.dumps(wrong)}")
     assert status != 0
     for expected in ("cluster.nam", "nodes[0].id", "nodes[0].links", "NODES_TOO_FEW"):
