@@ -70,10 +70,8 @@ def restore_apply(
         salt ha-host1 kvmha_backup.restore_apply SEALED expect=0123456789abcdef
     """
     runner, here, content = Runner(), _here(spec), Keys.with_master(__opts__).unseal_order(sealed)
-    plan = restore.plan(runner, here, **content)
     on_progress = partial(tell, __salt__, __opts__)
-    plan.carry_out(expect, lambda: restore.apply(runner, here, **content, on_progress=on_progress))
-    return plan.to_dict()
+    return restore.apply(runner, here, **content, expect=expect, on_progress=on_progress).to_dict()
 
 
 @user_errors

@@ -5,7 +5,6 @@
 """
 
 import platform
-import time
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -24,12 +23,10 @@ from kvmha.operations.node_removal import system_node as removal
 from kvmha.operations.patch import system_node as patch_node
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.operations.vm_restart import system_node as vm_restart
-from kvmha.pacemaker.resources import migration_time
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import at_work, disruptive, user_errors
 from kvmha.salt_adapter.progress_events import tell
-from kvmha.vms import stop_time
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -78,9 +75,9 @@ def restart_vm_apply(
     cluster, plan = load_own(__pillar__, spec), _restart(vm, to, spec, force)
     plan.refuse_stale(expect)
     limit = vm_restart.longest(cluster, plan) or gate("vms").deadline(cluster) / 1000
-    began = time.monotonic()
-    host = vm_restart.apply(Runner(), vm, plan, limit, force=force)
-    done = plan.noted(f"{vm} runs on {host} after {time.monotonic() - began:.0f} s")
+    done = vm_restart.apply(
+        Runner(), vm, plan, limit, force=force, tell=partial(tell, __salt__, __opts__)
+    )
     return done.to_dict() | incidents()
 
 
@@ -355,13 +352,8 @@ def _switch(
     switches: list[standby.Switch], spec: dict[str, Any] | None, expect: str | None
 ) -> dict[str, Any]:
     """Apply ``switches``; wait even where they are set, since a killed run may have set them."""
-    cluster, on_progress = load_own(__pillar__, spec), partial(tell, __salt__, __opts__)
-    moving = sum(
-        max(stop_time.of_vm(vm), migration_time.to_target(cluster, vm) if vm.migrate else 0)
-        for vm in cluster.vms
-    )
-    seconds = (moving + cluster.deadlines.resources) / 1000
-    return standby.apply(Runner(), switches, seconds, expect, on_progress).to_dict()
+    load_own(__pillar__, spec)
+    return standby.apply(Runner(), switches, expect, partial(tell, __salt__, __opts__)).to_dict()
 
 
 def _restart(vm: str, to: str, spec: dict[str, Any] | None, force: bool) -> Plan:

@@ -19,7 +19,6 @@ from kvmha.deployment import system_desired_cib as desired_cib
 from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_moves
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.agents import system_switch
 from kvmha.pillar import load, load_own
@@ -135,7 +134,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
         ``data_loss``. Without ``allow``, a disruptive plan requires ``expect``.
     settle (str or int)
         How long to wait for the cluster to finish its actions: seconds, or a duration such as
-        ``5min``. Default: 0 (do not wait).
+        ``5min``. Default: 0 (wait only if a VM or an address moves).
     shorten_wait (bool)
         Also lower ``stonith-watchdog-timeout``. Use this only after the cluster has restarted on
         every node with the shorter watchdog timeout; otherwise Pacemaker exits on the other
@@ -162,7 +161,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     )
     done = done.noted(*(f"{vm} gets no resource: its domain XML is missing" for vm in waiting))
     if done and seconds:
-        (pacemaker.settle if cib_file else system_moves.finish)(runner, seconds, _progress)
+        pacemaker.settle(runner, seconds, _progress)
     return {**done.to_dict(), "left": left.to_dict()}
 
 

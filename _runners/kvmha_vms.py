@@ -142,6 +142,25 @@ def move_vm(
 
 
 @typed
+def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Cancel the live migrations of VMs. They keep running where they are.
+
+    Works while another command runs: the one that began the migration then fails.
+
+    :param name: Name of the VM, or several separated by commas.
+    :param bool test: Only show the progress. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.cancel web1
+    """
+    return _job("cancel", vm_move.cancel, minion, vms=names_in(name), test=test)
+
+
+@typed
 def console(name: str, screenshot: str = "", minion: str = "") -> dict[str, Any]:
     """Show a VM's last serial output, and the ssh commands for its consoles. Changes nothing.
 

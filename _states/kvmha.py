@@ -12,7 +12,6 @@ from kvmha.core.converge import checked
 from kvmha.deployment import system_completion as completion
 from kvmha.deployment import system_failover as failover
 from kvmha.deployment import system_plan as plan
-from kvmha.deployment import system_targets as targets
 from kvmha.jobs import system_health as health
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_salt_gates import wait_for_gate
@@ -315,15 +314,11 @@ def restarted(
 def completed(name: str) -> dict[str, Any]:
     """Ensure that a new plan of the nodes is empty, and list what is left. Runs on the master.
 
-    First deletes the constraints with which this run has kept the targets of migrating VMs.
-
     .. code-block:: yaml
 
         Nothing is left to do:
           kvmha.completed: []
     """
-    if not __opts__["test"]:
-        _master().call(targets.clean_up)
     return checked(
         name,
         missing=lambda: _master().call(completion.left),

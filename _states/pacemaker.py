@@ -34,7 +34,7 @@ def configured(
         stopping or moving resources.
     settle (str or int)
         How long to wait for the cluster to finish its actions: seconds, or a duration such as
-        ``5min``. Default: 0 (do not wait).
+        ``5min``. Default: 0 (wait only if a VM or an address moves).
 
     .. code-block:: yaml
 

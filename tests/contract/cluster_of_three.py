@@ -1,6 +1,6 @@
 """Three real Pacemakers, each like ``cluster_of_one``, on a bridge in a namespace of its own.
 
-The agent of VMs is a stand-in: see ``standin_vms``. Fencing ends all processes of a host, which
+libvirt and the VMs are stand-ins: see ``standin_vms``. Fencing ends all processes of a host, which
 then stays off. For another version of Pacemaker, the hosts mount another /usr. They see all other
 files of this machine, such as the temporary ones that the library hands to programs.
 """
@@ -32,7 +32,7 @@ from kvmha.spec.cluster import ClusterSpec
 from lab import chroot
 from tests.contract import cluster_of_one
 from tests.contract.cluster_of_one import Inside
-from tests.contract.standin_vms import AGENT, StandinVm
+from tests.contract.standin_vms import AGENT, STOCK, StandinVm
 
 VERSIONS = (2, 3)
 PATIENCE = 180  # seconds
@@ -133,6 +133,7 @@ class Three:
         self.boots = 0
         files.make_folder(self.shared / "log")
         files.write(self.shared / "fencer", _STANDIN_FENCER, mode=0o755)
+        files.write(self.shared / "stock", STOCK.read_text(), mode=0o755)
         for name in HOSTS:
             for part in ("active", "hold", "fail", "var-log"):
                 files.make_folder(self.shared / name / part)
@@ -150,7 +151,7 @@ class Three:
         """Start a host, which knows nothing of an earlier boot; see ``cluster_of_one.booting``."""
         self.boots += 1
         variables |= {"NAME": name, "ADDRESS": f"10.9.0.{HOSTS[name]}", "SHARED": str(self.shared)}
-        variables |= {"USR": self.usr, "PREPARE": _PREPARE, "VIRTUAL_DOMAIN": AGENT.read_text()}
+        variables |= {"USR": self.usr, "PREPARE": _PREPARE, "VIRTUAL_DOMAIN": AGENT}
         process, pid = self.stack.enter_context(
             cluster_of_one.booting(CONF, self.text, _FIRST + first, **variables)
         )
@@ -196,14 +197,14 @@ class Three:
         """Ask for the VM to be Started or Stopped, without waiting."""
         self.run(f"crm_resource -r vm-{vm} --meta -p target-role -v {role}")
 
-    def weaken_dc(self) -> None:
+    def weaken_dc(self, rival: str = "") -> None:
         """Make the DC lose the next election, if that comes soon.
 
         The controller that has used the most CPU time wins, so another one is kept busy: SIGUSR2
         tells it to turn off its blackbox, which is off already.
         """
         dc = pacemaker.status(self.on())["dc"]
-        rival = next(name for name in self.powered() if name != dc)
+        rival = rival or next(name for name in self.powered() if name != dc)
         find = "pid=$(grep -ls '^pacemaker-contr' /proc/[0-9]*/comm | cut -d/ -f3)"
         ticks = "cut -d' ' -f14 /proc/$pid/stat"
         goal = int(self.run(f"{find}; {ticks}", dc)) + 10
@@ -213,6 +214,26 @@ class Three:
             timeout=PATIENCE,
             interval=0,
         )
+
+    def call_election(self) -> None:
+        """Replace the section of nodes, which makes each version of Pacemaker elect a DC."""
+        nodes = cib.parse(pacemaker.require_cib(self.on())).find("configuration/nodes")
+        nodes[0].set("description", f"{nodes[0].get('description', '')}.")
+        argv = ["cibadmin", "--replace", "--scope=nodes", "--xml-pipe"]
+        self.on().run(argv, stdin=xml_text.text_of(nodes))
+
+    def elect(self, host: str) -> None:
+        """Make ``host`` the DC."""
+
+        def has_won() -> bool:
+            if pacemaker.status(self.on())["dc"] == host:
+                return True
+            self.weaken_dc(host)
+            self.call_election()
+            self.settle()
+            return False
+
+        until(has_won, f"{host} is not elected")
 
     def settle(self) -> None:
         """Wait until all hosts that are on have joined, and the cluster has nothing left to do."""
@@ -243,6 +264,8 @@ class Three:
         argv = ["cibadmin", "--replace", "--scope=configuration", "--xml-pipe"]
         self.on().run(argv, stdin=xml_text.text_of(first))
         self.settle()
+        until(lambda: not list(self.shared.glob("*/active/*")), "a VM has not stopped")
+        self.settle()
         if pacemaker.status(self.on())["failures"]:
             self.run("crm_resource --cleanup")
             until(lambda: "fail-count-" not in pacemaker.require_cib(self.on()), "failures remain")
@@ -266,7 +289,9 @@ def started(folder: Path, spec: ClusterSpec, version: int) -> Iterator[Three]:
     """
     resources = (vm_resources.primitive(spec, replace(vm, stopped=True)) for vm in spec.vms)
     wishes = (item for vm in spec.vms for item in vm_resources.constraints(spec, vm) if item.node)
-    text = cib_with(Cib(resources=tuple(resources), constraints=tuple(wishes)))
+    text = cib_with(
+        Cib(resources=tuple(resources), constraints=(*wishes, vm_resources.keep_in_place()))
+    )
     with contextlib.ExitStack() as stack:
         three = Three(stack, folder, text, _usr(version))
         for name in HOSTS:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# STAND-IN for ocf:kvmha:VirtualDomain: a VM is a file. standin_vms.py controls it, in /run/shared:
+# STAND-IN for the stock VirtualDomain: a VM is a file. standin_vms.py controls it, in /run/shared:
 #   HOST/active/VM               exists from the beginning of a start to the end of a stop
 #   HOST/{hold,fail}/VM.ACTION   the action waits, or fails, while this exists
 #   log/VM                       a line for each action that has begun
@@ -25,7 +25,14 @@ case $action in
 esac
 
 echo "$action $host" >> "log/$vm"
-while [ -e "$host/hold/$vm.$action" ]; do sleep 0.1; done
+rm -f "$host/$vm.aborted"
+while [ -e "$host/hold/$vm.$action" ]; do
+    if [ -e "$host/$vm.aborted" ]; then
+        echo "error: operation aborted: job 'migration out' canceled by client" >&2
+        exit 1
+    fi
+    sleep 0.1
+done
 if [ -e "$host/fail/$vm.$action" ]; then
     echo "ocf-exit-reason:the test has made $action fail" >&2
     exit 1
@@ -33,6 +40,9 @@ fi
 
 case $action in
     stop) rm -f "$host/active/$vm" ;;
-    migrate_to) mv "$host/active/$vm" "${OCF_RESKEY_CRM_meta_migrate_target:?}/active/" ;;
+    migrate_to)
+        mv "$host/active/$vm" "${OCF_RESKEY_CRM_meta_migrate_target:?}/active/" || exit
+        while [ -e "$host/hold/$vm.hand_over" ]; do sleep 0.1; done
+        [ ! -e "$host/fail/$vm.hand_over" ] ;;
     migrate_from) [ -e "$host/active/$vm" ] ;;
 esac

@@ -1,4 +1,4 @@
-"""A test's side of standin_virtual_domain.sh, the stand-in for the agent of VMs."""
+"""A test's side of standin_virtual_domain.sh, the stand-in for libvirt and its VMs."""
 
 from __future__ import annotations
 
@@ -8,9 +8,31 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.wait import eventually
+from kvmha.pacemaker.agents import virtual_domain
 
-AGENT = Path(__file__).with_name("standin_virtual_domain.sh")
-ACTIONS = ("start", "stop", "migrate_to", "migrate_from")
+STOCK = Path(__file__).with_name("standin_virtual_domain.sh")
+# "hand_over" is the end of migrate_to, when the VM is on its target already.
+ACTIONS = ("start", "stop", "migrate_to", "hand_over", "migrate_from")
+_WITHOUT_LIBVIRT = r"""
+host=/run/shared/$HOSTNAME
+find_qemu() { [[ -e $host/active/$name ]]; }
+ask() {
+    find_qemu && case $1 in
+        domstate) echo 'running (booted)' ;;
+        domjobabort) : > "$host/$name.aborted" ;;
+        domjobinfo) printf 'data_total: 200\ndata_processed: %s\ndata_remaining: 116\n' "$now" ;;
+        *) false ;;
+    esac
+}
+meta_data() { "$stock" meta-data; }
+start() { "$stock" start; }
+stop() { "$stock" stop; }
+monitor() { "$stock" monitor; }
+"""
+# kvmha's agent with its own handling of migrations, and with stand-ins for all the rest.
+AGENT = virtual_domain.SCRIPT.replace("\npids=()\n", _WITHOUT_LIBVIRT).replace(
+    "$OCF_ROOT/resource.d/heartbeat/VirtualDomain", "/run/shared/stock"
+)
 
 
 @dataclass(frozen=True)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -27,15 +28,17 @@ from kvmha.corosync import system_started_with as started_with
 from kvmha.fencing import desired_sbd
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import steering, system_moves
+from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
+from kvmha.pacemaker.proposal import Proposal, no_worse_than
 from kvmha.pacemaker.resources import owners
 from kvmha.pacemaker.resources.vms import on_filesystem
 from kvmha.pacemaker.system_impact import with_impact
+from kvmha.pacemaker.system_transition import transition
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_move as moves
@@ -60,7 +63,7 @@ def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") ->
     for name, text in objects.items():
         try:
             if name == "cib":
-                plans.append(_cib(runner, here, text, only))
+                plans.append(_cib(runner, here, text, only, pacemaker.require_cib(runner)).plan)
             elif backup.kind_of(name) == "lvm":
                 plans.append(lvm.plan(runner, name.partition("/")[2], text))
             else:
@@ -77,9 +80,19 @@ def apply(
     here: Here,
     objects: backup.Objects,
     only: str = "",
+    *,
+    expect: str | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
-) -> None:
-    """Do what ``plan`` says: files first, as the CIB may start what needs them."""
+) -> Plan:
+    """Do what ``plan`` says, and return what happened; raise StalePlan unless that is ``expect``.
+
+    Files come first, as the CIB may start what needs them.
+    """
+    approved = plan(runner, here, objects, only)
+    approved.refuse_stale(expect)
+    if not approved:
+        return approved
+    others = plan(runner, here, {name: text for name, text in objects.items() if name != "cib"})
     for name, text in objects.items():
         todo = _file(runner, here, name, text) if name in here.paths else Plan()
         if backup.kind_of(name) == "lvm":
@@ -88,30 +101,15 @@ def apply(
             corosync.write_and_reload(runner, text, read(corosync.CONF))
         elif todo:
             files.write(here.paths[name], text, mode=_MODES.get(backup.kind_of(name)))
-    if "cib" in objects:
-        _apply_cib(runner, here, objects["cib"], only, on_progress)
-
-
-def _apply_cib(
-    runner: Runner, here: Here, saved: str, only: str, on_progress: Callable[[str], None]
-) -> None:
-    """Restore the CIB; raise StalePlan if a wait for starts has changed what that costs."""
-    seconds = here.spec.deadlines.resources / 1000
-    expect: str | None = None
-
-    def begin() -> Plan:
-        nonlocal expect
-        if todo := _cib(runner, here, saved, only):
-            todo.refuse_stale(expect)
-            expect = todo.digest
-            if _is_erased(cib.parse(pacemaker.require_cib(runner))):
-                eventually(lambda: _clean_up(runner), timeout=seconds, interval=5)
-                runner.run(["stonith_admin", "--cleanup", "--history=*"])  # tried without a device
-            system_moves.begin(runner, todo.placement, lambda root: _edit(root, saved, only))
-        return todo
-
-    if pacemaker.between_starts(runner, begin, on_progress):
-        system_moves.finish(runner, seconds)
+    if "cib" not in objects or len(others.changes) == len(approved.changes):
+        return others
+    if _is_erased(cib.parse(pacemaker.require_cib(runner))):
+        eventually(
+            lambda: _clean_up(runner), timeout=here.spec.deadlines.resources / 1000, interval=5
+        )
+        runner.run(["stonith_admin", "--cleanup", "--history=*"])  # tried without a device
+    edit = partial(_cib, runner, here, objects["cib"], only)
+    return Plan.joined([others, transition(runner, edit, no_worse_than(approved), on_progress)])
 
 
 def _is_intact(text: str | None, path: object) -> bool:
@@ -206,13 +204,12 @@ def _refuse_lost_disks(text: str) -> None:
         raise Refused(f"the VM could not start without {', '.join(lost)}", hint=hint)
 
 
-def _cib(runner: Runner, here: Here, saved: str, only: str) -> Plan:
-    text = pacemaker.require_cib(runner)
+def _cib(runner: Runner, here: Here, saved: str, only: str, text: str) -> Proposal:
     marked = here.configuration(text)
     _restore(marked, saved, only)
     changes = tuple(versions.diff(here.configuration(text), marked))
     if not changes:
-        return Plan()
+        return Proposal(text)
     _refuse_outgrown(here.spec, changes)
     root = cib.parse(text)
     if _is_erased(root):  # as after ``_clean_up``
@@ -244,7 +241,7 @@ def _edit(root: Any, saved: str, only: str) -> None:
 def _restore(configuration: Any, saved: str, only: str) -> None:
     """A backup from before kvmha had agents must not take them from the VMs: they would restart."""
     former = xml_text.parse(saved, "cib")
-    steering.forget_targets(former)
+    steering.forget(former)
     switch.upgrade(former, configuration)
     versions.restore(configuration, former, only)
 

@@ -13,7 +13,6 @@ from kvmha.backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
-from kvmha.health.migration import moves
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.window import next_start
@@ -111,7 +110,7 @@ def run(
         raise KvmhaError(f"{error}\n{advice}") from None
     closing = tuple(work.closing())  # first, since it may look at the nodes again
     notes = (*gaps.notes, *done.notes, *incidents.sentences(master), *closing)
-    return replace(done, base=todo.base, notes=notes).to_dict()
+    return replace(done, base=todo.base, notes=notes, impact=()).to_dict()
 
 
 def preview(steps: Sequence[Step]) -> Plan:
@@ -130,10 +129,8 @@ def perform(job: Job, steps: Iterable[Step]) -> Plan:
             result = step.act()
             if step.gate:
                 job.wait(step.gate)
-            elif any(move.is_live for move in moves(step.plan, job.snapshot)):
-                job.look(light=True)  # either host of a migration may have recorded its failure
         except KvmhaError as error:
-            if step.plan.placement or step.plan.interrupted:
+            if step.plan.interrupted:
                 with suppress(KvmhaError):
                     job.look(light=True)  # for what has happened to its VMs
             if not step.if_failed:

@@ -6,14 +6,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from lxml.builder import E
-
 from kvmha.core.plan import Plan
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
 from kvmha.pacemaker import services
 from kvmha.pacemaker.agents.switch import OURS
 from kvmha.pacemaker.agents.virtual_domain import AGENT
+from kvmha.pacemaker.cib import settings
 from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pacemaker.desired import of_words
 from kvmha.pacemaker.resources.parts import op, values
@@ -25,18 +24,7 @@ from kvmha.vms.schema import Vm
 def stop(root: Any, vms: Sequence[Vm]) -> None:
     """Set the ``target-role`` of ``vms`` to Stopped in the CIB ``root``."""
     for _, primitive in _primitives(root, vms):
-        roles = primitive.xpath("meta_attributes/nvpair[@name='target-role']")
-        for role in roles:
-            role.set("value", "Stopped")
-        if not roles:
-            name = f"{primitive.get('id')}-leaving"
-            role = E.nvpair(id=f"{name}-target-role", name="target-role", value="Stopped")
-            primitive.append(E.meta_attributes(role, id=name))
-
-
-def stop_time(root: Any, vms: Sequence[Vm]) -> int:
-    """Return the milliseconds that the CIB gives ``vms`` to stop; one may wait for another."""
-    return sum(_stop_limit(primitive) for _, primitive in _primitives(root, vms))
+        settings.mark_stopped(primitive)
 
 
 def with_stop_timeouts(plan: Plan, root: Any, vms: Sequence[Vm]) -> tuple[Plan, DesiredCib | None]:

@@ -5,77 +5,79 @@ They expire, so the cluster recovers by itself when the job or its node dies hal
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 from lxml.builder import E
 
-from kvmha.core.plan import Placement
+from kvmha.core.typed_values import duration_of
 from kvmha.core.values import utc
-from kvmha.pacemaker import services
+from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.marks import TARGET
 
-# Longer than any migration, since Pacemaker also plans again when a constraint expires.
-_TARGET_SECONDS = 24 * 3600
+_STOP, _START = "kvmha-stop-", "kvmha-start-"
+_STRONG = "100000"  # below INFINITY, so that the pin of a failed migration wins
 
 
-def nowhere(resource: str, until: float) -> Any:
-    """Return the constraint that keeps ``resource`` off all nodes ``until`` an epoch time."""
-    return _location(f"kvmha-stop-{resource}", resource, "-INFINITY", until, operation="defined")
+def keep_stopped(root: Any, resource: str, until: float) -> None:
+    """Keep ``resource`` off all nodes ``until`` an epoch time."""
+    _put(root, _STOP, resource, "-INFINITY", until, operation="defined")
 
 
-def on_node(resource: str, node: str, until: float) -> Any:
-    """Return the constraint that draws ``resource`` to ``node`` ``until`` an epoch time."""
-    name = f"kvmha-start-{resource}"
-    return _location(name, resource, "INFINITY", until, operation="eq", value=node)
+def let_start(root: Any, resource: str) -> None:
+    """Undo ``keep_stopped``."""
+    _remove(root, {_STOP + resource})
 
 
-def leftovers(root: Any, *resources: str) -> list[Any]:
-    """Return such constraints of ``resources`` in the CIB ``root``."""
-    ours = {f"kvmha-{verb}-{name}" for verb in ("stop", "start") for name in resources}
+def send(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:
+    """Draw each resource to its node ``until`` an epoch time; it stays if that node fails."""
+    history.unpin(root, targets)
+    for resource, node in targets.items():
+        _put(root, _START, resource, score, until, operation="eq", value=node)
+
+
+def keep_targets(root: Any, targets: Mapping[str, str], until: float) -> None:
+    """Have Pacemaker stay with ``targets``, its own choice, when it plans again after some event.
+
+    The score only decides between equal nodes.
+    """
+    for resource, node in targets.items():
+        _put(root, TARGET, resource, "1", until, operation="eq", value=node)
+
+
+def leftovers(root: Any, resource: str) -> list[Any]:
+    """Return the constraints from ``keep_stopped`` and ``send`` for ``resource``."""
+    ours = {_STOP + resource, _START + resource}
     return [item for item in root.iter("rsc_location") if item.get("id") in ours]
 
 
-def replace(root: Any, resources: Iterable[str], constraints: Iterable[Any] = ()) -> None:
-    """Put ``constraints`` in the place of the ``leftovers`` of ``resources``."""
-    for constraint in leftovers(root, *resources):
-        constraint.getparent().remove(constraint)
-    root.find("configuration/constraints").extend(constraints)
+def forget(root: Any) -> None:
+    """Delete all targets, those of killed jobs too, except that of a VM that is kept stopped."""
+    ids = {item.get("id") for item in root.iter("rsc_location")}
+    needed = {_START + name.removeprefix(_STOP) for name in ids if name.startswith(_STOP)}
+    _remove(root, {name for name in ids if name.startswith((TARGET, _START))} - needed)
 
 
-def keep_targets(root: Any, placement: Mapping[str, Placement], now: float) -> None:
-    """Have Pacemaker stay with the ``placement`` that it has chosen itself, if a service moves.
-
-    It plans again after any event, and a VM in the middle of a live migration has no stickiness:
-    where it gets another node, it is restarted. The score only decides between equal nodes.
-    """
-    known = services.of_cib(root)
-    targets = {
-        resource: after[0]
-        for resource, (_, after) in placement.items()
-        if resource in known and len(after) == 1
-    }
-    if not any(placement[resource][0] for resource in targets):
-        return
-    constraints, until = root.find("configuration/constraints"), now + _TARGET_SECONDS
-    for resource, node in targets.items():
-        name = f"{TARGET}{resource}"
-        for earlier in constraints.xpath("rsc_location[@id=$id]", id=name):
-            constraints.remove(earlier)
-        constraints.append(_location(name, resource, "1", until, operation="eq", value=node))
+def seconds(root: Any, resources: Collection[str]) -> float:
+    """Return how long ``resources`` may take to move by their timeouts, one after the other."""
+    primitives = root.iterfind("configuration/resources//primitive")
+    chosen = (item for item in primitives if item.get("id") in resources)
+    timeouts = (text for item in chosen for text in item.xpath("operations/op/@timeout"))
+    return max(60.0, sum(duration_of(str(text)) or 0 for text in timeouts) / 1000)
 
 
-def forget_targets(root: Any) -> None:
-    """Delete what ``keep_targets`` has written, also in an earlier run; for a cluster at rest."""
-    for constraint in root.xpath("//rsc_location[starts-with(@id, $id)]", id=TARGET):
-        constraint.getparent().remove(constraint)
-
-
-def _location(name: str, resource: str, score: str, until: float, **node: str) -> Any:
+def _put(root: Any, prefix: str, resource: str, score: str, until: float, **node: str) -> None:
+    name = prefix + resource
     rule = E.rule(
         E.expression(id=f"{name}.node", attribute="#uname", **node),
         E.date_expression(id=f"{name}.end", operation="lt", end=utc(until, "%Y-%m-%d %H:%M:%SZ")),
         id=f"{name}.rule",
         score=score,
     )
-    return E.rsc_location(rule, id=name, rsc=resource)
+    _remove(root, {name})
+    root.find("configuration/constraints").append(E.rsc_location(rule, id=name, rsc=resource))
+
+
+def _remove(root: Any, ids: Collection[str]) -> None:
+    for constraint in [item for item in root.iter("rsc_location") if item.get("id") in ids]:
+        constraint.getparent().remove(constraint)

@@ -6,52 +6,57 @@ default 20 s, and a node that takes longer would be fenced.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import chain
 from pathlib import Path
+from typing import Any
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.pacemaker import leaving
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents import switch, system_switch
+from kvmha.pacemaker.cib import settings
 from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.pacemaker.desired import without
+from kvmha.pacemaker.proposal import no_worse_than
 from kvmha.pacemaker.resources import of_vm
+from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 from kvmha.vms.schema import Vm
 
 OnProgress = Callable[[str], None]
-_REMINDER_SECONDS = 30
 
 
 @dataclass(frozen=True)
 class Removal:
-    """The ``plan`` to take ``vms`` out of the cluster, which may take ``seconds``.
+    """The ``plan`` to take ``vms`` out of the cluster.
 
     ``timeouts`` has the ``stop_timeout`` of those that run with another one than the pillar's.
     """
 
     plan: Plan
     vms: Sequence[Vm] = ()
-    seconds: float = 0.0
     timeouts: DesiredCib | None = None
 
 
-def stop(runner: Runner, resource: str, seconds: float) -> None:
-    """Stop ``resource`` everywhere, and wait for that; raise TimedOut after ``seconds``."""
-    option = ["--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"]
-    runner.run(["crm_resource", "--resource", resource, *option])
-    pacemaker.settle(runner, seconds)
+def stop(runner: Runner, resource: str) -> None:
+    """Stop ``resource`` everywhere, and wait for that; refused if a VM would stop with it."""
+    stopping = parse(pacemaker.require_cib(runner)).xpath(
+        "configuration/resources//*[@id=$id]/descendant-or-self::primitive/@id", id=resource
+    )
+
+    def mark(root: Any) -> None:
+        settings.mark_stopped(settings.resource(root, resource))
+
+    transition(runner, plain(runner, f"stop {resource}", mark, *stopping))
 
 
 def former(spec: ClusterSpec, name: str) -> Vm:
@@ -105,8 +110,7 @@ def _plan(
     if timeouts:
         edited = switch.edit(text, timeouts)
         plan, text = replace(plan, changes=(*edited.changes, *plan.changes)), edited.text
-    seconds = (leaving.stop_time(parse(text), vms) + spec.deadlines.resources) / 1000
-    return Removal(plan.noted(*(_kept(spec, vm) for vm in vms)), vms, seconds, timeouts)
+    return Removal(plan.noted(*(_kept(spec, vm) for vm in vms)), vms, timeouts)
 
 
 def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> None:
@@ -118,29 +122,18 @@ def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Non
         change_live = partial(system_switch.apply, runner, removal.timeouts, on_progress)
         pacemaker.apply(runner, removal.timeouts, switch_agents=change_live)
     # One change: Pacemaker begins nothing new until the stop that it has begun has ended.
-    pacemaker.edit(runner, lambda root: leaving.stop(root, removal.vms))
-    _wait(runner, removal, on_progress)
+    resources, mark = (
+        [f"vm-{vm.name}" for vm in removal.vms],
+        partial(leaving.stop, vms=removal.vms),
+    )
+    edit = plain(runner, "stop the absent VMs", mark, *resources)
+    transition(runner, edit, no_worse_than(removal.plan), on_progress)
     running = _running(runner, removal.vms)
     pacemaker.apply(runner, _gone([vm for vm in removal.vms if vm.name not in running]))
     if running:
         hint = "check whether the VM or the cluster is in maintenance: salt NODE pacemaker.marks"
         lines = (f"{name} still runs on {', '.join(hosts)}" for name, hosts in running.items())
         raise KvmhaError("; ".join(lines), hint=hint)
-
-
-def _wait(runner: Runner, removal: Removal, on_progress: OnProgress) -> None:
-    """Wait until the cluster is at rest; tell which VMs still run, and again now and then."""
-    last, due = "", 0.0
-
-    def pending() -> str:
-        nonlocal last, due
-        names = ", ".join(_running(runner, removal.vms))
-        if names and (names != last or time.monotonic() > due):
-            on_progress(f"waiting for the shutdown of {names}")
-            last, due = names, time.monotonic() + _REMINDER_SECONDS
-        return pacemaker.pending(runner)
-
-    eventually(pending, timeout=removal.seconds, interval=0.5)
 
 
 def _running(runner: Runner, vms: Sequence[Vm]) -> dict[str, list[str]]:

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from kvmha.core import files, limits, xml_text
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Result, Runner
-from kvmha.pacemaker import consequences
+from kvmha.pacemaker import consequences, services
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.consequences import Consequence
+from kvmha.pacemaker.cib import history
+from kvmha.pacemaker.proposal import Proposal
 
 # Prints the same actions as --simulate, which carries them out in memory beside: that takes longer,
 # and aborts where a node is just joining.
@@ -25,7 +26,6 @@ _DOWN = {**_FAILED, "join": "down", "expected": "down"}
 _UP = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
 # A node's `crmd` while it is no member; else `online` or, in later releases, the time since when.
 _AWAY = ("", "offline", "0")
-_MIGRATING = "status/node_state//lrm_rsc_op[@operation='migrate_to'][@op-status='-1']"
 
 
 def simulate(runner: Runner, text: str) -> Any:
@@ -113,54 +113,40 @@ def _error_message(done: Result) -> str:
     return ": ".join(filter(None, [message, root.findtext("status/errors/error")]))
 
 
-def preview(runner: Runner, base: str, new: str) -> tuple[Any, tuple[Consequence, ...]]:
-    """Return what the cluster would do with the CIB ``new`` in place of ``base``.
+def propose(runner: Runner, base: str, change: Callable[[Any], object]) -> Proposal:
+    """Return the ``preview`` of the edit that ``change`` makes to the root of the CIB ``base``."""
+    root = cib.parse(base)
+    change(root)
+    return preview(runner, base, xml_text.text_of(root))
 
-    First the simulation's root, then each action, told from those that would come with ``base``
-    too. One program, two where there are actions. Raises KvmhaError as ``simulate`` does; where
-    only ``base`` cannot be simulated, every action counts as caused by the change. Raises
-    Refused where a VM that is migrating now could not finish that.
+
+def preview(runner: Runner, base: str, new: str) -> Proposal:
+    """Return what the cluster would do with the CIB ``new`` in place of ``base``, without a plan.
+
+    One program, two where there are actions. Raises KvmhaError as ``simulate`` does; where only
+    ``base`` cannot be simulated, every action counts as caused by the change.
     """
-    root = simulate(runner, new)
-    _refuse_diversion(runner, new, root)
-    after = crm_simulate.actions(root)
+    result = simulate(runner, _unblocked(new))
+    actions = crm_simulate.actions(result)
     try:
-        before = crm_simulate.actions(simulate(runner, base)) if after else ()
+        anyway = crm_simulate.actions(simulate(runner, _unblocked(base))) if actions else ()
     except KvmhaError:
-        before = ()
-    return root, consequences.compare(after, before)
+        anyway = ()
+    return Proposal(
+        new,
+        expected=consequences.compare(actions, anyway),
+        before=crm_simulate.running(result.find("cluster_status")),
+        after=crm_simulate.expected(result),
+        services=services.of_cib(cib.parse(base)),
+    )
 
 
-def _refuse_diversion(runner: Runner, text: str, result: Any) -> None:
-    """Raise Refused where the CIB in ``text``, simulated in ``result``, diverts a migrating VM.
-
-    ``result`` sees the VM on its source, free to go anywhere. But the cluster acts only when
-    ``migrate_to`` has ended, and then restarts a VM that does not stay on its target.
-    """
-    if 'op-status="-1"' not in text:  # spares the parsing of a large CIB
-        return
+def _unblocked(text: str) -> str:
+    if 'operation="migrate_to"' not in text:  # spares the parsing of a large CIB
+        return text
     root = cib.parse(text)
-    members, routes = _members(root), {}
-    for operation in root.iterfind(_MIGRATING):
-        route = operation.get("migrate_source"), operation.get("migrate_target")
-        if {*route} <= {*members}:
-            history = operation.getparent()
-            routes[history.get("id")] = route
-            last = max(map(int, history.xpath("*/@call-id")))
-            operation.attrib.update({"call-id": str(last + 1), "rc-code": "0", "op-status": "0"})
-    if not routes:
-        return
-    places = crm_simulate.expected(result)
-    for action in crm_simulate.actions(simulate(runner, xml_text.text_of(root))):
-        if action.target and action.resource in routes:
-            route = routes[action.resource]
-            is_elsewhere = not {*places.get(action.resource, ())} <= {*route}
-            if is_elsewhere or (action.verb, action.target) != ("migrate", route[1]):
-                name = action.resource.removeprefix("vm-")
-                raise Refused(
-                    f"{name} is still migrating to {route[1]}, and this change would restart it",
-                    hint="try again when salt-run kvmha.status shows that it has arrived",
-                )
+    history.unblock(root)
+    return xml_text.text_of(root)
 
 
 def _members(root: Any) -> list[str]:

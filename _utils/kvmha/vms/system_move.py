@@ -24,6 +24,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.desired import of_words
 from kvmha.pacemaker.resources.vms import on_filesystem
 from kvmha.pacemaker.schema import Cib
+from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
@@ -207,7 +208,7 @@ def _release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
                 constraint.getparent().remove(constraint)
 
     if pacemaker.query(runner) is not None:
-        pacemaker.edit(runner, edit)
+        transition(runner, plain(runner, f"untie {vm.name} from former filesystems", edit))
 
 
 def _draft(spec: ClusterSpec, vm: Vm) -> Path:

@@ -6,6 +6,8 @@ import re
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
+from typing import Any
 
 from kvmha.core import consent, files
 from kvmha.core.errors import KvmhaError, Refused
@@ -28,6 +30,8 @@ from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import settings
+from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_lockspaces
 from kvmha.storage.gfs2 import desired as gfs2_desired
@@ -132,20 +136,25 @@ def change_storage(runner: Runner, spec: ClusterSpec, addresses: Collection[str]
     if active := [item["id"] for item in pacemaker.status(runner)["resources"] if item["nodes"]]:
         raise Refused(f"{', '.join(active)} did not stop", hint="salt-run kvmha.status")
     if "corosync.conf:totem.cluster_name" in addresses:  # Pacemaker copies it only once
-        runner.run(["crm_attribute", "--name=cluster-name", f"--update={spec.cluster.name}"])
+        transition(runner, plain(runner, "rename the cluster", partial(_set_name, spec)))
     if PROTOCOL in addresses and spec.storage.dlm_protocol != "auto":
-        _set_protocol(runner, spec.storage.dlm_protocol)
+        transition(runner, plain(runner, "set DLM's protocol", partial(_set_protocol, spec)))
     for item in spec.storage.filesystems:
         if f"ocfs2:{item.device}:slots" in addresses:
             _add_slots(runner, spec, item)
 
 
-def _set_protocol(runner: Runner, protocol: str) -> None:
+def _set_name(spec: ClusterSpec, root: Any) -> None:
+    options = root.find("configuration/crm_config")
+    settings.put(options, "cluster_property_set", "cluster-name", spec.cluster.name)
+
+
+def _set_protocol(spec: ClusterSpec, root: Any) -> None:
     path = "string(//primitive[@id='dlm']/instance_attributes/nvpair[@name='args']/@value)"
-    old = cib.parse(pacemaker.require_cib(runner)).xpath(path) or "-s 0"  # the agent's default
+    old = root.xpath(path) or "-s 0"  # the agent's default
     others = re.sub(r"\s*(-r|--protocol)[ =]*\w+", "", old)
-    value = f"--parameter-value={others} -r {protocol}"
-    runner.run(["crm_resource", "--resource=dlm", "--set-parameter=args", value])
+    value = f"{others} -r {spec.storage.dlm_protocol}"
+    settings.put(settings.resource(root, "dlm"), "instance_attributes", "args", value)
 
 
 def _add_slots(runner: Runner, spec: ClusterSpec, item: Filesystem) -> None:

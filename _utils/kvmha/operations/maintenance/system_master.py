@@ -130,7 +130,7 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     stop = Plan(() if observed.held else (Change(Action.RUN, f"cluster:{node}.stop", None, text),))
     title = f"{node}: stopping the cluster services"
     leave = Step(stop, hold, title, "vms" if is_member else "")
-    return [*_ending_jobs(job, node, todo), empty, leave]
+    return [*_ending_jobs(job, node), empty, leave]
 
 
 def busy_vms(job: Job, node: str) -> tuple[str, ...]:
@@ -141,14 +141,11 @@ def busy_vms(job: Job, node: str) -> tuple[str, ...]:
     )
 
 
-def _ending_jobs(job: Job, node: str, standby: Plan) -> list[Step]:
+def _ending_jobs(job: Job, node: str) -> list[Step]:
     """libvirt refuses to migrate a VM while it is backed up, or while its disks are merged."""
 
     def end_jobs() -> None:
         job.ask(node, make_way)
-        if reasons := failing_moves(job, standby):
-            text = f"{node} stays in service, because its VMs cannot leave:"
-            raise Refused("\n".join([text, *reasons]), hint=f"fix that, then: {job.command}")
 
     todo, title = Plan(impact=busy_vms(job, node)), f"{node}: ending or waiting for its VMs' jobs"
     return [Step(todo, end_jobs, title)] if todo.impact else []
@@ -170,8 +167,7 @@ def behind(job: Job, node: str) -> list[str]:
 def failing_moves(job: Job, todo: Plan, waited_for: Collection[str] = ()) -> list[str]:
     """Return why VMs that ``todo`` moves would not arrive, once those ``waited_for`` have no job.
 
-    Pacemaker answers a live migration that fails by a restart, so it is checked before. Without
-    a change, the moves are those of an earlier run, and under way.
+    Without a change, the moves are those of an earlier run, and under way.
     """
     own = {f"vm-{vm.name}" for vm in job.cluster.vms}
     if job.is_light and todo.placement.keys() - own:
@@ -223,7 +219,7 @@ def _catch_up(job: Job, node: str) -> None:
             require_states(job.master, minions, sls, pillar)
 
 
-def _standby(job: Job, node: str, reason: str) -> None:
+def _standby(job: Job, node: str, reason: str) -> Plan:
     """Begin or end the standby. VMs may have moved since the preview, so it is planned again."""
     leader = job.leader(without=[node])
     todo = job.plan(leader, "standby", hosts=[node], reason=reason)
@@ -231,7 +227,7 @@ def _standby(job: Job, node: str, reason: str) -> None:
     if not reason and (reasons := failing_moves(job, todo)):
         text = f"{node} stays in standby, because VMs would move to it:"
         raise Refused("\n".join([text, *reasons]), hint=f"fix that, then: {job.command}")
-    job.apply(leader, "standby", todo, hosts=[node], reason=reason)
+    return job.apply(leader, "standby", todo, hosts=[node], reason=reason)
 
 
 def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:

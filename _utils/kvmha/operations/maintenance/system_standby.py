@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
-
-from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Change, Disruption, Placement, Plan
+from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import consequences, services, system_moves
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker import consequences, steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import settings
 from kvmha.pacemaker.cib.marks import REASONS
+from kvmha.pacemaker.outcome import MigrationFailed
+from kvmha.pacemaker.proposal import Proposal, allowing
+from kvmha.pacemaker.system_transition import plain, transition
 
 
 @dataclass(frozen=True)
@@ -53,74 +56,82 @@ def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
     A node that leaves standby is planned as if it had joined. Raises Refused, with all reasons,
     where a node would not get empty, a VM would find no other place, or a node would be fenced.
     """
-    return _plan(runner, pacemaker.require_cib(runner), switches)[0]
+    return _propose(runner, switches, pacemaker.require_cib(runner)).plan
 
 
 def plan_turns(runner: Runner, nodes: Sequence[str]) -> dict[str, Plan]:
     """Return what moves when each of ``nodes`` in turn goes into standby and comes back."""
     text, turns = pacemaker.require_cib(runner), {}
     for node in nodes:
-        leave, text = _plan(runner, text, standby([node], "patch"))
-        back, text = _plan(runner, simulation.played(runner, text), standby([node], ""))
-        text, turns[node] = simulation.played(runner, text), Plan.joined([leave, back])
+        leave = _propose(runner, standby([node], "patch"), text)
+        back = _propose(runner, standby([node], ""), simulation.played(runner, leave.new))
+        text, turns[node] = (
+            simulation.played(runner, back.new),
+            Plan.joined([leave.plan, back.plan]),
+        )
     return turns
-
-
-def placement_without(runner: Runner, text: str, node: str) -> Mapping[str, Placement]:
-    """Return what moves where when ``node`` is emptied in the CIB ``text``, whatever must stop."""
-    root = cib.parse(text)
-    _set(root, Switch("standby", True, node))
-    return crm_simulate.placement(simulation.preview(runner, text, xml_text.text_of(root))[0])
-
-
-def _plan(runner: Runner, base: str, switches: Sequence[Switch]) -> tuple[Plan, str]:
-    """Return the plan for the CIB ``base``, and the CIB with its changes."""
-    for switch in switches:
-        if switch.name == "standby" and not switch.on:
-            base = simulation.with_up(base, switch.node)
-    root = cib.parse(base)
-    changes = [change for switch in switches if (change := _set(root, switch))]
-    result, expected = simulation.preview(runner, base, xml_text.text_of(root))
-    known = services.of_cib(root)
-    emptied = {switch.node for switch in switches if switch.on}
-    if emptied and (reasons := _obstacles(result, emptied, known)):
-        raise Refused("\n".join(reasons), hint="salt-run kvmha.explain NAME shows why")
-    for item in expected:
-        service = known.get(item.action.resource)
-        if service and item.cost > Disruption.RELOAD:
-            name = item.action.resource.removeprefix("vm-")
-            changes = [_with_impact(change, name, item.cost) for change in changes]
-    moved = {name: nodes for name, nodes in crm_simulate.placement(result).items() if name in known}
-    todo = Plan(tuple(changes), placement=moved, impact=consequences.impact(expected, known))
-    return todo, xml_text.text_of(root)
 
 
 def apply(
     runner: Runner,
     switches: Sequence[Switch],
-    seconds: float,
     expect: str | None = None,
-    on_progress: Callable[[str], None] = lambda _: None,
+    tell: Callable[[str], None] = lambda _: None,
 ) -> Plan:
-    """Set ``switches`` at once, and wait at most ``seconds`` until the cluster has followed.
+    """Set ``switches`` at once: one after the other, a VM could move to a node that is emptied next.
 
-    One after the other, a VM could move to a node that is emptied next. The VMs go where the
-    returned plan says. Raises StalePlan unless ``expect`` is its digest.
+    Raises StalePlan unless ``expect`` is the plan's digest. If a migration fails, the nodes stay in
+    service.
+    """
+    nodes = [switch.node for switch in switches if switch.name == "standby" and switch.on]
+    try:
+        return transition(
+            runner, partial(_propose, runner, switches), allowing(expect=expect), tell
+        )
+    except MigrationFailed as error:
+        if not nodes:
+            raise
+        # Changes nothing unless the VMs could only be moved by the standby itself.
+        transition(runner, partial(_propose, runner, standby(nodes, "")), tell=tell)
+        text = f"{error.message}\n{', '.join(nodes)} stays in service"
+        raise MigrationFailed(text, hint=error.hint) from None
+
+
+def without_node(runner: Runner, node: str, restart: Callable[[], None]) -> None:
+    """Migrate the VMs of ``node``, and keep them away while ``restart`` stops its Pacemaker.
+
+    A migration that failed during that stop would cost a restart of the VM.
     """
 
-    def edit(root: Any) -> None:
-        for switch in switches:
-            _set(root, switch)
+    def edit(base: str) -> Proposal:
+        empty = simulation.propose(
+            runner, base, partial(_set, switch=Switch("standby", True, node))
+        )
+        targets = {move.resource: move.target for move in empty.moves if move.verb == "migrate"}
+        until = time.time() + steering.seconds(cib.parse(base), targets)
+        steer = partial(steering.send, targets=targets, until=until)
+        return plain(runner, f"migrate the VMs of {node}", steer)(base)
 
-    def begin() -> Plan:
-        todo = plan(runner, switches)
-        todo.refuse_stale(expect)
-        system_moves.begin(runner, todo.placement, edit)
-        return todo
+    transition(runner, edit, allowing(), afterwards=restart)
 
-    done = pacemaker.between_starts(runner, begin, on_progress)
-    system_moves.finish(runner, seconds)
-    return done
+
+def _propose(runner: Runner, switches: Sequence[Switch], base: str) -> Proposal:
+    for switch in switches:
+        if switch.name == "standby" and not switch.on:
+            base = simulation.with_up(base, switch.node)
+    root = cib.parse(base)
+    changes = [change for switch in switches if (change := _set(root, switch))]
+    proposal = simulation.preview(runner, base, xml_text.text_of(root))
+    emptied = {switch.node for switch in switches if switch.on}
+    if emptied and (reasons := _obstacles(proposal, emptied)):
+        raise Refused("\n".join(reasons), hint="salt-run kvmha.explain NAME shows why")
+    for item in proposal.expected:
+        if item.action.resource in proposal.services and item.cost > Disruption.RELOAD:
+            name = item.action.resource.removeprefix("vm-")
+            changes = [_with_impact(change, name, item.cost) for change in changes]
+    leaving = (name for name, nodes in proposal.before.items() if emptied & {*nodes, ""})
+    todo = replace(proposal.priced(()).plan, changes=tuple(changes))
+    return replace(proposal, plan=todo, subjects=tuple(leaving))
 
 
 def _with_impact(change: Change, name: str, cost: Disruption) -> Change:
@@ -135,43 +146,28 @@ def _set(root: Any, switch: Switch) -> Change | None:
         owners = root.xpath("configuration/nodes/node[@uname=$name]", name=switch.node)
         tag, where = "instance_attributes", f"node/{switch.node}/attribute"
     else:
-        owners, tag, where = (
-            root.xpath("configuration/crm_config"),
-            "cluster_property_set",
-            "property",
-        )
+        owners = root.xpath("configuration/crm_config")
+        tag, where = "cluster_property_set", "property"
     if not owners:
         raise KvmhaError(f"Pacemaker has no node {switch.node}", hint="salt-run kvmha.deploy")
-    pairs = owners[0].xpath("*/nvpair[@name=$name]", name=switch.name)
-    old, new = pairs[0].get("value") if pairs else None, "true" if switch.on else None
-    if old == new:
-        return None
-    for pair in pairs:
-        pair.getparent().remove(pair)
-    if new:
-        # The sets and ids that crm_attribute uses.
-        identity = f"nodes-{owners[0].get('id')}" if switch.node else "cib-bootstrap-options"
-        if not owners[0].xpath("*[@id=$id]", id=identity):
-            owners[0].append(E(tag, id=identity))
-        (values,) = owners[0].xpath("*[@id=$id]", id=identity)
-        values.append(E.nvpair(id=f"{identity}-{switch.name}", name=switch.name, value=new))
-    return Change.between(f"cib:{where}/{switch.name}", old, new)
+    new = "true" if switch.on else None
+    old = settings.put(owners[0], tag, switch.name, new)
+    return None if old == new else Change.between(f"cib:{where}/{switch.name}", old, new)
 
 
-def _obstacles(result: Any, emptied: set[str], known: dict[str, services.Service]) -> list[str]:
+def _obstacles(proposal: Proposal, emptied: set[str]) -> list[str]:
     """Return why the nodes ``emptied`` cannot be; the empty name stands for all of them."""
-    before = crm_simulate.running(result.find("cluster_status"))
-    after = crm_simulate.expected(result)
     reasons = [
         f"{name} would stay on {node}: it is unmanaged or blocked"
-        for name, nodes in after.items()
+        for name, nodes in proposal.after.items()
         for node in nodes
         if emptied & {node, ""}
     ]
+    stopped = {action.resource for action in proposal.actions if action.verb == "stop"}
     reasons += [
         f"no other node can take {service.name}"
-        for name, service in known.items()
-        if before.get(name) and not after.get(name) and "" not in emptied
+        for name, service in proposal.services.items()
+        if name in stopped and not proposal.after.get(name) and "" not in emptied
     ]
-    fenced = (action for action in crm_simulate.actions(result) if action.fencing)
+    fenced = (item.action for item in proposal.expected if item.action.fencing)
     return reasons + [consequences.sentence([action]) for action in fenced]

@@ -113,8 +113,8 @@ def _steps(job: Job) -> list[Step]:
     removal = _removal(job)
     hosts, standby = removal.running, removal.standby
 
-    def empty() -> None:
-        job.apply(job.leader(), "standby", standby, hosts=hosts, reason="maintenance")
+    def empty() -> Plan:
+        return job.apply(job.leader(), "standby", standby, hosts=hosts, reason="maintenance")
 
     title = f"removal: moving the VMs away from {', '.join(hosts)}"
     steps = [Step(Plan(standby.changes, impact=standby.impact), empty, title)] if hosts else []

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, xml_text
+from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
@@ -21,6 +22,7 @@ from kvmha.operations.maintenance import system_services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.address import address
+from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.desired import TIMER as BACKUPS
 from kvmha.vms.libvirt import desired_migration
@@ -134,8 +136,7 @@ def forget(runner: Runner, spec: ClusterSpec) -> None:
             raise Refused(f"{name} is not known to be down", hint="salt-run kvmha.plan")
     for node in former:
         name = node.get("uname")
-        for item in _about(node):
-            runner.run(["cibadmin", "--delete", "--xml-pipe"], stdin=xml_text.text_of(item))
+        transition(runner, plain(runner, f"forget {name}", partial(_delete_about, name)))
         runner.run(["crm_node", "--force", "--remove", name])
         if not _is_remembered(runner, name):
             for disk in _slots_of(spec, name):
@@ -174,6 +175,12 @@ def _former(runner: Runner, spec: ClusterSpec) -> list[Any]:
         for node in nodes
         if node.get("uname") not in names and node.get("type", "member") == "member"
     ]
+
+
+def _delete_about(name: str, root: Any) -> None:
+    for node in root.xpath("configuration/nodes/node[@uname=$name]", name=name):
+        for item in _about(node):
+            item.getparent().remove(item)
 
 
 def _about(node: Any) -> list[Any]:

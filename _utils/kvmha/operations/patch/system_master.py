@@ -10,7 +10,6 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age
 from kvmha.health.stopping import resets
-from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_job import Job, plan_of, refuse
 from kvmha.jobs.system_runner import Step, Work, perform, run
 from kvmha.jobs.window import next_time
@@ -121,7 +120,6 @@ def _needs_reboot(updates: Plan) -> bool:
 
 def _patch(job: Job, node: str) -> str:
     """Take ``node`` out, update it and bring it back; return what was done, for the summary."""
-    incidents.stop_after_failed_migration(job.master, node)
     _wait_for_replicas(job, node)
     perform(job, maintenance.leave_steps(job, node, _REASON))  # refuses what has gone wrong since
     job.master.progress(f"{node}: installing updates")

@@ -48,8 +48,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
         return keys.with_minion(job.master.opts, minion).seal_order(order)
 
     def restore(node: str) -> Plan:
-        job.apply(node, _NOUN, plans[node], sealed=sealed(node))
-        return plans[node]
+        return job.apply(node, _NOUN, plans[node], sealed=sealed(node))
 
     nodes = [node.name for node in job.cluster.nodes if node.name in shares]
     plans = _plans(job, {node: sealed(node) for node in nodes})

@@ -122,9 +122,6 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
         return "\n".join([*away, *(line for line in others if line not in known)])
 
     def restart(node: str) -> None:
-        incidents.stop_after_failed_migration(master, node)
-        if reasons := _failing_migrations(job, node):  # the turns before have moved VMs
-            raise KvmhaError("\n".join([f"{node} was not restarted:", *reasons]))
         order = {"spec": job.pillar, "expect": nodes[node].digest}
         call_all_minions(
             master.cmd, cluster, "kvmha.restart_apply", order, nodes={node}, timeout=limit

@@ -18,9 +18,8 @@ from kvmha.deployment import restarts
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.desired_sbd import WATCHDOG
 from kvmha.operations.maintenance.system_services import refuse_reset
-from kvmha.operations.maintenance.system_standby import placement_without
+from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_moves
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -65,12 +64,17 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
     if any(map(restarts.takes_all, todo.changes)):
         raise KvmhaError(f"{todo.base} would be unable to rejoin the cluster", hint=restarts.ALL)
     refuse_reset(todo.base)
-    if text := pacemaker.query(runner):
-        system_moves.begin(runner, placement_without(runner, text, todo.base))
-    runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
-    start()
-    wait_online(runner, spec, todo.base)
-    system_moves.finish(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
+
+    def restart() -> None:
+        runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
+        start()
+        wait_online(runner, spec, todo.base)
+
+    if pacemaker.query(runner):
+        without_node(runner, todo.base, restart)
+    else:
+        restart()
+    pacemaker.settle(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
 
 
 def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:

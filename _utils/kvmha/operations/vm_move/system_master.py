@@ -6,9 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
@@ -23,10 +21,15 @@ def apply(
     """Move ``vms`` to the node ``to``; see ``salt-run kvmha.move_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work, title = partial(_work, vms=tuple(vms), to=to), f"the move of {', '.join(vms)}"
-    result = run(master, title, work, confirm=confirm, test=test, node=to or "?", light=True)
-    if incidents.failed_migrations(master):  # although the VM may have arrived, after a restart
-        raise KvmhaError("\n".join(incidents.sentences(master)))
-    return result
+    return run(master, title, work, confirm=confirm, test=test, node=to or "?", light=True)
+
+
+def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
+    """End the migrations of ``vms``; without the lock, which the job that began them holds."""
+    vms_named(master.cluster(None)[1], vms)
+    job = Job.begin(master, "a cancellation", test=True, light=True)
+    function = system_node.plan_cancel if test else system_node.cancel
+    return job.ask(job.leader(), function, tuple(vms)).to_dict()
 
 
 def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
@@ -38,9 +41,12 @@ def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
 
     def act() -> Plan:
         hosts = job.hosts(todo.interrupted)
-        done = job.ask(job.leader(preferring=hosts), system_node.move, vms, to)
+        # Not the target: if that dies, the source is left to say so.
+        done = job.ask(
+            job.leader(preferring=hosts or job.hosts(vms)), system_node.move, vms, to, todo
+        )
         job.find_power_cuts(hosts)
-        return Plan(todo.changes, notes=done.notes)
+        return done
 
     return Work(
         [Step(todo, act, f"moving {', '.join(vms)} to {to}")],

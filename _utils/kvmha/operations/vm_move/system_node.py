@@ -1,22 +1,25 @@
-"""Moving VMs by constraints that expire, and that are deleted once the VMs have arrived."""
+"""Moving VMs by constraints that expire, and cancelling their migrations."""
 
 from __future__ import annotations
 
 import time
 from contextlib import ExitStack
-from typing import Any
+from dataclasses import replace
+from functools import partial
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.wait import eventually
 from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.pacemaker import consequences, retries, services, steering, system_moves
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker import retries, steering, system_migrations
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import migration_time
-from kvmha.vms import stop_time
+from kvmha.pacemaker.cib import history
+from kvmha.pacemaker.proposal import Proposal, no_worse_than
+from kvmha.pacemaker.system_transition import transition
 from kvmha.vms.system_lock import refuse_busy, vm_lock
 
 
@@ -26,44 +29,50 @@ def plan(here: Here, vms: tuple[str, ...], to: str) -> Plan:
 
     Raises Refused unless Pacemaker would take them there, and leave them there.
     """
-    root, resources = cib.parse(pacemaker.require_cib(here.runner)), _resources(vms)
-    base, is_begun = xml_text.text_of(root), bool(steering.leftovers(root, *resources))
-    _steer(root, vms, to, 600)
-    result, expected = simulation.preview(here.runner, base, xml_text.text_of(root))
-    before, after = (
-        crm_simulate.running(result.find("cluster_status")),
-        crm_simulate.expected(result),
-    )
-    known = services.of_cib(root)
-    expected = tuple(item for item in expected if item.action.resource in known)
-    live = {item.action.resource for item in expected if item.action.verb == "migrate"}
-    changes: list[Change] = []
-    for vm, resource in zip(vms, resources, strict=True):
-        why, hosts = f"salt-run kvmha.explain {vm}", before.get(resource, ())
+    proposal = _propose(here, vms, to, pacemaker.require_cib(here.runner))
+    for vm in vms:
+        if proposal.before.get(f"vm-{vm}") != (to,):
+            refuse_busy(here.cluster.folder_of(here.vm(vm)))
+    if proposal.plan:
+        _refuse_return(here, proposal.new, vms, to)
+    return proposal.plan
+
+
+@acts
+def move(here: Here, vms: tuple[str, ...], to: str, approved: Plan) -> Plan:
+    """Move ``vms``; their locks keep a scheduled backup from beginning meanwhile."""
+    edit = partial(_propose, here, vms, to)
+    with ExitStack() as stack:
+        for folder in map(here.cluster.folder_of, map(here.vm, vms)):
+            stack.enter_context(vm_lock(folder, f"a move to {to}"))
+        done = transition(here.runner, edit, no_worse_than(approved), here.tell)
+    for vm in vms:
+        if (hosts := done.placement[f"vm-{vm}"][1]) != (to,):
+            text = f"{vm} did not arrive on {to}: it runs on {', '.join(hosts) or 'no node'}"
+            raise KvmhaError(text, hint=f"salt-run kvmha.explain {vm}")
+    return done
+
+
+def _propose(here: Here, vms: tuple[str, ...], to: str, base: str) -> Proposal:
+    root, targets = cib.parse(base), {f"vm-{vm}": to for vm in vms}
+    until = time.time() + steering.seconds(root, targets)
+    proposal = simulation.propose(here.runner, base, lambda new: steering.send(new, targets, until))
+    proposal = replace(proposal, subjects=tuple(targets))
+    live = {action.resource for action in proposal.moves if action.verb == "migrate"}
+    changes = []
+    for vm, resource in zip(vms, targets, strict=True):
+        why, hosts = f"salt-run kvmha.explain {vm}", proposal.before.get(resource, ())
+        is_begun = steering.leftovers(root, resource)
         if not hosts and not is_begun:
             raise Refused(f"{vm} is not running", hint=why)
-        if to not in after.get(resource, ()):
+        if to not in proposal.after.get(resource, ()):
             raise Refused(f"Pacemaker would not run {vm} on {to}{_cause(here, vm, to)}", hint=why)
-        if list(hosts) != [to]:
-            refuse_busy(here.cluster.folder_of(here.vm(vm)))
+        if hosts != (to,):
             text = f"migrate live to {to}" if resource in live else f"shut down, start on {to}"
-            others = {*resources} - {resource}
-            own = (item for item in expected if item.action.resource not in others)
-            changes += consequences.with_costs(
-                [Change(Action.RUN, f"vm:{vm}", None, text)], own, {}, {}
-            )
-        elif steering.leftovers(cib.parse(base), resource):
+            changes.append(Change(Action.RUN, f"vm:{vm}", None, text))
+        elif is_begun or (resource, to) in history.pins(root):
             changes.append(Change(Action.RUN, f"vm:{vm}", None, "end its interrupted move"))
-    if not changes:
-        return Plan()
-    _refuse_return(here, xml_text.text_of(root), vms, to)
-    return Plan(
-        tuple(changes),
-        placement={
-            name: nodes for name, nodes in crm_simulate.placement(result).items() if name in known
-        },
-        impact=consequences.impact(expected, known),
-    )
+    return proposal.priced(changes) if changes else replace(proposal, new=base, expected=())
 
 
 def _cause(here: Here, vm: str, to: str) -> str:
@@ -77,7 +86,7 @@ def _cause(here: Here, vm: str, to: str) -> str:
 
 def _refuse_return(here: Here, steered: str, vms: tuple[str, ...], to: str) -> None:
     root = cib.parse(simulation.played(here.runner, steered))
-    steering.replace(root, _resources(vms))
+    steering.forget(root)
     after = crm_simulate.expected(simulation.simulate(here.runner, xml_text.text_of(root)))
     for vm in vms:
         if to not in after.get(f"vm-{vm}", ()):
@@ -85,39 +94,48 @@ def _refuse_return(here: Here, steered: str, vms: tuple[str, ...], to: str) -> N
             raise Refused(f"Pacemaker would move {vm} away from {to} again", hint=hint)
 
 
-@acts
-def move(here: Here, vms: tuple[str, ...], to: str) -> Plan:
-    """Move ``vms``; their locks keep a scheduled backup from beginning meanwhile."""
-    placement = plan(here, vms, to).placement
-    moving = [vm for vm in here.cluster.vms if vm.name in vms or f"vm-{vm.name}" in placement]
-    seconds = (
-        sum(
-            max(stop_time.of_vm(vm), migration_time.to_target(here.cluster, vm)) + vm.start_timeout
-            for vm in moving
-        )
-        / 1000
-    )
-
-    with ExitStack() as stack:
-        for folder in map(here.cluster.folder_of, map(here.vm, vms)):
-            stack.enter_context(vm_lock(folder, f"a move to {to}"))
-        stack.callback(
-            pacemaker.edit, here.runner, lambda root: steering.replace(root, _resources(vms))
-        )
-        system_moves.begin(here.runner, placement, lambda root: _steer(root, vms, to, seconds))
-        system_moves.finish(here.runner, seconds)
-    status = pacemaker.status(here.runner)
+@looks
+def plan_cancel(here: Here, vms: tuple[str, ...]) -> Plan:
+    """Return the end of the migrations of ``vms``, with their progress."""
+    root, changes, notes = cib.parse(pacemaker.require_cib(here.runner)), [], []
+    migrations = _migrations(here, vms)
     for vm in vms:
-        if (hosts := retries.hosts(status, f"vm-{vm}")) != [to]:
-            text = f"{vm} did not arrive on {to}: it runs on {', '.join(hosts) or 'no node'}"
-            raise KvmhaError(text, hint=f"salt-run kvmha.explain {vm}")
-    return Plan(notes=tuple(f"{vm} runs on {to}" for vm in vms))
+        if not (migration := migrations.get(vm)):
+            notes.append(f"{vm} is not migrating")
+            continue
+        if history.shuts_down(root, migration.node):
+            text = f"{vm} cannot stay on {migration.node}, which is shutting down"
+            raise Refused(text, hint="wait for its arrival: salt-run kvmha.watch")
+        text = f"cancel its migration to {migration.target}"
+        changes.append(Change(Action.RUN, f"vm:{vm}", None, text))
+        notes.append(system_migrations.describe(here.runner, migration))
+    return Plan(tuple(changes), notes=tuple(notes))
 
 
-def _resources(vms: tuple[str, ...]) -> list[str]:
-    return [f"vm-{vm}" for vm in vms]
+@acts
+def cancel(here: Here, vms: tuple[str, ...]) -> Plan:
+    """End the migrations of ``vms``, and return where they run; one may have arrived meanwhile."""
+    todo, first = plan_cancel(here, vms), _migrations(here, vms)
+
+    def going_on() -> str:
+        migrations = _migrations(here, vms).values()
+        for migration in migrations:  # again, since the agent deletes an older request
+            system_migrations.cancel(here.runner, migration)
+        return "; ".join(migration.text() for migration in migrations)
+
+    eventually(going_on, timeout=here.cluster.deadlines.resources / 1000)
+    status = pacemaker.status(here.runner)
+    late = [
+        vm for vm, item in first.items() if retries.hosts(status, item.resource) == [item.target]
+    ]
+    if late:
+        raise KvmhaError("; ".join(f"too late: {vm} runs on {first[vm].target}" for vm in late))
+    notes = (
+        f"{vm} stays on {first[vm].node}" if vm in first else f"{vm} is not migrating" for vm in vms
+    )
+    return Plan(todo.changes, notes=tuple(notes))
 
 
-def _steer(root: Any, vms: tuple[str, ...], to: str, seconds: float) -> None:
-    constraints = (steering.on_node(name, to, time.time() + seconds) for name in _resources(vms))
-    steering.replace(root, _resources(vms), constraints)
+def _migrations(here: Here, vms: tuple[str, ...]) -> dict[str, history.Activity]:
+    begun = history.under_way(cib.parse(pacemaker.require_cib(here.runner)), time.time())
+    return {vm: it for vm in vms for it in begun if it.target and it.resource == f"vm-{vm}"}

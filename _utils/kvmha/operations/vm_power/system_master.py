@@ -35,7 +35,7 @@ def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
         done = job.ask_each(nodes, system_node.stop, vms, force)
         if not force:
             job.find_power_cuts(hosts)
-        return Plan(todo.changes, notes=done[nodes[0]].notes)
+        return max(done.values(), key=lambda plan: len(plan.changes))  # of the node that wrote
 
     if not todo:
         return Work(notes=[f"{vm} is stopped already" for vm in vms])
@@ -64,7 +64,7 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
     refuse(failing_moves(job, todo))
 
     def act() -> Plan:
-        return Plan(todo.changes, notes=job.ask(leader, system_node.start, vms).notes)
+        return job.ask(leader, system_node.start, vms, todo)
 
     return Work(
         [Step(todo, act, f"starting {', '.join(vms)}")],

@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
+import time
+from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
-from lxml.builder import E
-
 from kvmha.core import files, xml_text
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.pacemaker import consequences, retries, services
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.pacemaker import consequences, retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import history, settings
+from kvmha.pacemaker.proposal import Proposal, allowing, no_worse_than
+from kvmha.pacemaker.system_transition import transition
 from kvmha.vms import stop_time
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import xml_path
@@ -29,25 +30,33 @@ from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.format_catalogue import REVERT
 from kvmha.vms.system_lock import refuse_busy
 
-_ROLE = "meta_attributes/nvpair[@name='target-role']"
-_FAILURES = "status//nvpair[starts-with(@name, concat('fail-count-', $id, '#'))][@value!='0']"
+_NOTHING = Plan()
 
 
 @looks
 def plan_stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Return the stop of ``vms``; raise Refused if others would stop too, or one would not."""
-    root = cib.parse(pacemaker.require_cib(here.runner))
-    base, known = xml_text.text_of(root), services.of_cib(root)
-    marked = [vm for vm in vms if _mark_stopped(primitive(root, vm))]
-    result, expected = simulation.preview(here.runner, base, xml_text.text_of(root))
-    before, after = (
-        crm_simulate.running(result.find("cluster_status")),
-        crm_simulate.expected(result),
-    )
-    if staying := [vm for vm in vms if after.get(f"vm-{vm}")]:
+    return _propose_stop(here, vms, force, pacemaker.require_cib(here.runner)).plan
+
+
+@acts
+def stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
+    """Stop ``vms``, and wait for it. With ``force``, cut the power of those that run here."""
+    seconds = sum(stop_time.of_vm(here.vm(vm)) for vm in vms) / 1000
+    edit = partial(_propose_stop, here, vms, force)  # refuses to interrupt any other VM
+    cut = partial(cut_power, here.runner, vms if force else (), seconds, here.uri)
+    return transition(here.runner, edit, allowing(), here.tell, meanwhile=cut)
+
+
+def _propose_stop(here: Here, vms: tuple[str, ...], force: bool, base: str) -> Proposal:
+    root = cib.parse(base)
+    marked = [vm for vm in vms if settings.mark_stopped(primitive(root, vm))]
+    proposal = simulation.preview(here.runner, base, xml_text.text_of(root))
+    known = dict(proposal.services)
+    if staying := [vm for vm in vms if proposal.after.get(f"vm-{vm}")]:
         text = f"Pacemaker would not stop {', '.join(staying)} now"
         raise Refused(text, hint=f"salt-run kvmha.explain {staying[0]}")
-    hit = (item.action.resource for item in expected if item.cost > Disruption.RELOAD)
+    hit = (item.action.resource for item in proposal.expected if item.cost > Disruption.RELOAD)
     stopping = [known[name].name for name in hit if name in known and known[name].is_machine]
     if others := [vm for vm in dict.fromkeys(stopping) if vm not in vms]:
         text = f"{', '.join(others)} cannot run without {', '.join(vms)}"
@@ -55,7 +64,7 @@ def plan_stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
         raise Refused(text, hint=hint)
     changes = []
     for vm in vms:
-        if hosts := before.get(f"vm-{vm}"):
+        if hosts := proposal.before.get(f"vm-{vm}"):
             text = f"{'power off' if force else 'shut down'} on {hosts[0]}, and keep it stopped"
             changes.append(
                 Change(Action.RUN, f"vm:{vm}", None, text, Disruption.RESOURCE_RESTART, (vm,))
@@ -63,22 +72,8 @@ def plan_stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
             known[f"vm-{vm}"] = replace(known[f"vm-{vm}"], is_forced=force)
         elif vm in marked:
             changes.append(Change(Action.RUN, f"vm:{vm}", None, "keep it stopped"))
-    return Plan(tuple(changes), impact=consequences.impact(expected, known))
-
-
-@acts
-def stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
-    """Stop ``vms``, and wait for it. With ``force``, cut the power of those that run here."""
-    seconds = sum(stop_time.of_vm(here.vm(vm)) for vm in vms) / 1000
-    pacemaker.edit(here.runner, lambda root: _each(root, vms, _mark_stopped))
-    if force:
-        cut_power(here.runner, vms, seconds, here.uri)
-
-    def running(status: Mapping[str, Any]) -> list[str]:
-        return [f"{vm} has not stopped" for vm in vms if _is_active(status, vm)]
-
-    _wait(here, running, seconds)
-    return Plan(notes=tuple(f"{vm} is stopped" for vm in vms))
+    todo = Plan(tuple(changes), impact=consequences.impact(proposal.expected, known))
+    return replace(proposal, plan=todo, subjects=tuple(f"vm-{vm}" for vm in vms))
 
 
 def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYSTEM) -> None:
@@ -86,6 +81,8 @@ def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYS
 
     Any earlier, Pacemaker would record a failure, and tiers would not stop in their order.
     """
+    if not vms:
+        return
     libvirt = Libvirt(runner, uri)
 
     def alive() -> list[str]:
@@ -108,62 +105,50 @@ def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYS
 @looks
 def plan_start(here: Here, vms: tuple[str, ...]) -> Plan:
     """Return the start of ``vms``; raise Refused where Pacemaker would not start one."""
-    root = cib.parse(pacemaker.require_cib(here.runner))
-    base, status = xml_text.text_of(root), pacemaker.status(here.runner)
-    running = [vm for vm in vms if retries.hosts(status, f"vm-{vm}")]
-    due = [vm for vm in vms if _unmark(primitive(root, vm)) or vm not in running]
-    if not due:
-        return Plan()
-    for vm in due:
-        refuse_busy(here.cluster.folder_of(here.vm(vm)))
-        _refuse_half_done(here, here.vm(vm))
-    failed = [vm for vm in due if _forget_failures(root, vm)]
-    result, expected = simulation.preview(here.runner, base, xml_text.text_of(root))
-    after, changes = crm_simulate.expected(result), []
-    for vm in due:
-        if not (hosts := after.get(f"vm-{vm}")):
-            hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm}"
-            raise Refused(f"Pacemaker would not start {vm}", hint=hint)
-        text = f"{'clear its failures, and ' if vm in failed else ''}start on {hosts[0]}"
-        changes.append(Change(Action.RUN, f"vm:{vm}", None, text))
-    known = services.of_cib(root)
-    noticed = (item for item in expected if item.action.resource in known)
-    costed = consequences.with_costs(changes, noticed, {}, {})
-    moved = {name: nodes for name, nodes in crm_simulate.placement(result).items() if name in known}
-    return Plan(costed, placement=moved, impact=consequences.impact(expected, known))
+    proposal = _propose_start(here, vms, pacemaker.require_cib(here.runner))
+    for vm in (here.vm(resource.removeprefix("vm-")) for resource in proposal.subjects):
+        refuse_busy(here.cluster.folder_of(vm))
+        _refuse_half_done(here, vm)
+        if not proposal.after.get(f"vm-{vm.name}"):
+            hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm.name}"
+            raise Refused(f"Pacemaker would not start {vm.name}", hint=hint)
+    return proposal.plan
 
 
 @acts
-def start(here: Here, vms: tuple[str, ...]) -> Plan:
+def start(here: Here, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
     """Let ``vms`` run, and wait until they do; raise KvmhaError for one that does not start."""
-    seconds = sum(here.vm(vm).start_timeout for vm in vms) + here.cluster.deadlines.resources
-    failed: set[str] = set()
-
-    def edit(root: Any) -> None:
-        _each(root, vms, _unmark)
-        failed.update(vm for vm in vms if root.xpath(_FAILURES, id=f"vm-{vm}"))
-
-    pacemaker.edit(here.runner, edit)
-    for vm in sorted(failed):
-        _clean_up(here.runner, vm)
-
-    def down(status: Mapping[str, Any]) -> list[str]:
-        return [f"{vm} has not started" for vm in vms if not retries.hosts(status, f"vm-{vm}")]
-
-    status = _wait(here, down, seconds / 1000)
-    return Plan(notes=tuple(f"{vm} runs on {retries.hosts(status, f'vm-{vm}')[0]}" for vm in vms))
+    edit = partial(_propose_start, here, vms)
+    done = transition(here.runner, edit, no_worse_than(approved), here.tell)
+    places = {vm: done.placement.get(f"vm-{vm}") for vm in vms}
+    if down := [vm for vm, nodes in places.items() if nodes and not nodes[1]]:
+        text = "; ".join(f"{vm} has not started" for vm in down)
+        raise KvmhaError(text, hint=f"salt-run kvmha.explain {down[0]}")
+    return done.noted(*(f"{vm} runs already" for vm, nodes in places.items() if not nodes))
 
 
-def _clean_up(runner: Runner, vm: str) -> None:
-    """The fail count leaves the CIB a little later; until then, Pacemaker seems to give up."""
-
-    def counted() -> str:
-        root = cib.parse(pacemaker.require_cib(runner))
-        return "the fail count" if root.xpath(_FAILURES, id=f"vm-{vm}") else ""
-
-    runner.run(["crm_resource", "--cleanup", f"--resource=vm-{vm}"], timeout=120)
-    with suppress(TimedOut):  # it has failed again
-        eventually(counted, timeout=10, interval=0.2)
+def _propose_start(here: Here, vms: tuple[str, ...], base: str) -> Proposal:
+    root, status = cib.parse(base), pacemaker.status(here.runner)
+    # A VM that migrates, or that a failed migration blocks, runs too.
+    running = {item.resource for item in history.under_way(root, time.time()) if item.target}
+    running |= {resource for resource, _ in history.pins(root)}
+    running |= {f"vm-{vm}" for vm in vms if retries.hosts(status, f"vm-{vm}")}
+    due = [
+        vm
+        for vm in vms
+        if settings.unmark_stopped(primitive(root, vm)) or f"vm-{vm}" not in running
+    ]
+    if not due:
+        return Proposal(base)
+    failed = tuple(f"vm-{vm}" for vm in due if _forget_failures(root, vm))
+    proposal, changes = simulation.preview(here.runner, base, xml_text.text_of(root)), []
+    for vm in due:
+        first = "clear its failures, and " if f"vm-{vm}" in failed else ""
+        host = ", ".join(proposal.after.get(f"vm-{vm}", ())) or "no node"
+        changes.append(Change(Action.RUN, f"vm:{vm}", None, f"{first}start on {host}"))
+    return replace(proposal, subjects=tuple(f"vm-{vm}" for vm in due), retries=failed).priced(
+        changes
+    )
 
 
 def _refuse_half_done(here: Here, vm: Vm) -> None:
@@ -183,63 +168,10 @@ def primitive(root: Any, vm: str) -> Any:
     raise Refused(f"{vm} is not in the cluster yet", hint="salt-run kvmha.plan")
 
 
-def _wait(
-    here: Here, left: Callable[[Mapping[str, Any]], list[str]], seconds: float
-) -> Mapping[str, Any]:
-    """Return Pacemaker's status once nothing is ``left``; raise KvmhaError if it rests before."""
-    status: Mapping[str, Any] = {}
-
-    def missing() -> str:
-        nonlocal status
-        # While an action runs, the scheduler need not be asked whether anything is left to do.
-        is_resting = not (status.get("transitions") or pacemaker.pending(here.runner))
-        status = pacemaker.status(here.runner)
-        if (lines := left(status)) and is_resting:
-            hint = f"salt-run kvmha.explain {lines[0].split()[0]}"
-            raise KvmhaError("; ".join(lines), hint=hint)
-        return "; ".join(lines)
-
-    eventually(missing, timeout=seconds, interval=0.3)
-    return status
-
-
-def _is_active(status: Mapping[str, Any], vm: str) -> bool:
-    return any(item["active"] for item in retries.instances(status, f"vm-{vm}"))
-
-
-def _each(root: Any, vms: Iterable[str], change: Callable[[Any], bool]) -> None:
-    for vm in vms:
-        change(primitive(root, vm))
-
-
-def _mark_stopped(resource: Any) -> bool:
-    """Set the target role as ``crm_resource`` does; return False if it was set already."""
-    roles = resource.xpath(_ROLE)
-    if roles and all(role.get("value", "").lower() == "stopped" for role in roles):
-        return False
-    for role in roles:
-        role.set("value", "Stopped")
-    if not roles:
-        if resource.find("meta_attributes") is None:
-            resource.append(E.meta_attributes(id=f"{resource.get('id')}-meta_attributes"))
-        pairs = resource.find("meta_attributes")
-        pairs.append(
-            E.nvpair(id=f"{pairs.get('id')}-target-role", name="target-role", value="Stopped")
-        )
-    return True
-
-
-def _unmark(resource: Any) -> bool:
-    roles = [role for role in resource.xpath(_ROLE) if role.get("value", "").lower() == "stopped"]
-    for role in roles:
-        role.getparent().remove(role)
-    return bool(roles)
-
-
 def _forget_failures(root: Any, vm: str) -> bool:
     """Do to the status in ``root`` what a cleanup does; return False if ``vm`` has not failed."""
-    counts = root.xpath(_FAILURES, id=f"vm-{vm}")
-    history = root.xpath("status//lrm_resource[@id=$id]", id=f"vm-{vm}") if counts else []
-    for element in (*counts, *history):
+    counts = history.fail_counts(root, f"vm-{vm}")
+    actions = root.xpath("status//lrm_resource[@id=$id]", id=f"vm-{vm}") if counts else []
+    for element in (*counts, *actions):
         element.getparent().remove(element)
     return bool(counts)

@@ -55,6 +55,6 @@ def _step(job: Job, vm: str, options: dict[str, Any]) -> Step:
         # The VMs that stop with it may be anywhere after an earlier step.
         everywhere = job.master.in_service(job.cluster)
         job.find_power_cuts(everywhere if len(todo.interrupted) > 1 else [node])
-        return Plan(todo.changes, notes=done.notes)
+        return done
 
     return Step(todo, restart, if_failed=f"{vm} may be down")

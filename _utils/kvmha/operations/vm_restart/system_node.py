@@ -8,11 +8,10 @@ node dies half-way, where ``crm_resource --restart`` would leave it stopped.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+from functools import partial
 from typing import Any
-
-from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
@@ -24,7 +23,10 @@ from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.consequences import Consequence
+from kvmha.pacemaker.proposal import no_worse_than
+from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 
@@ -35,18 +37,19 @@ def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
     The change ``hits`` every VM that stops with it. Raises Refused where Pacemaker would not stop
     the VM, not start it there, or not leave it there.
     """
-    root, resource = cib.parse(pacemaker.require_cib(runner)), f"vm-{vm}"
-    leftovers = steering.leftovers(root, resource)
-    base, why = xml_text.text_of(root), f"salt-run kvmha.explain {vm}"
-    status = pacemaker.status(runner)
-    hosts = retries.hosts(status, resource)
-    if not hosts and leftovers:
-        begun = [node for item in leftovers for node in item.xpath("rule/expression/@value")]
-        if to and to not in begun:
+    base = pacemaker.require_cib(runner)
+    root, resource, why = cib.parse(base), f"vm-{vm}", f"salt-run kvmha.explain {vm}"
+    leftovers, status = steering.leftovers(root, resource), pacemaker.status(runner)
+    pinned = [item.source for item in history.failed_migrations(root) if item.resource == resource]
+    hosts = retries.hosts(status, resource) or pinned
+    begun = transitions.of_status(status).get(resource)
+    if not hosts and leftovers and not (begun and begun.state == "migrating"):
+        nodes = [node for item in leftovers for node in item.xpath("rule/expression/@value")]
+        if to and to not in nodes:
             raise Refused(f"another restart of {vm} was interrupted", hint=restart_command(vm))
         return Plan((Change(Action.RUN, f"vm:{vm}", None, "start; its restart was interrupted"),))
-    if transition := transitions.of_status(status).get(resource):
-        raise Refused(transition.text(vm), hint="wait for the end: salt-run kvmha.watch")
+    if begun:
+        raise Refused(begun.text(vm), hint="wait for the end: salt-run kvmha.watch")
     if len(hosts) != 1:
         raise Refused(f"{vm} runs on {' and '.join(hosts) or 'no node'}", hint=why)
     target = to or hosts[0]
@@ -83,17 +86,16 @@ def _rehearse(
     runner: Runner, text: str, resource: str, target: str
 ) -> Iterator[tuple[Consequence, ...]]:
     """Yield what the cluster does with both constraints, then with one, then with none."""
-    soon = time.time() + 600
-    stop, start = steering.nowhere(resource, soon), steering.on_node(resource, target, soon)
-    for constraints in ([stop, start], [start], []):
-        result, text = simulation.rehearsed(runner, _with_only(text, resource, constraints))
+    stop = partial(_stop, resource=resource, target=target, seconds=600)
+    for change in (stop, partial(steering.let_start, resource=resource), steering.forget):
+        change(root := cib.parse(text))
+        result, text = simulation.rehearsed(runner, xml_text.text_of(root))
         yield consequences.compare(crm_simulate.actions(result), ())
 
 
-def _with_only(text: str, resource: str, constraints: list[Any]) -> str:
-    root = cib.parse(text)
-    steering.replace(root, [resource], constraints)
-    return xml_text.text_of(root)
+def _stop(root: Any, resource: str, target: str, seconds: float) -> None:
+    steering.keep_stopped(root, resource, time.time() + seconds)
+    steering.send(root, {resource: target}, time.time() + 2 * seconds)
 
 
 def _interrupted(expected: Iterable[Consequence]) -> set[str]:
@@ -107,39 +109,42 @@ def longest(spec: ClusterSpec, todo: Plan) -> float:
     return sum(stop_time.of_vm(vm) + vm.start_timeout for vm in vms) / 1000
 
 
-def apply(runner: Runner, vm: str, todo: Plan, seconds: float, *, force: bool = False) -> str:
-    """Carry out ``todo``; return the node on which ``vm`` runs then.
+def apply(
+    runner: Runner,
+    vm: str,
+    todo: Plan,
+    seconds: float,
+    *,
+    force: bool = False,
+    tell: Callable[[str], None] = lambda _: None,
+) -> Plan:
+    """Carry out ``todo``, and return what happened.
 
-    ``seconds`` is the limit for stopping, and again for starting. ``force`` cuts the VM's power, if
-    it runs here. Raises KvmhaError when the VM did not stop or did not start.
+    If this process dies, the VM starts after ``seconds``. ``force`` cuts its power, if it runs
+    here. Raises KvmhaError when the VM did not stop or did not start.
     """
-    resource, why = f"vm-{vm}", f"salt-run kvmha.explain {vm}"
+    resource, began, stopped = f"vm-{vm}", time.monotonic(), Plan()
+    approved = no_worse_than(todo)
     try:
         if todo.placement:
-            _clear(runner, resource)
-            (target,), now = todo.placement[resource][1], time.time()
-            _edit(runner, "--create", steering.nowhere(resource, now + seconds))
-            _edit(runner, "--create", steering.on_node(resource, target, now + 2 * seconds))
-            if force:
-                cut_power(runner, [vm], seconds)
-            pacemaker.settle(runner, seconds)
-            if retries.hosts(pacemaker.status(runner), resource):
-                raise KvmhaError(f"{vm} did not stop", hint=why)
-        _edit(runner, "--delete", E.rsc_location(id=f"kvmha-stop-{resource}"))
-        pacemaker.settle(runner, seconds)
+            (target,) = todo.placement[resource][1]
+            stop = partial(_stop, resource=resource, target=target, seconds=seconds)
+            cut = partial(cut_power, runner, [vm] if force else (), seconds)
+            edit = plain(runner, f"stop {vm}", stop, resource)
+            stopped = transition(runner, edit, approved, tell, meanwhile=cut)
     finally:
-        _clear(runner, resource)
-    hosts = retries.hosts(pacemaker.status(runner), resource)
-    if not hosts:
+        edit = plain(
+            runner, f"start {vm}", partial(steering.let_start, resource=resource), resource
+        )
+        started = transition(runner, edit, approved, tell)
+    why = f"salt-run kvmha.explain {vm}"
+    if stopped and stopped.placement[resource][1]:
+        raise KvmhaError(f"{vm} did not stop", hint=why)
+    if not (hosts := started.placement[resource][1]):
         raise KvmhaError(f"{vm} was shut down and did not start again", hint=why)
-    return ", ".join(hosts)
-
-
-def _clear(runner: Runner, resource: str) -> None:
-    for constraint in steering.leftovers(cib.parse(pacemaker.require_cib(runner)), resource):
-        _edit(runner, "--delete", constraint)
-
-
-def _edit(runner: Runner, verb: str, constraint: Any) -> None:
-    argv = ["cibadmin", verb, "--scope=constraints", "--xml-pipe"]
-    runner.run(argv, stdin=xml_text.text_of(constraint))
+    placement = {
+        name: (stopped.placement.get(name, nodes)[0], nodes[1])
+        for name, nodes in {**stopped.placement, **started.placement}.items()
+    }
+    note = f"{vm} runs on {', '.join(hosts)} after {time.monotonic() - began:.0f} s"
+    return Plan(todo.changes, notes=(note,), placement=placement)

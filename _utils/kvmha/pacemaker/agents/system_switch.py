@@ -15,7 +15,8 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import patch as cib_patch
 from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pacemaker.cib.marks import HOLD
-from kvmha.pacemaker.system_patch import TOO_OLD
+from kvmha.pacemaker.system_cib import TOO_OLD
+from kvmha.pacemaker.system_transition import BUSY_SECONDS, TRIES, plain, transition
 
 _HOLD_SECONDS, _HOLD_SECONDS_PER_VM = 180, 3
 _CHECK_SECONDS = 120.0
@@ -45,18 +46,18 @@ def apply(runner: Runner, desired: DesiredCib, on_progress: Callable[[str], None
     Also finishes a switch that was interrupted. Raises KvmhaError, and changes no agent, unless
     every node has kvmha's.
     """
-    for _ in range(pacemaker.TRIES):
-        pacemaker.settle(runner, pacemaker.BUSY_SECONDS, on_progress)
+    for _ in range(TRIES):
+        pacemaker.settle(runner, BUSY_SECONDS, on_progress)
         text = pacemaker.require_cib(runner)
         edited = switch.edit(text, desired)
         if not edited.switched:
             return
         if switch.changes_agent(cib.parse(text), edited):
             _require_agent(runner)
-            pacemaker.settle(runner, pacemaker.BUSY_SECONDS, on_progress)
+            pacemaker.settle(runner, BUSY_SECONDS, on_progress)
         on_progress(f"changing {', '.join(edited.switched)} without a restart")
         run(runner, desired)
-    raise KvmhaError(f"the CIB was changed by other clients {pacemaker.TRIES} times")
+    raise KvmhaError(f"the CIB was changed by other clients {TRIES} times")
 
 
 def _require_agent(runner: Runner) -> None:
@@ -69,11 +70,11 @@ def _require_agent(runner: Runner) -> None:
         nodes = ", ".join(node for node, answer in answers.items() if answer is None)
         return nodes and f"Pacemaker has not probed kvmha's resource agent on {nodes}"
 
-    pacemaker.edit(runner, lambda root: switch.add_check(root, now))
+    transition(runner, plain(runner, "probe the agents", lambda root: switch.add_check(root, now)))
     try:
         eventually(silent, timeout=_CHECK_SECONDS, interval=0.5)
     finally:
-        pacemaker.edit(runner, switch.remove_checks)
+        transition(runner, plain(runner, "end the probe", switch.remove_checks))
     if missing := [node for node, answer in answers.items() if not answer]:
         raise KvmhaError(
             f"kvmha's resource agent is missing on {', '.join(missing)}: no VM was switched to it",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.pacemaker.agents import firmware_state
+from kvmha.pacemaker.agents import firmware_state, migration
 
 AGENT = "ocf:kvmha:VirtualDomain"
 STOCK = "ocf:heartbeat:VirtualDomain"
@@ -21,8 +21,8 @@ _COMMON = r"""#!/bin/bash
 #  * Stop and monitor do not depend on the shared filesystem, or on an answer from libvirt.
 #  * A VM that has lost its storage is powered off at once.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
-#  * A migration first aborts a backup or a block job, and fails at once if QEMU has died.
-#  * A power cut, and the stop after a failed migration, are recorded for kvmha's reports.
+#  * A migration that fails leaves the VM running, unless its host must go.
+#  * A power cut, and a restart after a failed migration, are recorded for kvmha's reports.
 # Installed by kvmha, which overwrites changes.
 export LC_ALL=C
 readonly FAILED=1 NOT_RUNNING=7 HUNG=137
@@ -34,7 +34,7 @@ name=${name%.xml}
 readonly limit=$((${OCF_RESKEY_CRM_meta_timeout:-90000} / 1000))
 grace=${OCF_RESKEY_shutdown_timeout:-$((limit > 120 ? limit - 60 : limit / 2))}
 ((grace <= limit - 15)) || grace=$((limit - 15))
-readonly starting=$run/vms/$name.starting migrating=$run/vms/$name.migrating
+readonly starting=$run/vms/$name.starting
 
 meta_data() {
     "$stock" meta-data | sed '/<\/parameters>/ i \
@@ -151,11 +151,28 @@ start() {
     return $status
 }
 
+# A restart of libvirt cuts its connections, so a bad answer about a live QEMU is asked for again.
+ask_until_sure() {
+    local status began errors=$run/vms/$name.monitor
+    [[ -d $run/vms ]] || mkdir -p "$run/vms"
+    now
+    began=$now
+    while within $((began + limit - 5 - now)) "$stock" monitor 2> "$errors"; status=$?; do
+        ((status)) || return 0
+        [[ $(< "$errors") != *"Monitor command"* ]] && find_qemu || break # the guest check
+        sleep 1
+        now
+        ((now - began < (limit < 45 ? limit / 3 : 15))) || break
+    done
+    cat "$errors" >&2
+    return $status
+}
+
 monitor() {
     ! has_unsaved_state || keep_in_background -n
     flush_in_background
     use_local_config
-    within $((limit - 5)) "$stock" monitor
+    ask_until_sure
     local status=$?
     ((status)) || return 0
     find_qemu || return $((status == HUNG ? NOT_RUNNING : status))
@@ -225,7 +242,6 @@ stop() {
     local began left
     now
     began=$now
-    [[ ! -e $migrating ]] || { record failed-migration && rm -f "$migrating"; }
     use_local_config
     if [[ -e $starting ]] && ! find_qemu; then
         # A start has timed out. If libvirt is still at it, QEMU could appear at any time.
@@ -250,62 +266,14 @@ stop() {
     return 0
 }
 
-ask() { within 20 virsh --quiet --connect "${OCF_RESKEY_hypervisor:-qemu:///system}" "$@"; }
-
-# libvirt refuses to migrate during a backup or a block job, and Pacemaker would restart the VM.
-# Without a pivot, the guest keeps the files that its XML names.
-abort_jobs() {
-    local disk tries=100
-    if ask backup-dumpxml "$name" &> /dev/null; then
-        log "aborting the backup of $name for its migration"
-        ask domjobabort "$name"
-        while ((tries--)) && ask backup-dumpxml "$name" &> /dev/null; do sleep 0.2; done
-    fi
-    for disk in $(ask domblklist "$name" | while read -r disk _; do echo "$disk"; done); do
-        [[ $(ask blockjob "$name" "$disk" --raw 2> /dev/null) == *type=* ]] || continue
-        log "aborting the job on disk $disk of $name for its migration"
-        ask blockjob "$name" "$disk" --abort
-    done
-}
-
-# The mark stays after a failure, and when Pacemaker kills the action at its timeout.
-migrate() {
-    mkdir -p "$run/vms" && : > "$migrating"
-    "$1" || return
-    rm -f "$migrating"
-    return 0
-}
-
-# After a failed migration Pacemaker stops the VM next, unless the failure has been cleaned up.
-forget_migration() { [[ ! -e $migrating ]] || rm -f "$migrating"; }
-
-migrate_to() {
-    ! storage_is_lost || fail "$name cannot migrate: this host has lost $lost"
-    abort_jobs
-    "$stock" migrate_to
-}
-
-# The stock agent would wait until the timeout for a VM that has died since it arrived.
-migrate_from() {
-    "$stock" migrate_from &
-    local waiting=$!
-    while [[ -d /proc/$waiting ]]; do
-        find_qemu || { kill -KILL $waiting; fail "QEMU of $name has ended since it arrived"; }
-        sleep 0.5
-    done
-    wait $waiting || return
-    # A host without the link has received the TPM into a folder of its own.
-    ! has_unsaved_state || keep_in_background -n
-    return 0
-}
-
 pids=()
 case $1 in
     meta-data) meta_data ;;
-    stop) stop ;;
+    stop) forget_migration; unpin "$here"; stop ;;
     start | monitor) forget_migration; "$1" ;;
-    migrate_to | migrate_from) migrate "$1" ;;
+    migrate_to | migrate_from) "$1" ;;
     # For kvmha itself:
+    recover) "$@" ;;
     flush-state) flush_state ;;
     prepare-state) prepare_state "$2" ;;
     keep-state) ! read_state "$shared_xml" || { lock_state && keep_state; } ;;
@@ -314,4 +282,4 @@ case $1 in
 esac
 """
 
-SCRIPT = _COMMON + firmware_state.FUNCTIONS + _ACTIONS
+SCRIPT = _COMMON + firmware_state.FUNCTIONS + migration.FUNCTIONS + _ACTIONS

@@ -28,7 +28,6 @@ from kvmha.storage.lvm.format_report import Report
 from kvmha.storage.lvm.schema import LVMLOCKD, LogicalVolume, VolumeGroup
 
 UNREAD = Report()
-_STOP = 180.0  # seconds: until a resource that was taken out has stopped everywhere
 _LONG = 600.0  # seconds: a command waits for DLM to recover from a node's death
 # lvm2's words for a lock that another host holds (lib/locking/lvmlockd.c).
 _LOCKED = ("LV locked by other host", "VG locked by other host", "Failed to lock logical volume")
@@ -193,7 +192,7 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
     plan.refuse_stale(expect)
     if any(change.address.startswith("cib:") for change in plan.changes):
         clone, primitive = resources(desired)
-        removal.stop(runner, clone if desired.shared else primitive, _STOP)
+        removal.stop(runner, clone if desired.shared else primitive)
         pacemaker.apply(runner, without(resources(desired)))
         # That took its time: the name has to lead to the same volume still.
         lvm_desired.plan_removal(spec, desired, read(runner).volume(desired.name), managed=True)

@@ -12,6 +12,8 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
+from kvmha.pacemaker.cib import settings
+from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms import system_images as images
@@ -124,8 +126,11 @@ def release(runner: Runner, spec: ClusterSpec, name: str) -> None:
 
 def manage(runner: Runner, resource: str) -> None:
     """Let the cluster manage ``resource``: take the mark away that keeps it from that."""
-    argv = ["crm_resource", "--resource", resource, "--meta"]
-    runner.run([*argv, "--delete-parameter", "is-managed"])
+
+    def unmark(root: Any) -> None:
+        settings.put(settings.resource(root, resource), "meta_attributes", "is-managed", None)
+
+    transition(runner, plain(runner, f"manage {resource}", unmark))
 
 
 def _path(runner: Runner, path: str) -> dict[str, Any]:

@@ -1,0 +1,268 @@
+"""The part of ``ocf:kvmha:VirtualDomain`` that migrates a VM, or keeps it running where it is.
+
+See docs/adr/0059-a-failed-migration-costs-nothing.md.
+"""
+
+from __future__ import annotations
+
+# Node attributes, each followed by the VM's resource. The last two are private: not in the CIB.
+KEEP = "kvmha-keep-"  # pins the VM to the node: ARRIVING, or "TIME TARGET REASON" after a failure
+PROGRESS = "kvmha-progress-"  # on the source: percent
+CANCEL = "kvmha-cancel-"  # on the source: "yes" ends the migration
+ARRIVING = "arriving"
+
+FUNCTIONS = f"""
+# -- Live migration ------------------------------------------------------------------------------
+
+readonly KEEP={KEEP} PROGRESS={PROGRESS} CANCEL={CANCEL} ARRIVING={ARRIVING}
+"""
+FUNCTIONS += r"""readonly STALL=60 # seconds in which some memory must be sent
+readonly resource=$OCF_RESOURCE_INSTANCE here=$OCF_RESKEY_CRM_meta_on_node
+readonly target=$OCF_RESKEY_CRM_meta_migrate_target
+# From the beginning of a migration until it has succeeded, or Pacemaker has looked at the VM again.
+# Its lines are the action's process id, and the reason of a failure.
+readonly migrating=$run/vms/$name.migrating
+readonly members="/cib/status/node_state[@join='member']"
+readonly history="lrm/*/lrm_resource[@id='$resource']" values='transient_attributes/*/nvpair'
+readonly is_true="contains(' true on yes y 1 ', concat(' ', @value, ' '))"
+
+ask() { within 10 virsh --quiet --connect "${OCF_RESKEY_hypervisor:-qemu:///system}" "$@"; }
+
+state() { ask domstate --reason "$name" 2> /dev/null; }
+
+cib_has() { within 10 cibadmin --query --xpath "$1" &> /dev/null; }
+
+attribute() { [[ $2 ]] && within 10 attrd_updater --name "$1$resource" --node "$2" "${@:3}"; }
+
+read_attribute() { # prefix, node; sets `value`
+    [[ $(attribute "$1" "$2" --query 2> /dev/null) =~ \ value=\"([^\(\"].*)\" ]] &&
+        value=${BASH_REMATCH[1]}
+}
+
+unpin() { attribute $KEEP "$1" --delete; }
+
+pin() { # node, value; fails unless the scheduler can see it
+    local tries=50
+    attribute $KEEP "$1" --update "$2" || return
+    until cib_has "${members}[@uname='$1']/${values}[@name='$KEEP$resource']"; do
+        ((tries--)) || return
+        sleep 0.2
+    done
+}
+
+pin_here() { pin "$here" "$(date +%s) $target $reason"; }
+
+shuts_down() { echo "${members}[@uname='$1']/${values}[@name='shutdown'][@value > 0]"; }
+
+in_standby() { echo "/cib//*[@uname='$1']//nvpair[@name='standby'][$is_true]"; }
+
+must_go() { storage_is_lost || cib_has "$(shuts_down "$here")"; }
+
+# libvirt refuses to migrate during a backup or a block job. Without a pivot, the guest keeps the
+# files that its XML names.
+abort_jobs() {
+    local disk tries=100
+    if ask backup-dumpxml "$name" &> /dev/null; then
+        log "aborting the backup of $name for its migration"
+        ask domjobabort "$name"
+        while ((tries--)) && ask backup-dumpxml "$name" &> /dev/null; do sleep 0.2; done
+    fi
+    for disk in $(ask domblklist "$name" | while read -r disk _; do echo "$disk"; done); do
+        [[ $(ask blockjob "$name" "$disk" --raw 2> /dev/null) == *type=* ]] || continue
+        log "aborting the job on disk $disk of $name for its migration"
+        ask blockjob "$name" "$disk" --abort
+    done
+}
+
+publish_progress() { # sets `sent`, and `advanced` to the time at which that last grew
+    local key number total=0 left=0
+    while IFS=':= ' read -r key number; do
+        case $key in
+            data_total) total=$number ;;
+            data_remaining) left=$number ;;
+            data_processed) ((number <= sent)) || sent=$number advanced=$now ;;
+        esac
+    done <<< "$(ask domjobinfo --rawstats "$name" 2> /dev/null)"
+    ((!total)) || attribute $PROGRESS "$here" --private --update $(((total - left) * 100 / total))
+}
+
+# Sets `reason` if the migration should end. Pacemaker begins nothing new while it lasts, not even
+# a fencing, so it gives way to recoveries, unless that would cost the VM a restart.
+find_reason_to_end() {
+    local dead="/cib/status/node_state[@expected='member'][@in_ccm='false' or @in_ccm='0']"
+    local sick="$members/${values}[@name='terminate'][$is_true]" leaves
+    leaves="${dead}[@uname='$target'] | $(shuts_down "$target") | $(in_standby "$target")"
+    local failed="$members/${values}[starts-with(@name, '$KEEP')]" at="substring-before(@value,' ')"
+    failed+="[$at >= $epoch][$at < $((epoch + now - began - 20))]" # another migration, since then
+    if ((now - began >= patience)); then
+        reason="it did not finish in $patience s; see migrate_to_timeout"
+    elif ((sent && now - advanced >= STALL)); then
+        reason="no memory was sent for $STALL s"
+    elif storage_is_lost; then
+        reason="this host has lost $lost"
+    elif read_attribute $CANCEL "$here" && ! must_go; then
+        reason="it was cancelled"
+    elif ! cib_has "$leaves | $dead | $sick | $failed"; then
+        return
+    elif cib_has "$leaves"; then
+        reason="$target has failed, or is going out of service"
+    elif ! must_go; then
+        reason="it gave way to the recovery from another failure"
+    fi
+}
+
+is_unchanged() { [[ $before && $(state) == "$before" ]]; }
+
+is_sending() { [[ $(ask domjobinfo --rawstats "$name" 2> /dev/null) == *data_processed* ]]; }
+
+send() { # sets `reason` if it fails
+    local errors=$run/vms/$name.errors sending sent=0 advanced due=$((now + 2)) is_aborted
+    local patience=$((limit > 60 ? limit - 30 : limit / 2))
+    # In a process group of its own, with virsh and ssh.
+    timeout --signal=KILL "$limit" "$stock" migrate_to > /dev/null 2> "$errors" &
+    sending=$!
+    echo $sending > "$migrating.pid"
+    while [[ -d /proc/$sending ]]; do
+        sleep 0.2
+        now
+        ((now >= due)) || continue
+        [[ $reason ]] || { publish_progress; find_reason_to_end; }
+        # virsh may wait for a dead target. It is left alone while it hands the guest over.
+        [[ $is_aborted ]] && ! is_sending && is_unchanged && kill -KILL -- -$sending 2> /dev/null
+        [[ $reason ]] && is_aborted=1 && ask domjobabort "$name" &> /dev/null
+        now
+        due=$((now + 2))
+    done
+    rm -f "$migrating.pid"
+    wait $sending && return
+    : "${reason:=$(sed -n 's/^error: //p' "$errors")}"
+    : "${reason:=$(sed -n 's/^ocf-exit-reason://p' "$errors")}"
+    reason=${reason:-libvirt gave no reason}
+    reason=${reason//[^[:print:]]/ }
+    reason=${reason::400}
+    return $FAILED
+}
+
+migrate_to() {
+    local reason before began epoch
+    # A new DC does not know of an action under way, and may have queued a second one.
+    [[ ! -e $migrating ]] || fail "the last migration of $name has just failed"
+    now
+    began=$now epoch=$(date +%s) before=$(state)
+    mkdir -p "$run/vms" && echo $$ > "$migrating"
+    if [[ $OCF_RESKEY_CRM_meta_on_fail == block ]]; then
+        setsid --fork "$0" recover $$ "$before" < /dev/null &> /dev/null
+    fi
+    unpin "$here"
+    attribute $CANCEL "$here" --private --delete
+    attribute $PROGRESS "$here" --private --delete
+    if storage_is_lost; then
+        reason="this host has lost $lost"
+    elif abort_jobs; send; then
+        # If Pacemaker planned again now and chose another host, it would restart the VM.
+        pin "$target" $ARRIVING && rm -f "$migrating" && return
+        reason="Pacemaker has not recorded the arrival"
+    fi
+    log "$name did not migrate to $target: $reason"
+    if must_go && find_qemu && pin_here; then
+        # A failure would block the VM here. migrate_from reports it, which has the VM restarted.
+        record failed-migration
+        rm -f "$migrating"
+        return 0
+    fi
+    echo "$reason" >> "$migrating"
+    fail "$reason"
+}
+
+# Succeeds if QEMU lives: a guest that fails its check is left to the monitor.
+migrate_from() {
+    local waiting
+    if read_attribute $KEEP "$OCF_RESKEY_CRM_meta_migrate_source"; then
+        fail "$name did not migrate, and cannot stay: ${value#* * }"
+    fi
+    timeout --signal=KILL $((limit > 40 ? limit - 20 : limit / 2)) "$stock" migrate_from &
+    waiting=$!
+    while [[ -d /proc/$waiting ]] && find_qemu; do sleep 0.2; done
+    kill -KILL -- -$waiting 2> /dev/null
+    find_qemu || { record failed-migration; fail "QEMU of $name has ended since it arrived"; }
+    unpin "$here"
+    # A host without the link has received the TPM into a folder of its own.
+    ! has_unsaved_state || keep_in_background -n
+    return 0
+}
+
+# -- After a failed migration --------------------------------------------------------------------
+# With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
+# `recover` outlives the action, and ends the block by having Pacemaker probe the VM.
+
+forget_migration() { # at a probe, a start or a stop
+    [[ ! -e $migrating ]] || ((OCF_RESKEY_CRM_meta_interval)) || rm -f "$migrating"
+}
+
+is_ours() { # the migration of the process $1; sets `reason`
+    local pid
+    { read -r pid && read -r reason; } < "$migrating"
+    [[ $pid == "$1" ]]
+}
+
+# Succeeds if Pacemaker would try again although the VM is pinned, as after a standby or a ban.
+would_leave() {
+    local copy=$run/vms/$name.cib node="${members}[@uname='$here']" actions
+    local counts="$node/${values}[starts-with(@name, 'fail-count-$resource#')]"
+    (umask 077 && cibadmin --query > "$copy") &&
+        CIB_file=$copy cibadmin --delete-all --force --xpath "$node/$history | $counts" &&
+        actions=$(crm_simulate --xml-file "$copy" --op-inject "${resource}_monitor_0@$here=0" --run)
+    rm -f "$copy"
+    [[ ! $actions || $actions =~ \ (Migrate|Move)\ +"$resource " ]] ||
+        { [[ $actions =~ \ Stop\ +"$resource " ]] && cib_has "$(in_standby "$here")"; }
+}
+
+must_wait() { find_qemu && read_attribute $KEEP "$here" && ! must_go && would_leave; }
+
+probe() { within 90 crm_resource --refresh --force --resource "$resource" --node "$1"; }
+
+probe_others() {
+    local node nodes
+    nodes=$(cibadmin --query --xpath "$members" --no-children) || return
+    while [[ $nodes =~ uname=\"([^\"]*)\"(.*) ]]; do
+        node=${BASH_REMATCH[1]} nodes=${BASH_REMATCH[2]}
+        [[ $node == "$here" ]] || probe "$node" || return
+    done
+}
+
+runs_elsewhere() {
+    cib_has "${members}[@uname!='$here']/$history/*[@op-status!='-1'][@rc-code!='7']"
+}
+
+runs_nowhere_else() {
+    local others="status/node_state[@uname!='$here'][@expected='member']"
+    cib_has "/cib[not(${others}[@join!='member' or not($history/*[@rc-code='7'])])]"
+}
+
+recover() { # the process of migrate_to, and the domain's state before it
+    local before=$2 reason is_doubtful pause=1
+    while [[ -d /proc/$1 ]]; do sleep 0.5; done
+    is_ours "$1" || return 0
+    if [[ ! $reason ]]; then
+        reason="the resource agent was killed, or has timed out"
+        ask domjobabort "$name"
+        [[ ! -s $migrating.pid ]] || kill -KILL -- "-$(< "$migrating.pid")"
+    fi
+    # Only a guest that was never paused for the hand-over is known to run nowhere else.
+    find_qemu && is_unchanged && [[ $before != *canceled* ]] || is_doubtful=1
+    ! find_qemu || pin_here
+    while [[ $is_doubtful ]] && is_ours "$1" && ! probe_others; do sleep 1; done
+    unpin "$target"
+    while sleep $pause; is_ours "$1"; do
+        ((pause >= 10)) || ((pause++))
+        cib_has "${members}[@uname='$here']/${history}[not(*[@op-status='-1'])]" || continue
+        if [[ ! $is_doubtful ]] || runs_nowhere_else; then
+            [[ $(state) != 'paused (migrating)' ]] || ask resume "$name"
+            must_wait && continue
+        elif ! runs_elsewhere; then
+            continue # for a probe, or for a fencing
+        fi
+        is_ours "$1" && probe "$here"
+    done
+}
+"""

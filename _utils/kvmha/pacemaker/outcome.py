@@ -1,0 +1,57 @@
+"""What happened after a change of the CIB, held against what was expected."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from typing import Any
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
+from kvmha.pacemaker.cib import history
+from kvmha.pacemaker.cib.history import FailedMigration
+from kvmha.pacemaker.proposal import Places, Proposal
+
+
+class MigrationFailed(KvmhaError):
+    """A live migration has failed."""
+
+
+def of(
+    proposal: Proposal, first: Any, last: Any, places: Places, failures: Collection[FailedMigration]
+) -> Plan:
+    """Return the changes of ``proposal`` with the observed ``places`` of its VMs and addresses.
+
+    ``first`` and ``last`` are the CIB before and after. Raises KvmhaError if a VM has fared worse
+    than expected, and MigrationFailed for ``failures``.
+    """
+    names = sorted(proposal.resources & proposal.services.keys())
+    placement = {name: (proposal.before.get(name, ()), places.get(name, ())) for name in names}
+    notes = [
+        f"{proposal.services[name].name} " + (f"runs on {', '.join(now)}" if now else "is stopped")
+        for name, (_, now) in placement.items()
+    ]
+    harm = dict(_harm(proposal, first, last, places))
+    if failures:
+        lines = [*sorted(item.text() for item in failures), *harm.values(), *notes]
+        raise MigrationFailed("\n".join(lines), hint="salt-run kvmha.migration_matrix")
+    for name in names:
+        if places.get(name) and not proposal.after.get(name) and proposal.before.get(name):
+            harm[name] = f"{proposal.services[name].name} has not stopped"
+    if harm:
+        hint = f"salt-run kvmha.explain {next(iter(harm)).removeprefix('vm-')}"
+        raise KvmhaError("\n".join([*harm.values(), *notes]), hint=hint)
+    return replace(proposal.plan, placement=placement).noted(*notes)
+
+
+def _harm(proposal: Proposal, first: Any, last: Any, places: Places) -> Iterator[tuple[str, str]]:
+    for move in proposal.moves:
+        resource, service = move.resource, proposal.services[move.resource]
+        has_started = history.starts(last, resource) - history.starts(first, resource)
+        if service.is_machine and not places.get(resource):
+            yield resource, f"{service.name} has left {move.source}, and has not started again"
+        elif move.verb == "migrate" and has_started:
+            yield (
+                resource,
+                f"{service.name} was restarted: it or a host failed during its migration",
+            )

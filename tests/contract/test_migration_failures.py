@@ -1,0 +1,231 @@
+"""A migration that fails costs the guest nothing, on three Pacemakers of each version."""
+# ruff: noqa: F811 - the fixtures are imported
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.operations.vm_move import system_node as vm_move
+from kvmha.operations.vm_power import system_node as vm_power
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import history
+from kvmha.pacemaker.outcome import MigrationFailed
+from tests.contract.cluster_of_three import until
+from tests.contract.commands_on_three import location, site, spec, three  # noqa: F401
+
+pytestmark = pytest.mark.timeout(900)
+
+TRIED_ONCE = ["migrate_to ha-host1"]
+FAILED = "db1 did not migrate from ha-host1 to ha-host2: "
+BY_HAND = "crm_resource -r vm-db1 --move --node ha-host2"
+STANDBY = "crm_attribute --node ha-host1 --name standby --update on"
+
+
+def until_pinned(site):
+    until(lambda: history.failed_migrations(site.cib()), "no failure is recorded")
+
+
+def held_move(site, action="migrate_to"):
+    site.db1.hold(action)
+    move = site.background(site.move, "db1", "ha-host2")
+    site.db1.until_begun("migrate_to")
+    site.until_shown("migrating")
+    return move
+
+
+def stayed(site, command, reason):
+    with pytest.raises(MigrationFailed, match=f"{FAILED}{reason}(?s:.*)db1 runs on ha-host1"):
+        command.result()
+    site.until_protected("db1", "ha-host1")
+    assert site.db1.log() == TRIED_ONCE
+
+
+def test_a_maintenance_stops_with_its_host_in_service_and_can_be_repeated(site):
+    site.db1.fail("migrate_to")
+    stayed(site, site.background(site.maintenance, "ha-host1"), "the test has made")
+    assert not site.is_in_standby("ha-host1") and not site.leftovers()
+    site.three.release_all()
+    assert site.maintenance("ha-host1").notes == ("db1 runs on ha-host2",)
+    assert (site.db1.starts(), site.leftovers()) == ([], [])
+
+
+def test_pacemakers_own_move_is_tried_once_and_the_vm_is_monitored_again(site):
+    site.db1.fail("migrate_to")
+    site.run(f'cibadmin -M -X \'<op id="{op_id(site, "monitor")}" interval="2s"/>\'')
+    site.run(BY_HAND)
+    until_pinned(site)
+    site.until_protected("db1", "ha-host1")
+    assert site.db1.log() == TRIED_ONCE
+    site.db1.crash()
+    site.db1.until_begun("start")
+    assert not history.pins(site.cib())
+
+
+def op_id(site, name):
+    return site.cib().xpath(f"string(//primitive[@id='vm-db1']//op[@name='{name}']/@id)")
+
+
+def test_a_migration_shows_its_progress_and_can_be_cancelled(site):
+    move = held_move(site)
+    until(lambda: any(": 40 % (to cancel" in line for line in site.told), "no progress")
+    assert vm_move.cancel(site.here, ("db1", "ap1")).notes == (
+        "db1 stays on ha-host1",
+        "ap1 is not migrating",
+    )
+    stayed(site, move, "it was cancelled")
+
+
+@pytest.mark.slow
+def test_a_migration_is_aborted_before_its_timeout(site):
+    site.run(f'cibadmin -M -X \'<op id="{op_id(site, "migrate_to")}" timeout="20s"/>\'')
+    stayed(site, held_move(site), "it did not finish in 10 s")
+
+
+@pytest.mark.slow
+def test_the_agent_may_be_killed(site):
+    move = held_move(site)
+    site.three.run("kill -KILL -$(head -1 /run/kvmha/vms/db1.migrating)", "ha-host1")
+    stayed(site, move, "the resource agent was killed")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("dc", ["ha-host1", "ha-host2"])
+def test_the_target_dies(site, dc):
+    site.three.elect(dc)
+    move = held_move(site)
+    site.three.power_off("ha-host2")
+    stayed(site, move, "ha-host2 has failed")
+
+
+@pytest.mark.slow
+def test_the_target_goes_into_standby(site):
+    move = held_move(site)
+    site.run(STANDBY.replace("ha-host1", "ha-host2"))
+    stayed(site, move, "ha-host2 has failed, or is going out of service")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("dc", ["ha-host1", "ha-host3"])
+@pytest.mark.parametrize("moment", ["migrate_to", "hand_over"])
+def test_the_source_dies_and_the_vm_fails_over(site, moment, dc):
+    site.three.elect(dc)
+    site.db1.hold(moment)
+    site.run(BY_HAND.replace("ha-host2", "ha-host3"))
+    site.until_shown("migrating")
+    until(lambda: moment == "migrate_to" or site.db1.hosts() == ["ha-host3"], "no hand-over")
+    site.run("crm_resource -r vm-db1 --clear")  # now it prefers a third host
+    site.three.power_off("ha-host1")
+    site.until_protected("db1", site.db1.until_begun("start"))
+
+
+@pytest.mark.slow
+def test_a_vm_that_has_arrived_despite_an_error_is_found_there(site):
+    site.db1.fail("hand_over")
+    assert site.move("db1", "ha-host2").notes == ("db1 runs on ha-host2",)
+    site.until_protected("db1", "ha-host2")
+    assert site.db1.log() == TRIED_ONCE
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("action", ["migrate_to", "migrate_from"])
+def test_a_vm_that_dies_on_its_way_is_restarted_and_the_command_says_so(site, action):
+    move = held_move(site, action)
+    site.db1.until_begun(action)
+    site.db1.crash()
+    site.db1.release(action)
+    with pytest.raises(KvmhaError, match="db1 was restarted"):
+        move.result()
+    assert site.db1.starts() == site.db1.hosts() == ["ha-host2"]
+
+
+def test_a_new_choice_of_pacemaker_does_not_restart_a_migrating_vm(site):
+    site.db1.hold("migrate_to")
+    site.run(BY_HAND.replace("ha-host2", "ha-host3"))
+    site.until_shown("migrating")
+    site.run("crm_resource -r vm-db1 --clear")
+    site.db1.release("migrate_to")
+    site.until_protected("db1", "ha-host3")
+    assert (site.db1.starts(), site.leftovers()) == ([], [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("then", ["online", "move", "stop", "crash", "host dies"])
+def test_a_vm_that_cannot_leave_a_standby_by_hand_runs_on(site, then):
+    site.db1.fail("migrate_to")
+    site.run(STANDBY)
+    until_pinned(site)
+    assert not site.deploy()  # waits until the agent has decided
+    assert (site.db1.log(), site.db1.hosts()) == (TRIED_ONCE, ["ha-host1"])
+    site.three.release_all()
+    if then == "online":
+        site.maintenance("ha-host1", end=True)
+    elif then == "move":
+        site.move("db1", "ha-host2")
+    elif then == "crash":
+        site.db1.crash()
+    elif then == "host dies":
+        site.three.power_off("ha-host1")
+    else:
+        assert vm_power.stop(site.here, ("db1",)).notes == ("db1 is stopped",)
+        assert not site.db1.hosts()
+        return
+    site.until_protected("db1", "ha-host1" if then == "online" else "ha-host2")
+    assert bool(site.db1.starts()) is (then in ("crash", "host dies"))
+
+
+@pytest.mark.slow
+def test_a_host_that_shuts_down_falls_back_to_a_restart(site):
+    site.db1.hold("migrate_to")
+    site.db1.fail("migrate_to")
+    site.three.run("pacemakerd --shutdown > /dev/null 2>&1 &", "ha-host1")
+    site.until_shown("migrating")
+    with pytest.raises(Refused, match="ha-host1, which is shutting down"):
+        vm_move.cancel(site.here, ("db1",))
+    site.db1.release("migrate_to")
+    until(lambda: "ha-host1" not in site.three.powered(), "ha-host1 has not shut down")
+    site.until_protected("db1", "ha-host2")
+    (failure,) = pacemaker.status(site.runner)["failures"]
+    assert "cannot stay: the test has made migrate_to fail" in failure["exitreason"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("rule", "is_written"),
+    [(location("db1", "ha-host1", "-INFINITY"), False), (location("db1", "ha-host2", "999"), True)],
+    ids=["ban", "wish"],
+)
+def test_a_deployment_writes_no_ban_that_the_vm_cannot_obey(site, rule, is_written):
+    site.db1.fail("migrate_to")
+    stayed(site, site.background(site.deploy, constraints=[rule]), "the test has made")
+    assert bool(site.cib().xpath("//*[@id=$id]", id=rule["id"])) is is_written
+    site.three.release_all()
+    site.deploy(constraints=[rule])
+    site.move("db1", "ha-host2")
+    assert (site.db1.starts(), site.leftovers()) == ([], [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", ["db1", "ap1"])
+def test_a_vm_that_belongs_with_it_is_not_restarted_either(site, first):
+    site.start_ap1()
+    pair = {"with_rsc": f"vm-{first}", "rsc": "vm-ap1" if first == "db1" else "vm-db1"}
+    site.deploy(constraints=[{"kind": "colocation", "id": "together", "score": "INFINITY", **pair}])
+    site.db1.fail("migrate_to")
+    stayed(site, site.background(site.maintenance, "ha-host1"), "the test has made")
+    site.until_protected("ap1", "ha-host1")
+    assert not site.ap1.starts()
+
+
+@pytest.mark.slow
+def test_a_long_migration_gives_way_to_the_recovery_from_a_failed_one(site):
+    site.start_ap1()
+    site.ap1.hold("migrate_to")
+    site.db1.hold("migrate_to")
+    site.db1.fail("migrate_to")
+    command = site.background(site.maintenance, "ha-host1")
+    site.ap1.until_begun("migrate_to")
+    site.db1.release("migrate_to")
+    stayed(site, command, "the test has made")
+    assert "it gave way" in str(command.exception())
+    assert site.ap1.log() == TRIED_ONCE
