@@ -47,6 +47,8 @@ def shorthand(
         for vm in spec.vms:
             resources.append(vms.primitive(spec, vm))
             constraints += vms.constraints(spec, vm)
+        if spec.moves:
+            constraints.append(vms.keep_in_place())
         resources += tiers.resources(spec)
         constraints += [*placement.constraints(spec), *tiers.constraints(spec)]
     return Cib(

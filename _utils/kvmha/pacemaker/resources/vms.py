@@ -9,6 +9,7 @@ from kvmha.pacemaker.overlay import flatten
 from kvmha.pacemaker.resources import lvm, migration_time, placement, storage_watch, vm_monitor
 from kvmha.pacemaker.resources.parts import after, op, values
 from kvmha.pacemaker.schema import Constraint
+from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.schema.xml_fields import scalar_text
 from kvmha.spec.cluster import ClusterSpec
@@ -16,7 +17,8 @@ from kvmha.storage.schema import Filesystem
 from kvmha.vms.schema import Vm
 
 TRANSPORTS = ("ssh", "tcp")
-FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY)
+KEEP = "location-keep-vms"
+FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY, KEEP)
 
 
 def properties(spec: ClusterSpec) -> dict[str, str]:
@@ -33,7 +35,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
     """
     forced = 0 if _has_own_stop(spec, vm) else vm.forced_stop_timeout
     moves = (
-        op("migrate_to", duration(migration_time.to_target(spec, vm))),
+        op("migrate_to", duration(migration_time.to_target(spec, vm)), on_fail="block"),
         op("migrate_from", duration(vm.migrate_from_timeout or vm.start_timeout)),
     )
     return Resource(
@@ -95,6 +97,17 @@ def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
             Constraint(kind="location", id=identity, rsc=resource, node=node, score=score)
         )
     return constraints
+
+
+def keep_in_place() -> Constraint:
+    """Return the rule that keeps a VM on the host where its agent recorded a failed migration."""
+    failed = Condition(attribute="kvmha-keep-%0", operation="defined")
+    return Constraint(
+        kind="location",
+        id=KEEP,
+        rsc_pattern="^vm-.*",
+        rules=(Rule(score="INFINITY", conditions=(failed,)),),
+    )
 
 
 def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
