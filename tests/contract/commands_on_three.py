@@ -25,7 +25,7 @@ VMS = ("db1", "ap1")
 def spec(example, changed, tmp_path_factory):
     """Return a cluster whose two VMs migrate live, and prefer the hosts in order."""
     pillar, store = example("lab"), tmp_path_factory.mktemp("vmstore")
-    keys = pillar["vms"][0] | {"migrate": True, "prefer": ["ha-host1", "ha-host2"], "nics": []}
+    keys = pillar["vms"][0] | {"migrate": True, "prefer": ["ha-host1", "ha-host2"]}
     for name in VMS:
         (store / name).mkdir()
     vms = [keys | {"name": name} for name in VMS]

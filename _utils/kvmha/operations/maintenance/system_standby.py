@@ -78,7 +78,7 @@ def apply(
     expect: str | None = None,
     tell: Callable[[str], None] = lambda _: None,
 ) -> Plan:
-    """Set ``switches`` at once: one after the other, a VM could move to a node that is emptied next.
+    """Set ``switches`` at once; otherwise a VM could move to a node that is emptied next.
 
     Raises StalePlan unless ``expect`` is the plan's digest. If a migration fails, the nodes stay in
     service.
