@@ -72,6 +72,7 @@ PROPERTIES = {
     "load-threshold": "10000%",
     "node-action-limit": 8,
 }
+_CONTROLLER = "pid=$(grep -ls '^pacemaker-contr' /proc/[0-9]*/comm | cut -d/ -f3)"
 _STANDIN_FENCER = """\
 #!/bin/sh
 eval "$(grep -E '^(action|nodename)=')"
@@ -205,15 +206,18 @@ class Three:
         """
         dc = pacemaker.status(self.on())["dc"]
         rival = rival or next(name for name in self.powered() if name != dc)
-        find = "pid=$(grep -ls '^pacemaker-contr' /proc/[0-9]*/comm | cut -d/ -f3)"
         ticks = "cut -d' ' -f14 /proc/$pid/stat"
-        goal = int(self.run(f"{find}; {ticks}", dc)) + 10
-        busy = f"{find}; for _ in $(seq 50000); do kill -USR2 $pid; done; {ticks}"
+        goal = int(self.run(f"{_CONTROLLER}; {ticks}", dc)) + 10
+        busy = f"{_CONTROLLER}; for _ in $(seq 50000); do kill -USR2 $pid; done; {ticks}"
         eventually(
             lambda: "" if int(self.run(busy, rival)) >= goal else f"{rival} is behind {dc}",
             timeout=PATIENCE,
             interval=0,
         )
+
+    def signal_controller(self, host: str, signal: str) -> None:
+        """Send a signal, such as STOP, to the controller of ``host``."""
+        self.run(f"{_CONTROLLER}; kill -{signal} $pid", host)
 
     def call_election(self) -> None:
         """Replace the section of nodes, which makes each version of Pacemaker elect a DC."""

@@ -3,9 +3,13 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.notifications.events import Memory
+from kvmha.notifications.look import Look
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.pacemaker import system as pacemaker
@@ -51,12 +55,18 @@ def test_a_maintenance_stops_with_its_host_in_service_and_can_be_repeated(site):
 
 
 def test_pacemakers_own_move_is_tried_once_and_the_vm_is_monitored_again(site):
+    began = time.time() - 1
     site.db1.fail("migrate_to")
     site.run(f'cibadmin -M -X \'<op id="{op_id(site, "monitor")}" interval="2s"/>\'')
     site.run(BY_HAND)
     until_pinned(site)
     site.until_protected("db1", "ha-host1")
     assert site.db1.log() == TRIED_ONCE
+    reason = f"{FAILED}the test has made migrate_to fail"
+    notes = {mark["code"]: mark["text"] for mark in pacemaker.marks(site.runner, None)}
+    assert notes["MIGRATION_FAILED"].startswith(reason)
+    memory, look = Memory(began), Look.of(time.time(), pacemaker.status(site.runner), "")
+    assert [event.sentence for event in (*memory.see(look), *memory.see(look))] == [f"{reason}."]
     site.db1.crash()
     site.db1.until_begun("start")
     assert not history.pins(site.cib())

@@ -143,43 +143,10 @@ def test_a_migration_aborts_what_libvirt_would_refuse_it_for(host, job):
         virsh("blockcommit", "hda", "--active", "--wait")
     disks = virsh("domblklist")
     agent = host.folder / "agents/VirtualDomain"
-    agent.write_text(agent.read_text().replace('"$stock" migrate_to', "exit 42"))
-    assert host.act("migrate_to") == 42
+    agent.write_text(agent.read_text().replace('"$stock" migrate_to', "false"))
+    assert host.act("migrate_to") == 1
     assert (virsh("domjobinfo").split()[-1], virsh("blockjob", "hda", "--raw")) == ("None", "")
     assert virsh("domblklist") == disks
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("action", "outcome", "is_recorded"),
-    [
-        ("migrate_to", "true", False),
-        ("migrate_to", "false", True),
-        ("migrate_to", "kill -KILL $$", True),  # as Pacemaker does at the timeout
-        ("migrate_from", "true", False),
-        ("migrate_from", "false", True),
-    ],
-)
-def test_the_stop_after_a_failed_migration_is_recorded_once(host, action, outcome, is_recorded):
-    """``outcome`` stands in for the stock agent, which would need a second host."""
-    agent, record = host.folder / "agents/VirtualDomain", host.folder / "run/failed-migration"
-    agent.write_text(agent.read_text().replace(f'"$stock" {action}', outcome))
-    assert bool(host.act(action)) is is_recorded
-    assert not record.exists(), "the VM still runs"
-    assert host.act("stop") == 0
-    assert [path.name for path in record.glob("*")] == [host.vm.name] * is_recorded
-    (record / host.vm.name).unlink(missing_ok=True)
-    assert host.act("stop") == 0
-    assert not list(record.glob("*"))
-
-
-@pytest.mark.slow
-def test_a_failed_migration_that_was_cleaned_up_is_not_recorded(host):
-    """Pacemaker then probes the VM, and leaves it running."""
-    agent = host.folder / "agents/VirtualDomain"
-    agent.write_text(agent.read_text().replace('"$stock" migrate_to', "false"))
-    assert [host.act(action) for action in ("migrate_to", "monitor", "stop")] == [1, 0, 0]
-    assert not (host.folder / "run/failed-migration").exists()
 
 
 @pytest.mark.slow
@@ -187,6 +154,27 @@ def test_a_vm_that_has_died_since_it_arrived_is_not_waited_for(host):
     assert host.act("migrate_from", CRM_meta_migrate_source="elsewhere") == 0
     assert host.act("stop", shutdown_timeout=0) == 0
     assert host.act("migrate_from", CRM_meta_migrate_source="elsewhere") == 1
+    assert (host.folder / "run/failed-migration" / host.vm.name).exists()
+
+
+@pytest.mark.slow
+def test_a_guest_that_fails_its_check_on_arrival_is_left_to_the_monitor(host):
+    assert host.act("migrate_from", monitor_scripts="/bin/false", CRM_meta_timeout=6000) == 0
+
+
+def test_a_connection_that_libvirt_cuts_is_no_failure_of_the_vm(host):
+    """A stand-in for virsh answers once as the real one does when the daemon restarts under it."""
+    path, waiting = host.folder / "bin", host.folder / "asks"
+    path.mkdir()
+    (path / "virsh").write_text(
+        f'#!/bin/sh\n[ -e {waiting} ] && exec /usr/bin/virsh "$@"\n'
+        f": > {waiting}; echo \"error: failed to get domain '{host.vm.name}'\" >&2; exit 1\n"
+    )
+    (path / "virsh").chmod(0o755)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("PATH", f"{path}:{os.environ['PATH']}")
+        assert host.act("monitor") == 0
+    assert waiting.exists()
 
 
 @pytest.mark.slow

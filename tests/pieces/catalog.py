@@ -36,6 +36,7 @@ _TWO_HOSTS = Site(pillars.cluster(2), nodes=2, deployed=False)
 _LIVED_IN = Site(pillars.lived_in())
 # GFS2 stands in for a NAS.
 _LINUX = Site(pillars.lived_in(linux=True, vm_backups={"directory": "/srv/fast"}))
+_MIGRATING = Site(pillars.all_migrating())
 _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _POWER_CUTS = Site(pillars.two_linux_guests())
@@ -112,9 +113,11 @@ FURTHER = (
           Site(pillars.two_links(), kernel="compiled", deployed=False)),
 
     Piece("vm-commands", "list, move, stop, start and restart", live(vm_commands=REST), _LINUX),
-    Piece("failed-migrations", "migrations that fail, or whose deployment is killed",
-          live(vm_commands=["not_diverted", "is_reported", "on_arrival"]),
-          Site(pillars.lived_in(libvirt={}))),
+    Piece("failed-migrations", "each way in which a migration fails",
+          live(failed_migrations=REST), _MIGRATING),
+    Piece("upgrade-1.0", "an upgrade from 1.0.0; a killed deployment, and VMs that do not arrive",
+          live(upgrade_from_1_0=REST, vm_commands=["not_diverted", "is_reported", "on_arrival"]),
+          replace(_MIGRATING, deployed=False)),
     Piece("hardware", "hot plug, UEFI and TPM, through libvirt-python", live(guests=REST),
           replace(_DEMO, binding=True)),
     Piece("vm-disks", "disks grow, move and go; new passwords",

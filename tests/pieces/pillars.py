@@ -111,6 +111,13 @@ def two_linux_guests() -> Pillar:
     return cluster(storage=_two_filesystems(), libvirt=_LIBVIRT, vms=vms, vm_backups=backups)
 
 
+def all_migrating() -> Pillar:
+    """Return ``lived_in`` with the Linux guest, which migrates live too."""
+    pillar = lived_in(linux=True)
+    pillar["kvmha"]["vms"][0]["migrate"] = True
+    return pillar
+
+
 def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) -> Pillar:
     """Return OCFS2, GFS2, a shared volume and a LUN, with these VMs of DISK_OF on them.
 

@@ -109,6 +109,9 @@ class Memory:
         if new:
             subject = "A VM has" if len(new) == 1 else f"{len(new)} VMs have"
             yield Event(VM_FAILED, f"{subject} failed: {some(list(new.values()), 3)}.")
+        for migration in look.migrations:
+            if self._is_new(f"{migration.resource} from {migration.source}", migration.time):
+                yield Event(VM_FAILED, f"{migration.text().rstrip('.')}.")
 
     def _fencings(self, look: Look) -> Iterator[Event]:
         """DLM and Pacemaker each ask for the fencing of a lost host: that is one event."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.values import timestamp
+from kvmha.pacemaker.cib.history import FailedMigration
 
 _REPORT = re.compile(r'host="([^"]*)" value="([^"]*)"')
 _UNREACHABLE = re.compile(r",(stalled|lost):([^,]+)")
@@ -52,6 +53,7 @@ class Look:
     running: Mapping[str, str]
     failures: tuple[Failure, ...]
     unreachable: Mapping[str, Mapping[str, str]]
+    migrations: tuple[FailedMigration, ...] = ()
 
     @classmethod
     def of(cls, time: float, status: Mapping[str, Any], reports: str) -> Look:
@@ -82,6 +84,7 @@ class Look:
             },
             tuple(_failures(status, {item["id"]: vm for vm, item in vms.items()})),
             _unreachable(reports),
+            tuple(FailedMigration(**item) for item in status["failed_migrations"]),
         )
 
 
@@ -96,7 +99,10 @@ def _fencings(status: Mapping[str, Any], result: str) -> dict[str, Fencing]:
 
 def _failures(status: Mapping[str, Any], vms: Mapping[str, str]) -> Iterator[Failure]:
     """A probe is left out: it also fails on a host that has never run the VM."""
+    blocked = {item["id"] for item in status["resources"] if item["blocked"]}
     for action in status["failures"]:
+        if action["task"] == "migrate_to" and action["resource"] in blocked:
+            continue  # the VM runs on: see ``Look.migrations``
         if action["resource"] in vms and not action["op_key"].endswith("_monitor_0"):
             reason = (action["exitreason"] or action["exitstatus"]).rstrip(".")
             time = timestamp(action.get("last-rc-change")) or 0.0

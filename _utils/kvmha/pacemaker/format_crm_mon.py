@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict
 from typing import Any
 from xml.sax.saxutils import unescape
 
 from kvmha.core import xml_text
 from kvmha.core.program_output import output_of
 from kvmha.core.values import timestamp
+from kvmha.pacemaker.cib.history import FailedMigration
 from kvmha.pacemaker.cib.read import number
 from kvmha.pacemaker.format_operation import resource_of
 
@@ -20,6 +22,7 @@ NOT_RUNNING: dict[str, Any] = {
     "resources": [],
     "transitions": {},
     "failures": [],
+    "failed_migrations": [],
     "given_up": {},
     "fencing_history": [],
     "options": {},
@@ -41,7 +44,8 @@ def parse(xml: str) -> dict[str, Any]:
     role, nodes, active, failed, managed, blocked, orphaned); failures (crm_mon's words,
     resource, recovered); given_up ({resource: nodes where it has failed too often, or in its start,
     and is not tried again}); fencing_history; options (stonith_enabled, maintenance_mode, ...);
-    transitions (see ``transitions``).
+    transitions (see ``transitions``); failed_migrations (those that pin a VM: resource, source,
+    target, time, reason).
 
     Pacemaker lists a failure until somebody clears it. It is ``recovered`` where the resource runs
     well by now, and can run where it failed: there it has not used up its tries. A fencing device
@@ -63,6 +67,7 @@ def parse(xml: str) -> dict[str, Any]:
         "failures": [
             _failure(item, resources, given_up) for item in root.iterfind("failures/failure")
         ],
+        "failed_migrations": list(_failed_migrations(root)),
         "given_up": given_up,
         "fencing_history": [
             dict(item.attrib) for item in root.iterfind("fence_history/fence_event")
@@ -93,6 +98,13 @@ def transitions(root: Any) -> dict[str, dict[str, Any]]:
         for item in map(_resource, root.iterfind("resources//resource"))
         if item["role"] in _CHANGING and not item["clone"]
     }
+
+
+def _failed_migrations(root: Any) -> Iterator[dict[str, Any]]:
+    for item in root.iterfind("node_attributes/node/attribute"):
+        node, name = item.getparent().get("name"), item.get("name")
+        if failure := FailedMigration.of_attribute(node, name, item.get("value", "")):
+            yield asdict(failure)
 
 
 def _given_up(root: Any) -> dict[str, list[str]]:

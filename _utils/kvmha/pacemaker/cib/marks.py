@@ -13,6 +13,7 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import age, boolean, canonical_name, timestamp, utc
+from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.address import address
 from kvmha.pacemaker.cib.match import RESOURCES
 from kvmha.pacemaker.cib.spelling import same_attribute
@@ -143,7 +144,12 @@ def marks(root: Any, desired: Any = None, now: float = 0.0) -> tuple[Mark, ...]:
         identity = location.get("id", "")
         if identity not in named and not identity.startswith(TARGET) and is_operators(location):
             operator_marks.append(_location_mark(location, now))
-    return (*operator_marks, *_hold_marks(configuration, now), *_transient_marks(root))
+    return (
+        *operator_marks,
+        *_hold_marks(configuration, now),
+        *_transient_marks(root),
+        *_pins(root),
+    )
 
 
 def stopped(root: Any, mark: Mark) -> float | None:
@@ -168,7 +174,7 @@ def text(mark: Mark, since: Since | None, now: float, fate: str = "") -> str:
     when = {"set": f" {before} ago", "there": f" at least {before} ago"}.get(known.how, "")
     author = [f"set on {known.origin} by {known.client}"] if known.client else []
     stop = [f"last stopped {before} ago"] if known.how == "stopped" else []
-    unknown = ["age unknown"] if since and known.how in ("unknown", "stopped") else []
+    unknown = ["age unknown"] if since and mark.tag and known.how in ("unknown", "stopped") else []
     details = ", ".join([mark.detail, *author, *unknown, *stop])
     return f"{mark.event}{when} ({details})" + (f": {fate}" if fate else "")
 
@@ -251,6 +257,17 @@ def _transient_marks(root: Any) -> Iterator[Mark]:
             if code:
                 where = f"cib:status/{node}/attribute/{pair.get('name')}"
                 yield _mark(pair, where, code, f"{node} was ", node, lasting=False)
+
+
+def _pins(root: Any) -> Iterator[Mark]:
+    """Yield a mark for each VM that the agent keeps on its host after a failed migration."""
+    for item in sorted(history.failed_migrations(root), key=lambda item: item.resource):
+        where = f"cib:status/{item.source}/pin/{item.resource}"
+        again = f"salt-run kvmha.move_vm {item.resource.removeprefix('vm-')} to={item.target}"
+        detail = f"at {utc(item.time)}; it stays there until it stops, or until: {again}"
+        yield Mark(
+            where, "MIGRATION_FAILED", item.text(), item.resource, detail, "", "", lasting=False
+        )
 
 
 # --- constraints -------------------------------------------------------------------------------
