@@ -226,6 +226,11 @@ class Three:
         argv = ["cibadmin", "--replace", "--scope=nodes", "--xml-pipe"]
         self.on().run(argv, stdin=xml_text.text_of(nodes))
 
+    def is_dc_at(self, *states: str) -> bool:
+        """Return True if the DC's controller is in one of ``states``."""
+        argv = ["crmadmin", "--quiet", "--status", pacemaker.status(self.on())["dc"] or "ha-host1"]
+        return self.on().run(argv, ok=None).output in states
+
     def elect(self, host: str) -> None:
         """Make ``host`` the DC."""
 

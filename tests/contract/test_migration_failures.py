@@ -109,6 +109,36 @@ def test_the_target_dies(site, dc):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("moment", ["migrate_to", "hand_over"])
+@pytest.mark.parametrize("wish", ["stays", "is gone", "is a stop"])
+def test_an_election_makes_pacemaker_forget_the_migration(site, moment, wish):
+    """The new DC queues a second migration, a monitor or a stop behind it."""
+    site.db1.hold(moment)
+    site.run(BY_HAND)
+    site.until_shown("migrating")
+    until(lambda: moment == "migrate_to" or site.db1.hosts() == ["ha-host2"], "no hand-over")
+    if wish != "stays":
+        site.run("crm_resource -r vm-db1 --clear")
+    if wish == "is a stop":
+        site.three.set_role("db1", "Stopped")
+    key = "//node_state[@uname='ha-host1']//*[@op-status='-1']/@transition-key"
+    first = site.cib().xpath(key)
+    site.three.call_election()
+    until(lambda: site.cib().xpath(key) != first, "the migration is not forgotten")
+    until(lambda: site.three.is_dc_at("S_TRANSITION_ENGINE", "S_IDLE"), "no DC")
+    site.db1.release("hand_over")
+    if wish == "is a stop":
+        until(lambda: not site.db1.hosts(), "db1 runs on")
+    elif (moment, wish) == ("migrate_to", "stays"):
+        site.db1.fail("migrate_to")
+        site.db1.release("migrate_to")
+    if wish != "is a stop":
+        until(lambda: moment == "hand_over" or history.failed_migrations(site.cib()), "it goes on")
+        site.until_protected("db1", "ha-host1" if moment == "migrate_to" else "ha-host2")
+    assert not site.db1.starts()
+
+
+@pytest.mark.slow
 def test_the_target_goes_into_standby(site):
     move = held_move(site)
     site.run(STANDBY.replace("ha-host1", "ha-host2"))

@@ -129,6 +129,7 @@ def test_it_times_out(migration):
 
 def test_the_targets_qemu_dies_after_the_command_and_the_master(story, migration):
     kill_at(story, "% (to cancel", "kvmha.move_vm", "web1", f"to={migration.target.name}")
+    story.until(migration.is_sending)
     migration.source.run("systemctl kill --signal=KILL salt-minion; systemctl stop salt-minion")
     story.lab.master.kill()
     migration.target.run(f"kill -KILL $({PID})")

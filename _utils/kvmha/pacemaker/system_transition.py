@@ -20,7 +20,7 @@ from kvmha.pacemaker import outcome, steering, system_cib, transitions
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.document import parse
 from kvmha.pacemaker.proposal import HARMLESS, Approval, Edit, Places, Proposal, no_worse_than
-from kvmha.pacemaker.system_migrations import describe
+from kvmha.pacemaker.system_migrations import describe, progress
 from kvmha.pacemaker.system_simulation import propose, simulate
 
 # Each lost try means that another's change went in, so somebody always gets on, and a pause
@@ -96,6 +96,7 @@ class _Run:
     resources: set[str] = field(default_factory=set)  # that it has set in motion
     places: Places = field(default_factory=dict)
     failures: set[history.FailedMigration] = field(default_factory=set)
+    migrations: set[history.Activity] = field(default_factory=set)  # seen, and not seen to end
     is_steering: bool = False
 
     def write(self, edit: Edit, approved: Approval) -> None:
@@ -212,6 +213,8 @@ class _Run:
                 return lines
             if history.is_electing(self.last):
                 return [_ELECTION]
+            if unknown := history.unprobed(self.last, self.first).intersection(resources):
+                return [f"{_name(name)} is about to be probed" for name in sorted(unknown)]
             result = simulate(self.runner, self.text)
             self.places = crm_simulate.running(result.find("cluster_status"))
             for item in history.failed_migrations(self.last):  # blocked, it shows on both nodes
@@ -250,8 +253,12 @@ class _Run:
         self.last = parse(self.text)
 
     def _begun(self, counts: Callable[[history.Activity], bool]) -> list[str]:
-        begun = filter(counts, history.under_way(self.last, time.time()))
-        return [describe(self.runner, item) for item in begun]
+        """Describe the actions under way; an election takes them out of the CIB."""
+        begun = history.under_way(self.last, time.time())
+        gone = self.migrations.difference(begun)
+        self.migrations = {item for item in begun if item.state == "migrating"}
+        self.migrations |= {item for item in gone if progress(self.runner, item) is not None}
+        return [describe(self.runner, item) for item in (*begun, *gone) if counts(item)]
 
     def _wait(
         self, left: Callable[[], list[str]], resources: Collection[str], prefix: str = ""
@@ -264,7 +271,8 @@ class _Run:
             self._look()
             lines = left()
             for line in lines:
-                if line not in told and (prefix or " is about to " not in line):
+                is_new = not any(earlier.startswith(line) for earlier in told)
+                if is_new and (prefix or " is about to " not in line):
                     self.tell(prefix + line)
             told = lines
             return "; ".join(lines)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 # Node attributes, each followed by the VM's resource. The last two are private: not in the CIB.
 KEEP = "kvmha-keep-"  # pins the VM to the node: ARRIVING, or "TIME TARGET REASON" after a failure
-PROGRESS = "kvmha-progress-"  # on the source: percent
+PROGRESS = "kvmha-progress-"  # on the source, until the outcome is in the CIB: percent
 CANCEL = "kvmha-cancel-"  # on the source: "yes" ends the migration
 ARRIVING = "arriving"
 
@@ -22,6 +22,7 @@ readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # From the beginning of a migration until it has succeeded, or Pacemaker has looked at the VM again.
 # Its lines are the action's process id, and the reason of a failure.
 readonly migrating=$run/vms/$name.migrating
+readonly departed=$run/vms/$name.departed # has the target, from a success until the stop
 readonly members="/cib/status/node_state[@join='member']"
 readonly history="lrm/*/lrm_resource[@id='$resource']" values='transient_attributes/*/nvpair'
 readonly is_true="contains(' true on yes y 1 ', concat(' ', @value, ' '))"
@@ -38,6 +39,8 @@ read_attribute() { # prefix, node; sets `value`
     [[ $(attribute "$1" "$2" --query 2> /dev/null) =~ \ value=\"([^\(\"].*)\" ]] &&
         value=${BASH_REMATCH[1]}
 }
+
+end_progress() { attribute $PROGRESS "$here" --private --delete; }
 
 unpin() { attribute $KEEP "$1" --delete; }
 
@@ -89,9 +92,9 @@ publish_progress() { # sets `sent`, and `advanced` to the time at which that las
 # Sets `reason` if the migration should end. Pacemaker begins nothing new while it lasts, not even
 # a fencing, so it gives way to recoveries, unless that would cost the VM a restart.
 find_reason_to_end() {
-    local dead="/cib/status/node_state[@expected='member'][@in_ccm='false' or @in_ccm='0']"
+    local away="/cib/status/node_state[@in_ccm='false' or @in_ccm='0']"
     local sick="$members/${values}[@name='terminate'][$is_true]" leaves
-    leaves="${dead}[@uname='$target'] | $(shuts_down "$target") | $(in_standby "$target")"
+    leaves="${away}[@uname='$target'] | $(shuts_down "$target") | $(in_standby "$target")"
     local failed="$members/${values}[starts-with(@name, '$KEEP')]" at="substring-before(@value,' ')"
     failed+="[$at >= $epoch][$at < $((epoch + now - began - 20))]" # another migration, since then
     if ((now - began >= patience)); then
@@ -102,16 +105,23 @@ find_reason_to_end() {
         reason="this host has lost $lost"
     elif read_attribute $CANCEL "$here" && ! must_go; then
         reason="it was cancelled"
-    elif ! cib_has "$leaves | $dead | $sick | $failed"; then
+    elif ! cib_has "$leaves | ${away}[@expected='member'] | $sick | $failed | $forgotten"; then
         return
     elif cib_has "$leaves"; then
         reason="$target has failed, or is going out of service"
-    elif ! must_go; then
+    elif must_go; then
+        return
+    elif cib_has "$forgotten"; then
+        reason="Pacemaker lost track of it in an election"
+    else
         reason="it gave way to the recovery from another failure"
     fi
 }
 
 is_unchanged() { [[ $before && $(state) == "$before" ]]; }
+
+# Only a guest that was not paused for the hand-over is known to run nowhere else.
+never_left() { find_qemu && is_unchanged && [[ $before != *canceled* ]]; }
 
 is_sending() { [[ $(ask domjobinfo --rawstats "$name" 2> /dev/null) == *data_processed* ]]; }
 
@@ -121,6 +131,10 @@ send() { # sets `reason` if it fails
     # In a process group of its own, with virsh and ssh.
     timeout --signal=KILL "$limit" "$stock" migrate_to > /dev/null 2> "$errors" &
     sending=$!
+    # A new DC forgets actions under way. Its own would time out while they wait for this one.
+    local ours="*[@operation='migrate_to'][@op-status='-1']" forgotten=/nothing
+    local node="${members}[@uname='$here']"
+    cib_has "$node/$history/$ours" && forgotten="$node/${history}[not($ours)]"
     echo $sending > "$migrating.pid"
     while [[ -d /proc/$sending ]]; do
         sleep 0.2
@@ -155,12 +169,17 @@ migrate_to() {
     fi
     unpin "$here"
     attribute $CANCEL "$here" --private --delete
-    attribute $PROGRESS "$here" --private --delete
+    attribute $PROGRESS "$here" --private --update 0
     if storage_is_lost; then
         reason="this host has lost $lost"
     elif abort_jobs; send; then
         # If Pacemaker planned again now and chose another host, it would restart the VM.
-        pin "$target" $ARRIVING && rm -f "$migrating" && return
+        if pin "$target" $ARRIVING; then
+            echo "$target" > "$departed"
+            rm -f "$migrating"
+            end_progress
+            return 0
+        fi
         reason="Pacemaker has not recorded the arrival"
     fi
     log "$name did not migrate to $target: $reason"
@@ -168,8 +187,10 @@ migrate_to() {
         # A failure would block the VM here. migrate_from reports it, which has the VM restarted.
         record failed-migration
         rm -f "$migrating"
+        end_progress
         return 0
     fi
+    never_left || probe_others # before Pacemaker may start anything
     echo "$reason" >> "$migrating"
     fail "$reason"
 }
@@ -177,6 +198,7 @@ migrate_to() {
 # Succeeds if QEMU lives: a guest that fails its check is left to the monitor.
 migrate_from() {
     local waiting
+    rm -f "$migrating" "$departed"
     if read_attribute $KEEP "$OCF_RESKEY_CRM_meta_migrate_source"; then
         fail "$name did not migrate, and cannot stay: ${value#* * }"
     fi
@@ -195,8 +217,14 @@ migrate_from() {
 # With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
 # `recover` outlives the action, and ends the block by having Pacemaker probe the VM.
 
-forget_migration() { # at a probe, a start or a stop
-    [[ ! -e $migrating ]] || ((OCF_RESKEY_CRM_meta_interval)) || rm -f "$migrating"
+is_migration_open() { [[ -e $migrating || -e $departed ]]; }
+
+close_migration() { # at a probe, a start or a stop
+    is_migration_open || return 0
+    # Without a migrate_from, Pacemaker may not know where the VM has gone.
+    [[ -s $departed ]] && read_attribute $KEEP "$(< "$departed")" && probe "$(< "$departed")"
+    rm -f "$migrating" "$departed"
+    end_progress
 }
 
 is_ours() { # the migration of the process $1; sets `reason`
@@ -219,7 +247,10 @@ would_leave() {
 
 must_wait() { find_qemu && read_attribute $KEEP "$here" && ! must_go && would_leave; }
 
-probe() { within 90 crm_resource --refresh --force --resource "$resource" --node "$1"; }
+is_idle() { cib_has "${members}[@uname='$1']/${history}[not(*[@op-status='-1'])]"; }
+
+# Not while a probe is due: the controller of Pacemaker 3 ends if a refresh meets one.
+probe() { ! is_idle "$1" || within 20 crm_resource --refresh --force -r "$resource" --node "$1"; }
 
 probe_others() {
     local node nodes
@@ -248,14 +279,14 @@ recover() { # the process of migrate_to, and the domain's state before it
         ask domjobabort "$name"
         [[ ! -s $migrating.pid ]] || kill -KILL -- "-$(< "$migrating.pid")"
     fi
-    # Only a guest that was never paused for the hand-over is known to run nowhere else.
-    find_qemu && is_unchanged && [[ $before != *canceled* ]] || is_doubtful=1
+    never_left || is_doubtful=1
     ! find_qemu || pin_here
+    end_progress
     while [[ $is_doubtful ]] && is_ours "$1" && ! probe_others; do sleep 1; done
     unpin "$target"
     while sleep $pause; is_ours "$1"; do
         ((pause >= 10)) || ((pause++))
-        cib_has "${members}[@uname='$here']/${history}[not(*[@op-status='-1'])]" || continue
+        is_idle "$here" || continue
         if [[ ! $is_doubtful ]] || runs_nowhere_else; then
             [[ $(state) != 'paused (migrating)' ]] || ask resume "$name"
             must_wait && continue

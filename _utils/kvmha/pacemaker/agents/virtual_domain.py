@@ -159,7 +159,8 @@ ask_until_sure() {
     began=$now
     while within $((began + limit - 5 - now)) "$stock" monitor 2> "$errors"; status=$?; do
         ((status)) || return 0
-        [[ $(< "$errors") != *"Monitor command"* ]] && find_qemu || break # the guest check
+        [[ $(< "$errors") != *"Monitor command"* ]] || break # the guest check has its own patience
+        find_qemu || break
         sleep 1
         now
         ((now - began < (limit < 45 ? limit / 3 : 15))) || break
@@ -269,8 +270,11 @@ stop() {
 pids=()
 case $1 in
     meta-data) meta_data ;;
-    stop) forget_migration; unpin "$here"; stop ;;
-    start | monitor) forget_migration; "$1" ;;
+    start) close_migration; start ;;
+    stop) close_migration; unpin "$here"; stop ;;
+    monitor)
+        ((OCF_RESKEY_CRM_meta_interval)) || close_migration
+        is_migration_open || monitor ;; # a new DC may have queued it behind a migration
     migrate_to | migrate_from) "$1" ;;
     # For kvmha itself:
     recover) "$@" ;;

@@ -112,6 +112,15 @@ def under_way(root: Any, now: float) -> list[Activity]:
     return list(dict.fromkeys(found))
 
 
+def unprobed(root: Any, earlier: Any) -> set[str]:
+    """Return the resources that Pacemaker must probe again since the CIB ``earlier``."""
+    members = set(root.xpath(f"{_MEMBERS}/@uname"))
+    ended = (item for item in _last_actions(root) if item[2].get("op-status") != _PENDING)
+    lost = {item[:2] for item in _last_actions(earlier)} - {item[:2] for item in ended}
+    configured = set(root.xpath("configuration/resources//primitive/@id"))
+    return {resource for resource, node in lost if node in members} & configured
+
+
 def is_electing(root: Any) -> bool:
     """Return True while there is no DC, or while nodes tell a new one what they run."""
     running = "status/node_state[@crmd='online' or @crmd > 0]"
