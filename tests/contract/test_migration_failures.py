@@ -225,8 +225,8 @@ def test_a_host_that_shuts_down_falls_back_to_a_restart(site):
     site.db1.release("migrate_to")
     until(lambda: "ha-host1" not in site.three.powered(), "ha-host1 has not shut down")
     site.until_protected("db1", "ha-host2")
-    (failure,) = pacemaker.status(site.runner)["failures"]
-    assert "cannot stay: the test has made migrate_to fail" in failure["exitreason"]
+    log = site.three.run("cat /var/log/pacemaker/pacemaker.log", "ha-host2")
+    assert "cannot stay: the test has made migrate_to fail" in log
 
 
 @pytest.mark.slow
@@ -247,14 +247,49 @@ def test_a_deployment_writes_no_ban_that_the_vm_cannot_obey(site, rule, is_writt
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first", ["db1", "ap1"])
-def test_a_vm_that_belongs_with_it_is_not_restarted_either(site, first):
+@pytest.mark.parametrize("arrives", ["before", "after"])
+def test_a_vm_that_belongs_with_it_is_not_restarted_either(site, first, arrives):
     site.start_ap1()
     pair = {"with_rsc": f"vm-{first}", "rsc": "vm-ap1" if first == "db1" else "vm-db1"}
     site.deploy(constraints=[{"kind": "colocation", "id": "together", "score": "INFINITY", **pair}])
     site.db1.fail("migrate_to")
-    stayed(site, site.background(site.maintenance, "ha-host1"), "the test has made")
+    later = site.db1 if arrives == "before" else site.ap1
+    later.hold("migrate_to")
+    command = site.background(site.maintenance, "ha-host1")
+    site.ap1.until_begun("stop") if arrives == "before" else until_pinned(site)
+    later.release("migrate_to")
+    assert FAILED in str(command.exception())
+    site.until_protected("db1", "ha-host1")
     site.until_protected("ap1", "ha-host1")
-    assert not site.ap1.starts()
+    assert site.db1.starts() == site.ap1.starts() == []
+
+
+@pytest.mark.slow
+def test_earlier_migrations_on_the_same_way_do_not_confuse_pacemaker(site):
+    for host in ("ha-host2", "ha-host1", "ha-host2", "ha-host1"):
+        site.move("db1", host)
+    site.db1.fail("migrate_to")
+    with pytest.raises(MigrationFailed):
+        site.move("db1", "ha-host2")
+    site.three.release_all()
+    for host in ("ha-host3", "ha-host1"):
+        site.move("db1", host)
+    test_a_new_choice_of_pacemaker_does_not_restart_a_migrating_vm(site)
+
+
+@pytest.mark.slow
+def test_a_failure_from_before_an_upgrade_blocks_nothing(site):
+    change = f'cibadmin -M -X \'<op id="{op_id(site, "migrate_to")}" on-fail="%s"/>\''
+    site.run(change % "restart")
+    site.db1.fail("migrate_to")
+    with pytest.raises(KvmhaError, match="db1 was restarted"):
+        site.move("db1", "ha-host2")
+    site.three.release_all()
+    site.run(change % "block")
+    site.until_protected("db1", "ha-host2")
+    for host in ("ha-host1", "ha-host2"):
+        site.move("db1", host)
+    assert site.db1.starts() == ["ha-host2"]
 
 
 @pytest.mark.slow

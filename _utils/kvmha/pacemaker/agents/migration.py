@@ -22,7 +22,7 @@ readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # From the beginning of a migration until it has succeeded, or Pacemaker has looked at the VM again.
 # Its lines are the action's process id, and the reason of a failure.
 readonly migrating=$run/vms/$name.migrating
-readonly departed=$run/vms/$name.departed # has the target, from a success until the stop
+readonly departed=$run/vms/$name.departed # from a success until the stop
 readonly members="/cib/status/node_state[@join='member']"
 readonly history="lrm/*/lrm_resource[@id='$resource']" values='transient_attributes/*/nvpair'
 readonly is_true="contains(' true on yes y 1 ', concat(' ', @value, ' '))"
@@ -157,12 +157,39 @@ send() { # sets `reason` if it fails
     return $FAILED
 }
 
+# Pacemaker would pair the halves of earlier migrations with this one, or miss one after a refresh.
+forget_old_migrations() {
+    local halves="*[@operation='migrate_to' or @operation='migrate_from'][@call-id > 0]"
+    local old="$members/$history/${halves}[@call-id < ../*[@interval=0]/@call-id]"
+    ! cib_has "$old" || within 10 cibadmin --delete-all --force --xpath "$old"
+}
+
+scheduler_inputs() { # a change of any of these makes Pacemaker plan again
+    local pattern=' (epoch|dc-uuid|in_ccm|join)="[^"]*"|id="status-.*|_last_failure_0"'
+    within 10 cibadmin --query | grep -oE "$pattern|id=\"${resource}_migrate_to_0\""
+}
+
+would_complete() { # if Pacemaker planned again after a success of migrate_to
+    local succeeds="/id=\"${resource}_migrate_to_0\".* op-status=\"-1\"/ {"
+    succeeds+=' s/ call-id="-1"/ call-id="99999999"/; s/ (rc-code|op-status)="[^"]*"/ \1="0"/g }'
+    cibadmin --query | sed -E "$succeeds" | within 10 crm_simulate --xml-pipe --run |
+        tr -s ' ' | grep -qF "Migrate $resource ( $here -> $target )"
+}
+
+# If Pacemaker plans again before migrate_from and chooses another host, it restarts the VM. The pin
+# is set only where that may happen, since it interrupts Pacemaker's other work.
+secure_arrival() {
+    would_complete && [[ $(scheduler_inputs) == "$inputs" ]] && return
+    forget_old_migrations
+    pin "$target" $ARRIVING && would_complete
+}
+
 migrate_to() {
-    local reason before began epoch
+    local reason before began epoch inputs
     # A new DC does not know of an action under way, and may have queued a second one.
     [[ ! -e $migrating ]] || fail "the last migration of $name has just failed"
     now
-    began=$now epoch=$(date +%s) before=$(state)
+    inputs=$(scheduler_inputs) began=$now epoch=$(date +%s) before=$(state)
     mkdir -p "$run/vms" && echo $$ > "$migrating"
     if [[ $OCF_RESKEY_CRM_meta_on_fail == block ]]; then
         setsid --fork "$0" recover $$ "$before" < /dev/null &> /dev/null
@@ -173,16 +200,16 @@ migrate_to() {
     if storage_is_lost; then
         reason="this host has lost $lost"
     elif abort_jobs; send; then
-        # If Pacemaker planned again now and chose another host, it would restart the VM.
-        if pin "$target" $ARRIVING; then
-            echo "$target" > "$departed"
+        if [[ $OCF_RESKEY_CRM_meta_on_fail != block ]] || secure_arrival; then
+            : > "$departed"
             rm -f "$migrating"
             end_progress
             return 0
         fi
-        reason="Pacemaker has not recorded the arrival"
+        reason="it has arrived, but Pacemaker would restart it unless it probes it first"
     fi
-    log "$name did not migrate to $target: $reason"
+    log "the migration of $name to $target has failed: $reason"
+    forget_old_migrations
     if must_go && find_qemu && pin_here; then
         # A failure would block the VM here. migrate_from reports it, which has the VM restarted.
         record failed-migration
@@ -221,8 +248,6 @@ is_migration_open() { [[ -e $migrating || -e $departed ]]; }
 
 close_migration() { # at a probe, a start or a stop
     is_migration_open || return 0
-    # Without a migrate_from, Pacemaker may not know where the VM has gone.
-    [[ -s $departed ]] && read_attribute $KEEP "$(< "$departed")" && probe "$(< "$departed")"
     rm -f "$migrating" "$departed"
     end_progress
 }
@@ -276,6 +301,7 @@ recover() { # the process of migrate_to, and the domain's state before it
     is_ours "$1" || return 0
     if [[ ! $reason ]]; then
         reason="the resource agent was killed, or has timed out"
+        forget_old_migrations
         ask domjobabort "$name"
         [[ ! -s $migrating.pid ]] || kill -KILL -- "-$(< "$migrating.pid")"
     fi

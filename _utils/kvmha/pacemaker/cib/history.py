@@ -102,8 +102,12 @@ def under_way(root: Any, now: float) -> list[Activity]:
         elif _has_failed_to_migrate(last):
             if not failure or now - failure.time < _RECOVERY_SECONDS:
                 found.append(Activity(resource, "failing to migrate", *route))
-        elif all(route) and (is_pending or pinned.get((resource, route[1])) == ARRIVING):
-            found.append(Activity(resource, "migrating", *route))
+        elif action == "migrate_to" or (action == "migrate_from" and is_pending):
+            # It ends with a stop on the source, unless somebody has made the VM unmanaged.
+            ended = int(last.get("last-rc-change", "0")) + int(last.get("exec-time", "0")) / 1000
+            is_arriving = pinned.get((resource, route[1])) == ARRIVING
+            if is_pending or is_arriving or now - ended < _RECOVERY_SECONDS:
+                found.append(Activity(resource, "migrating", *route))
         elif is_pending and action in _STATES:
             found.append(Activity(resource, _STATES[action], node))
     for item in failures.values():  # not yet probed again
