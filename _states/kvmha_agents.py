@@ -14,7 +14,7 @@ __virtual__ = virtual(globals())
 def installed(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that this node has the agents that run VMs and watch shared storage.
+    """Ensure that this node has the agents that run VMs, and mount and watch shared storage.
 
     Safe at any time. A cluster without shared storage needs no agents, and gets none.
 

@@ -9,14 +9,18 @@ from kvmha.core import typed_values
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Change
 from kvmha.pacemaker import options as pacemaker_options
-from kvmha.pacemaker.agents import storage_watch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, storage_watch, virtual_domain
 from kvmha.pacemaker.cib.types import Judgement
 from kvmha.pacemaker.options import FENCING_DEVICE, META_ATTRIBUTES, PROPERTIES, Vocabulary
 from kvmha.pacemaker.system_agents import AgentUse, Catalogue
 
 _PRIMITIVES = ("primitive", "template")
 # kvmha's agents are planned before they are installed: what describes their parameters instead.
-_DESCRIBED_BY = {virtual_domain.AGENT: virtual_domain.STOCK, storage_watch.AGENT: ""}
+_DESCRIBED_BY = {
+    virtual_domain.AGENT: virtual_domain.STOCK,
+    filesystem.AGENT: filesystem.STOCK,
+    storage_watch.AGENT: "",
+}
 
 
 class Typed:
@@ -104,7 +108,8 @@ def _parameters(primitive: Any) -> dict[str, str]:
                 target = _dereference(pair)
                 name = pair.get("name") or target.get("name") or ""
                 params[name] = target.get("value") or ""
-    own = virtual_domain.OWN_PARAMS if primitive.get("provider") == "kvmha" else ()
+    is_vm = (primitive.get("provider"), primitive.get("type")) == ("kvmha", "VirtualDomain")
+    own = virtual_domain.OWN_PARAMS if is_vm else ()
     return {name: value for name, value in params.items() if name not in own}
 
 

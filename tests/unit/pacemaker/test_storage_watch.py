@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from lxml.builder import E
 
 from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import document, merge
@@ -86,3 +87,38 @@ def test_a_backup_from_before_the_agents_is_restored_with_them(example):
     switch.upgrade(saved.find("configuration"), current)
     changes = merge.edit(document.xml_text.text_of(saved), desired)[1]
     assert [change for change in changes if "fencing" not in change.address] == []
+
+
+def test_an_older_backup_gets_on_fail_and_the_rules_of_the_agents_once(example, changed):
+    desired = build(load(changed(example("lab"), {"vms[0].migrate": True})), "external/sbd")
+    text = merge.edit(document.EMPTY, desired)[0]
+    saved, current = (document.parse(text).find("configuration") for _ in range(2))
+    saved.find(".//op[@name='migrate_to']").attrib.pop("on-fail", None)
+    current.find(".//op[@name='migrate_to']").set("on-fail", "block")
+    for name, target, attribute in (
+        ("new-pattern", {"rsc-pattern": "^vm-"}, "kvmha-x"),
+        ("new-vm", {"rsc": "vm-web1"}, "kvmha-x"),
+        ("new-absent-vm", {"rsc": "vm-later"}, "kvmha-x"),
+        ("new-of-operator", {"rsc": "vm-web1"}, "room"),
+    ):
+        rule = E.rule(E.expression(attribute=attribute))
+        current.find("constraints").append(E.rsc_location(rule, target, id=name))
+    switch.upgrade(saved, current)
+    switch.upgrade(saved, current)
+    assert saved.xpath(".//op[@name='migrate_to']/@on-fail") == ["block"]
+    assert saved.xpath(".//@id[starts-with(., 'new-')]") == ["new-pattern", "new-vm"]
+
+
+def test_each_stage_of_a_deployment_switches_its_own_resources(example, changed):
+    named = {"resources": [{"id": "fs-vmstore", "agent": "ocf:heartbeat:Filesystem"}]}
+    spec, text = load(changed(example("lab"), {"cib": named})), RELEASED.read_text()
+    planned = {change.address for change in switch.edit(text, build(spec, "external/sbd")).changes}
+    for part, switched in {
+        "locking": (),
+        "filesystems": ("fs-vmstore",),
+        "vms": ("vm-web1",),
+    }.items():
+        edited = switch.edit(text, build(spec, "external/sbd", part))
+        assert edited.switched == switched
+        assert {change.address for change in edited.changes} <= planned
+        text = edited.text

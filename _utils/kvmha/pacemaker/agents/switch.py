@@ -1,4 +1,4 @@
-"""CIB edits that change the agent or the parameters of running VMs without a restart.
+"""CIB edits that change the agent or the parameters of VMs and mounts without a restart.
 
 Pacemaker restarts a resource whose definition changes, unless it is unmanaged until it has been
 probed with the new one. The holds that keep resources unmanaged expire by themselves.
@@ -7,6 +7,7 @@ probed with the new one. The holds that keep resources unmanaged expire by thems
 from __future__ import annotations
 
 import copy
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
@@ -23,9 +24,12 @@ from kvmha.pacemaker.cib.marks import HOLD
 OURS, STOCK = "kvmha", "heartbeat"
 PREFIX = "kvmha-switch-"  # of the ids of all that is in the CIB only during a switch
 _CHECK = f"{PREFIX}check-"
-_NEW_AGENT = "use kvmha's agent: a VM never runs twice, and leaves a host that loses its storage"
-_HELD = "change the VMs without a restart; Pacemaker manages no resource for some seconds"
-_VMS = "resources//primitive[@type='VirtualDomain'][@provider=$provider]"
+# The agents that wrap a stock agent of the same name, and the gain of each.
+_GAINS = {
+    "VirtualDomain": "a VM never runs twice, and leaves a host that loses its storage",
+    "Filesystem": "a disk that is renamed, or gone on one host, stops no healthy VM",
+}
+_HELD = "change the {} without a restart; Pacemaker manages no resource for some seconds"
 _MEMBERS = "/cib/status/node_state[@join='member']"
 _SWITCHED = "kvmha-switched"  # in the hold of each resource that must be probed again
 _NOT_RUNNING, _NOT_INSTALLED = "7", "5"
@@ -47,7 +51,7 @@ class Edited:
 
 def edit(text: str, desired: DesiredCib) -> Edited:
     """Merge ``desired`` into the CIB ``text``, allowing for a switch that is due or unfinished."""
-    ours, unfinished, base = _vms(desired.tree, OURS), [], text
+    ours, unfinished, base = _wrapped(desired.tree, OURS), [], text
     if ours and PREFIX in text and leftovers(root := parse(text)):
         unfinished = root.xpath("//primitive[*/nvpair[@name=$name]]/@id", name=_SWITCHED)
         clear(root)
@@ -65,10 +69,12 @@ def edit(text: str, desired: DesiredCib) -> Edited:
         _define(after[name], before[name])
     for name in unfinished:  # its history may be that of another definition
         after[name].append(_values("meta_attributes", f"{HOLD}{name}", {"is-managed": "false"}))
-    if any(before[name].get("provider") == STOCK for name in due):
-        changes = (*changes, Change(Action.RUN, "cib:agent", None, _NEW_AGENT))
+    if gains := "; ".join(_GAINS[kind] for kind in _stock_types(before[name] for name in due)):
+        changes = (*changes, Change(Action.RUN, "cib:agent", None, f"use kvmha's agent: {gains}"))
     if due and not unfinished:
-        changes = (*changes, Change(Action.RUN, "cib:switch", None, _HELD))
+        has_vms = any(before[name].get("type") == "VirtualDomain" for name in due)
+        step = _HELD.format("VMs" if has_vms else "mounts")
+        changes = (*changes, Change(Action.RUN, "cib:switch", None, step))
     switched = tuple(dict.fromkeys(map(str, (*due, *unfinished))))
     return Edited(new, xml_text.text_of(simulated), changes, notes, switched)
 
@@ -105,14 +111,16 @@ def clear(root: Any) -> None:
         element.getparent().remove(element)
 
 
-def add_check(root: Any, now: float) -> None:
-    """Add a resource that never starts: its probes show which nodes have the agent."""
-    name = f"{_CHECK}{now:.0f}"
+def add_check(root: Any, kind: str, now: float) -> None:
+    """Add a resource that never starts: its probes show which nodes have the agent ``kind``."""
+    name = f"{_CHECK}{kind}-{now:.0f}"
+    mount = {"device": f"/dev/{name}", "directory": f"/{name}"}
+    params = mount if kind == "Filesystem" else {"config": f"/{name}.xml"}
     root.find("configuration/resources").append(
         E.primitive(
-            _values("instance_attributes", f"{name}-params", {"config": f"/{name}.xml"}),
+            _values("instance_attributes", f"{name}-params", params),
             _values("meta_attributes", f"{name}-meta", {"target-role": "Stopped"}),
-            {"id": name, "class": "ocf", "provider": OURS, "type": "VirtualDomain"},
+            {"id": name, "class": "ocf", "provider": OURS, "type": kind},
         )
     )
 
@@ -124,11 +132,11 @@ def remove_checks(root: Any) -> None:
             element.getparent().remove(element)
 
 
-def has_agent(root: Any, now: float) -> dict[str, bool | None]:
+def has_agent(root: Any, kind: str, now: float) -> dict[str, bool | None]:
     """Return the answer of each member to ``add_check``; None where it has not come yet."""
     path = "lrm//lrm_resource[@id=$id]/lrm_rsc_op[@op-status != '-1']/@rc-code"
     answers = {
-        node.get("uname"): set(node.xpath(path, id=f"{_CHECK}{now:.0f}"))
+        node.get("uname"): set(node.xpath(path, id=f"{_CHECK}{kind}-{now:.0f}"))
         for node in root.xpath(_MEMBERS)
     }
     return {node: codes == {_NOT_RUNNING} if codes else None for node, codes in answers.items()}
@@ -141,9 +149,14 @@ def not_installed(root: Any, node: str) -> list[str]:
     return list(map(str, root.xpath(path, node=node)))
 
 
-def changes_agent(root: Any, edited: Edited) -> bool:
-    """Return True if the switch gives a VM kvmha's agent for the first time."""
-    return not set(edited.switched).isdisjoint(_vms(root.find("configuration"), STOCK))
+def new_agents(root: Any, edited: Edited) -> list[str]:
+    """Return the agents of kvmha that the switch gives to a resource for the first time."""
+    return _stock_types(item for name, item in _primitives(root).items() if name in edited.switched)
+
+
+def _stock_types(primitives: Iterable[Any]) -> list[str]:
+    types = {item.get("type") for item in primitives if item.get("provider") == STOCK}
+    return [kind for kind in _GAINS if kind in types]
 
 
 def begin(root: Any, edited: Edited, until: float) -> None:
@@ -176,27 +189,41 @@ def history(root: Any, resource: str) -> str:
 
 
 def upgrade(saved: Any, current: Any) -> None:
-    """Give a ``saved`` configuration from before the agents what ``current`` has of them."""
-    ours, section = _vms(current, OURS), saved.find("resources")
-    for name, primitive in _vms(saved, STOCK).items():
+    """Add kvmha's agents in ``current``, and the settings they rely on, to an older backup."""
+    ours = _wrapped(current, OURS)
+    for name, primitive in _wrapped(saved, STOCK).items():
         if name in ours:
             primitive.set("provider", OURS)
-            pairs = ours[name].iterfind("instance_attributes/nvpair")
-            own = (copy.deepcopy(pair) for pair in pairs if pair.get("name") in OWN_PARAMS)
-            primitive.find("instance_attributes").extend(own)
-            for timeout in ours[name].xpath("operations/op[@name='stop']/@timeout"):
-                for stop in primitive.iterfind("operations/op[@name='stop']"):
-                    stop.set("timeout", timeout)
+            if primitive.get("type") == "VirtualDomain":
+                _upgrade_vm(primitive, ours[name])
+    upgraded = _wrapped(saved, OURS)
+    for name in upgraded.keys() & ours.keys():
+        for on_fail in ours[name].xpath("operations/op[@name='migrate_to']/@on-fail"):
+            for op in upgraded[name].xpath("operations/op[@name='migrate_to'][not(@on-fail)]"):
+                op.set("on-fail", on_fail)
     watch = "resources/clone[primitive/@type='StorageWatch']"
     if not saved.xpath(watch):
-        section.extend(map(copy.deepcopy, current.xpath(watch)))
-        bans = current.xpath("constraints/*[starts-with(rule/expression/@attribute, 'kvmha-')]")
-        kept = (copy.deepcopy(ban) for ban in bans if ban.get("rsc") in _vms(saved, OURS))
-        saved.find("constraints").extend(kept)
+        saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch)))
+    known = set(saved.xpath(".//@id"))
+    rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-')]]"
+    for location in current.xpath(rules):
+        if location.get("id") not in known and known.issuperset(location.xpath("@rsc")):
+            saved.find("constraints").append(copy.deepcopy(location))
 
 
-def _vms(configuration: Any, provider: str) -> dict[str, Any]:
-    return {item.get("id"): item for item in configuration.xpath(_VMS, provider=provider)}
+def _upgrade_vm(primitive: Any, model: Any) -> None:
+    pairs = model.iterfind("instance_attributes/nvpair")
+    own = (copy.deepcopy(pair) for pair in pairs if pair.get("name") in OWN_PARAMS)
+    primitive.find("instance_attributes").extend(own)
+    for timeout in model.xpath("operations/op[@name='stop']/@timeout"):
+        for stop in primitive.iterfind("operations/op[@name='stop']"):
+            stop.set("timeout", timeout)
+
+
+def _wrapped(configuration: Any, provider: str) -> dict[str, Any]:
+    """Return the VMs and the mounts whose agent is from ``provider``."""
+    found = configuration.xpath("resources//primitive[@provider=$provider]", provider=provider)
+    return {item.get("id"): item for item in found if item.get("type") in _GAINS}
 
 
 def _primitives(root: Any) -> dict[str, Any]:

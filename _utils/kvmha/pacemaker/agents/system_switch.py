@@ -1,4 +1,4 @@
-"""Changing the agent or the parameters of running VMs, without a restart."""
+"""Changing the agent or the parameters of running VMs and mounts, without a restart."""
 
 from __future__ import annotations
 
@@ -51,32 +51,32 @@ def apply(runner: Runner, desired: DesiredCib, on_progress: Callable[[str], None
         edited = switch.edit(text, desired)
         if not edited.switched:
             return
-        if switch.changes_agent(cib.parse(text), edited):
-            _require_agent(runner)
+        for kind in switch.new_agents(cib.parse(text), edited):
+            _require_agent(runner, kind)
             pacemaker.settle(runner, pacemaker.BUSY_SECONDS, on_progress)
         on_progress(f"changing {', '.join(edited.switched)} without a restart")
         run(runner, desired)
     raise KvmhaError(f"the CIB was changed by other clients {pacemaker.TRIES} times")
 
 
-def _require_agent(runner: Runner) -> None:
-    """A node without the agent would report its VMs as stopped, and they would start twice."""
+def _require_agent(runner: Runner, kind: str) -> None:
+    """A node without the agent would report its resources as stopped: they would start twice."""
     now = time.time()
     answers: dict[str, bool | None] = {}
 
     def silent() -> str:
-        answers.update(switch.has_agent(cib.parse(pacemaker.require_cib(runner)), now))
+        answers.update(switch.has_agent(cib.parse(pacemaker.require_cib(runner)), kind, now))
         nodes = ", ".join(node for node, answer in answers.items() if answer is None)
         return nodes and f"Pacemaker has not probed kvmha's resource agent on {nodes}"
 
-    pacemaker.edit(runner, lambda root: switch.add_check(root, now))
+    pacemaker.edit(runner, lambda root: switch.add_check(root, kind, now))
     try:
         eventually(silent, timeout=_CHECK_SECONDS, interval=0.5)
     finally:
         pacemaker.edit(runner, switch.remove_checks)
     if missing := [node for node, answer in answers.items() if not answer]:
         raise KvmhaError(
-            f"kvmha's resource agent is missing on {', '.join(missing)}: no VM was switched to it",
+            f"kvmha's {kind} agent is missing on {', '.join(missing)}: nothing was switched to it",
             hint="salt-run kvmha.deploy installs it on all nodes first",
         )
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvmha.pacemaker.agents.filesystem import AGENT
 from kvmha.pacemaker.resources import lvm
 from kvmha.pacemaker.resources.parts import after, clone, op, values
 from kvmha.pacemaker.schema import Constraint
@@ -65,7 +66,7 @@ def _begins_on_the_first(spec: ClusterSpec, filesystem: Filesystem) -> Constrain
 def _primitive(filesystem: Filesystem) -> Resource:
     return Resource(
         id=f"fs-{filesystem.name}",
-        agent="ocf:heartbeat:Filesystem",
+        agent=AGENT,
         params=values(
             {
                 "device": filesystem.device,
