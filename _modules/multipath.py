@@ -17,6 +17,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the multipath configuration of this node. Changes nothing.
 
     Other settings in multipath.conf are kept. The impact is *reload*: maps in use stay available.
+    A change that would rename one of them is refused.
 
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
     :return: The plan.
@@ -69,7 +70,7 @@ def alias_absent_plan(alias: str) -> dict[str, Any]:
 
 @user_errors
 def alias_absent_apply(alias: str, expect: str | None = None) -> dict[str, Any]:
-    """Remove a multipath alias. The disk stays available under its WWID.
+    """Remove a multipath alias. The disk stays available under its WWID. Refused while in use.
 
     :param str alias: Multipath alias.
     :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.

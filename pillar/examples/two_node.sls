@@ -18,6 +18,9 @@ kvmha:
       watchdog_timeout: 30s
       watchdog_module: iTCO_wdt
   storage:
+    multipath:
+      aliases:  # guests wait while the array is away
+        - {wwid: "3600a098038314f6a4d5d4e4f2d313032", options: {no_path_retry: queue}}
     filesystems:
       - name: vmstore
         device: /dev/disk/by-id/dm-uuid-mpath-3600a098038314f6a4d5d4e4f2d313032

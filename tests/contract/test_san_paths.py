@@ -6,6 +6,7 @@ import os
 import stat
 
 import pytest
+import yaml
 
 from kvmha.core.runner import Result, Runner
 from kvmha.pillar import load
@@ -111,6 +112,21 @@ def test_a_queueing_sbd_disk_is_noted_unless_the_run_mends_it(host, facts):
     (note,) = facts()["path_notes"]
     assert f"set no_path_retry fail for {WWID}" in note
     assert facts(multipath={"defaults": {"find_multipaths": "yes"}})["path_notes"] == []
+
+
+def test_a_data_map_that_does_not_queue_is_noted_until_the_hint_is_followed(host, example, changed):
+    def notes(changes):
+        spec = load(changed(example("lab"), {"storage.filesystems[0].device": DISK, **changes}))
+        return system_paths.facts(host, spec, host.root)["path_notes"]
+
+    host.add_paths(2)
+    host.name(host.add_map())
+    (note,) = notes({})
+    assert note.startswith(f"{DISK} does not queue")
+    entry = yaml.safe_load(note[note.index("{") : note.rindex("}") + 1])
+    assert notes({"storage.multipath": {"aliases": [entry]}}) == []
+    host.features = "1 queue_if_no_path"
+    assert notes({}) == []
 
 
 def test_the_polling_interval_in_force_is_compared_with_the_watchdog(host, facts):

@@ -94,7 +94,7 @@ def key(spec: ClusterSpec, path: str) -> str:
     """
     path = posixpath.normpath(path) if path.startswith("/") else path
     for alias in spec.storage.multipath.aliases:
-        if path == f"/dev/mapper/{alias.name}":
+        if alias.name and path == f"/dev/mapper/{alias.name}":
             return f"wwid {alias.wwid}"
     if match := _WWID.match(path):
         return f"wwid 3{match['naa']}{match['part'] or ''}"

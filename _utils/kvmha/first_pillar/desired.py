@@ -108,16 +108,31 @@ def _device(alias: str, disk: SharedDisk) -> str:
     return f"{yaml_line(path)}  # {rounded_size(disk.size)}"
 
 
+def _multipath_entry(name: str, disk: SharedDisk) -> Iterator[str]:
+    if disk.unjoined_wwid:
+        yield f"        - name: {name}"
+        yield f'          wwid: "{disk.unjoined_wwid}"'
+    elif name == _STORE and disk.map_wwid:
+        yield f"        - wwid: {yaml_line(disk.map_wwid)}"
+    else:
+        return
+    if name == _STORE:
+        yield "          options: {no_path_retry: queue}  # Guests wait while the array is away."
+
+
 def _storage(draft: Draft) -> Iterator[str]:
     disks = _sbd(draft) | ({_STORE: draft.disk} if draft.disk else {})
-    aliases = {name: disk.unjoined_wwid for name, disk in disks.items() if disk.unjoined_wwid}
-    if aliases or draft.disk:
+    entries = [line for name, disk in disks.items() for line in _multipath_entry(name, disk)]
+    if entries or draft.disk:
         yield "  storage:"
-    if aliases:
+    if any(disk.unjoined_wwid for disk in disks.values()):
         yield "    multipath:  # Joins the paths to each disk as /dev/mapper/NAME."
         yield '      defaults: {find_multipaths: "yes"}'
+    elif entries:
+        yield "    multipath:"
+    if entries:
         yield "      aliases:"
-        yield from (f'        - {{name: {name}, wwid: "{wwid}"}}' for name, wwid in aliases.items())
+        yield from entries
     if draft.disk:
         yield "    filesystems:  # The first deployment formats the disk if it is still blank."
         yield f"      - name: {_STORE}"

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
 from kvmha.core.printable import short
-from kvmha.health import guests
+from kvmha.health import guests, queueing
 from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
@@ -93,6 +93,7 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
     return (
         *cluster.disks_spared(spec, status),
         *storage.fewer_paths(status),
+        *queueing.notes(spec, status.snapshot),
         *storage.filling(status),
         *dict.fromkeys(marks),
         *vms.past_failures(status),

@@ -104,5 +104,5 @@ def disks_awaited(spec: ClusterSpec) -> list[str]:
 
 def _unnamed(spec: ClusterSpec) -> list[str]:
     """Return the names that multipath has not given to their disks."""
-    names = (f"/dev/mapper/{alias.name}" for alias in spec.storage.multipath.aliases)
+    names = (f"/dev/mapper/{alias.name}" for alias in spec.storage.multipath.aliases if alias.name)
     return [f"multipath:{name}" for name in names if identity.device(name)["kind"] == "missing"]

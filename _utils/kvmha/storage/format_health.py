@@ -23,17 +23,26 @@ class Unreachable:
 
 @dataclass(frozen=True)
 class Paths:
-    """The numbers of ``active`` and ``failed`` paths of the multipath map ``name``."""
+    """The numbers of ``active`` and ``failed`` paths of the multipath map ``name``.
+
+    A map that ``queues`` holds I/O while it has no path.
+    """
 
     name: str
     active: int
     failed: int
+    queues: bool = True
 
 
 @output_of("storage-watch")
 def unreachable(text: str) -> dict[str, Unreachable]:
     """Return the lines ``STATE NAME SECONDS`` by name."""
     return {name: Unreachable(state, int(age)) for state, name, age in _UNREACHABLE.findall(text)}
+
+
+def not_queueing(table: str) -> set[str]:
+    """Return the multipath maps in the output of ``dmsetup table`` that fail I/O without a path."""
+    return {name for name, rest in _MAP.findall(table) if "queue_if_no_path" not in rest.split()}
 
 
 def paths(status: str) -> list[Paths]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files
@@ -22,20 +23,32 @@ def unreachable() -> dict[str, Unreachable]:
     return format_health.unreachable(files.read(UNREACHABLE) or "")
 
 
-def paths(runner: Runner, seconds: float) -> dict[str, Paths]:
-    """Return the paths of each multipath map by its WWID. Reads no disk.
-
-    Runs one program, and none on a host without such maps.
-    """
-    wwids = {
+def wwids() -> dict[str, str]:
+    """Return the WWID of each multipath map by its name."""
+    return {
         (files.read(folder / "name") or "").strip(): uuid.removeprefix("mpath-")
         for folder in BLOCK.glob("dm-*/dm")
         if (uuid := (files.read(folder / "uuid") or "").strip()).startswith("mpath-")
     }
-    if not wwids:
+
+
+def paths(runner: Runner, seconds: float) -> dict[str, Paths]:
+    """Return the paths of each multipath map by its WWID. Reads no disk.
+
+    Runs two programs, and none on a host without such maps.
+    """
+    if not (maps := wwids()):
         return {}
-    status = runner.run(["dmsetup", "status", "--target", "multipath"], timeout=seconds).stdout
-    return {wwids[item.name]: item for item in format_health.paths(status) if item.name in wwids}
+    status, table = (
+        runner.run(["dmsetup", query, "--target", "multipath"], timeout=seconds).stdout
+        for query in ("status", "table")
+    )
+    failing = format_health.not_queueing(table)
+    return {
+        maps[item.name]: replace(item, queues=item.name not in failing)
+        for item in format_health.paths(status)
+        if item.name in maps
+    }
 
 
 def used(filesystem: Filesystem, seconds: float) -> float | None:

@@ -101,6 +101,9 @@ def multipath_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
     """Require one alias per disk and one disk per alias (multipath.conf(5), ``alias``)."""
     aliases = spec.storage.multipath.aliases
     hint = "give every disk its own name"
-    yield from repeated_in(_ALIASES, aliases, hint=hint, code="ALIAS_DUPLICATE")
+    names = (
+        (f"{_ALIASES}[{i}].name", "", disk.name) for i, disk in enumerate(aliases) if disk.name
+    )
+    yield from repeated(names, hint=hint, code="ALIAS_DUPLICATE")
     hint = "list each disk only once"
     yield from repeated_in(_ALIASES, aliases, "wwid", hint=hint, code="WWID_DUPLICATE")

@@ -202,6 +202,14 @@ def test_paths_are_joined_and_existing_multipath_maps_are_used(init, reports):
     assert spec.fencing.sbd.watchdog_timeout == 30_000
 
 
+@pytest.mark.parametrize(("is_multipath", "name"), [(False, "vmstore"), (True, None)])
+def test_the_data_disk_queues_and_an_existing_map_keeps_its_name(init, reports, is_multipath, name):
+    for report in reports.values():
+        disk(report, "vmstore").update(wwid=WWID, paths=2, is_multipath=is_multipath)
+    (entry,) = spec_of(init()).storage.multipath.aliases
+    assert (entry.wwid, entry.name, entry.options) == (WWID, name, {"no_path_retry": "queue"})
+
+
 def test_partitions_and_local_names_are_not_stable():
     names = ["dm-name-mpatha", "wwn-0x1-part1", "dm-uuid-LVM-x", "wwn-0x1", "scsi-31"]
     assert inventory.stable_names(names) == ("scsi-31", "wwn-0x1")

@@ -24,14 +24,21 @@ MAPS = """\
 vmstore: 0 2097152 multipath 2 0 0 0 2 1 A 0 1 2 8:16 A 0 0 1 E 0 1 2 8:32 F 1 0 1
 sbd: 0 16384 multipath 2 0 0 0 1 1 A 0 2 2 8:48 A 0 0 1 8:64 A 3 0 1
 """
+TABLES = """\
+vmstore: 0 2097152 multipath {} 0 2 1 service-time 0 1 2 8:16 1 1 service-time 0 1 2 8:32 1 1
+sbd: 0 16384 multipath 0 0 1 1 service-time 0 2 2 8:48 1 1 8:64 1 1
+"""
 SETTINGS = MetricsSettings("ha-host1", {}, "", "", fencing_agent="external/sbd", sbd_config="/none")
 
 
 class Host(Runner):
-    """A host without a cluster, whose dmsetup prints MAPS."""
+    """A host without a cluster, whose dmsetup prints MAPS and TABLES."""
+
+    features = "1 queue_if_no_path"
 
     def run(self, argv, **options):
-        return super().run(["echo", MAPS] if argv[0] == "dmsetup" else argv, **options)
+        text = TABLES.format(self.features) if "table" in argv else MAPS
+        return super().run(["echo", text] if argv[0] == "dmsetup" else argv, **options)
 
 
 @pytest.fixture
@@ -79,6 +86,20 @@ def test_a_failed_path_is_a_problem_that_closes_no_gate(host, spec, healthy):
     healthy["ha-host1"]["paths"] = to_dict(system.observe(Host(), spec, "ha-host1").paths)
     (problem,) = judged(spec, healthy).problems
     assert problem.startswith("ha-host1: multipath map vmstore has 1 of 2 paths up")
+    assert not any(lines(spec, healthy, gate) for gate in gates.GATES)
+
+
+@pytest.mark.parametrize(("features", "count"), [("0", 1), ("1 queue_if_no_path", 0)])
+def test_a_data_map_that_does_not_queue_is_a_note(host, spec, healthy, features, count):
+    runner, data = Host(), spec.storage.filesystems[0].device
+    runner.features = features
+    for node in healthy.values():
+        node["paths"] = to_dict(system_health.paths(runner, 5))
+        for number, path in enumerate([data, *spec.fencing.disks]):
+            node["disks"][path] = node["disks"][path] | {"wwid": f"3600{number}"}
+    result = judged(spec, healthy)
+    assert result.note_codes.count("DISK_NOT_QUEUEING") == count
+    assert sum(f"ha-host3: {data} does not queue" in note for note in result.notes) == count
     assert not any(lines(spec, healthy, gate) for gate in gates.GATES)
 
 

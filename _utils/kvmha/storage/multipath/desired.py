@@ -24,7 +24,8 @@ def desired_conf(spec: ClusterSpec) -> DesiredConf:
     devnodes = [("devnode", pattern) for pattern in multipath.blacklist.devnodes]
     wwids = [("wwid", wwid) for wwid in multipath.blacklist.wwids]
     disks: dict[str, dict[str, Scalar]] = {
-        disk.wwid: {"alias": disk.name, **disk.options} for disk in multipath.aliases
+        disk.wwid: {**({"alias": disk.name} if disk.name else {}), **disk.options}
+        for disk in multipath.aliases
     }
     for wwid in filter(None, (wwid_of(spec, path) for path in spec.fencing.disks)):
         disks.setdefault(wwid, {}).setdefault("no_path_retry", "fail")

@@ -6,10 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from kvmha.core.values import whole_seconds
-from kvmha.spec import timeouts
+from kvmha.spec import devices, timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.multipath.desired import desired_conf
 from kvmha.storage.multipath.warnings import (
+    FAILS,
     POLLING,
     RETRY,
     aliased_sbd_disks,
@@ -42,16 +43,38 @@ class SinglePath:
 
 
 @dataclass(frozen=True)
-class SbdMap:
-    """The map of an SBD disk on a host; ``failover`` is the seconds that a dead path holds I/O."""
+class DiskMap:
+    """The map of a disk on a host; ``failover`` is the seconds that a dead path holds I/O."""
 
     wwid: str
     queues: bool
     failover: int
 
 
+def data_disks(spec: ClusterSpec) -> list[str]:
+    """Return the disks of filesystems, volume groups and VMs."""
+    return [path for path in devices.paths(spec) if path not in spec.fencing.disks]
+
+
+def not_queueing(spec: ClusterSpec, path: str, wwid: str) -> tuple[str, str]:
+    """Return message and hint for a data disk whose map fails I/O as soon as it has no path."""
+    retry = "queue" if spec.storage.failover.enabled else 60
+    message = f"{path} does not queue I/O without a path: a short outage of the array fails its VMs"
+    entry = f'{{wwid: "{wwid}", options: {{{RETRY}: {retry}}}}}'
+    return message, f"set {entry} in storage.multipath.aliases, and deploy"
+
+
+def data_notes(spec: ClusterSpec, maps: Mapping[str, DiskMap]) -> Iterator[str]:
+    """Yield the data disks among ``maps`` that do not queue, unless the run mends that."""
+    managed = desired_conf(spec).disks
+    for path, found in maps.items():
+        if not found.queues and str(managed.get(found.wwid, {}).get(RETRY, "fail")) in FAILS:
+            message, hint = not_queueing(spec, path, found.wwid)
+            yield f"{message} (hint: {hint})"
+
+
 def sbd_notes(
-    spec: ClusterSpec, maps: Mapping[str, SbdMap], defaults: Mapping[str, str]
+    spec: ClusterSpec, maps: Mapping[str, DiskMap], defaults: Mapping[str, str]
 ) -> Iterator[str]:
     """Yield what a host's values mean for SBD, unless the run mends them or the pillar warns.
 

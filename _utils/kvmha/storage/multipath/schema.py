@@ -8,13 +8,15 @@ from kvmha.schema.fields import field, optional_field
 
 @vocabulary(frozen=True)
 class MultipathAlias:
-    """``storage.multipath.aliases[]``: a fixed name for a disk, ``/dev/mapper/NAME``."""
+    """``storage.multipath.aliases[]``: the settings of one disk, and its ``/dev/mapper/NAME``."""
 
-    name: str = field("name", "Name of the disk in /dev/mapper.", example="vmstore")
     wwid: str = field(
         "text",
         "WWID of the disk, as `multipath -ll` shows it in parentheses.",
         example="36001405abcdef0123456789abcdef012",
+    )
+    name: str | None = optional_field(
+        "name", "Name of the disk in /dev/mapper. Without it, the disk keeps its name.", "vmstore"
     )
     options: dict[str, str | int | bool] = optional_field(
         "scalars",
@@ -61,7 +63,7 @@ class Multipath:
     )
     aliases: tuple[MultipathAlias, ...] = field(
         "object",
-        "Aliases: fixed names for multipath disks.",
+        "Fixed names and settings for multipath disks.",
         many=True,
         of=MultipathAlias,
         default=(),

@@ -6,19 +6,24 @@ import re
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import fingerprint
+from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_identity as identity
+from kvmha.disks import system_openers as openers
 from kvmha.host import system_services as services
 from kvmha.host.system_services import Unit
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.multipath import format as multipath_format
 from kvmha.storage.multipath.blacklist import DiskPath
 from kvmha.storage.multipath.desired import FILE, desired_conf, unhidden
+from kvmha.storage.multipath.renames import new_name
+from kvmha.storage.system_health import wwids
 
 CONF = Path(FILE)
+MAPPER = Path("/dev/mapper")
 _DROP_INS = Path("/etc/multipath/conf.d")
 _COMPLAINT = re.compile(r"multipath\.conf.*line \d+.*", re.IGNORECASE)
 
@@ -26,7 +31,8 @@ _COMPLAINT = re.compile(r"multipath\.conf.*line \d+.*", re.IGNORECASE)
 def plan(runner: Runner, spec: ClusterSpec) -> Plan:
     """Return what makes multipath run here as the pillar says; nothing where it says nothing.
 
-    Raises KvmhaError for an alias that the blacklist hides, unless an exception can be added.
+    Raises KvmhaError for an alias that the blacklist hides, unless an exception can be added, and
+    Refused if a map in use would be renamed.
     """
     if not spec.storage.multipath.used:
         return Plan()
@@ -38,6 +44,8 @@ def plan(runner: Runner, spec: ClusterSpec) -> Plan:
         if name != FILE and (keys := multipath_format.overridden(text, desired))
     )
     changes = multipath_format.diff(texts[FILE], desired)
+    if changes:
+        _refuse_renames(multipath_format.edit(texts[FILE], desired))
     units = services.plan(runner, [Unit("multipathd", running=True)])
     return Plan.joined([Plan(changes, fingerprint(texts), notes), units])
 
@@ -52,6 +60,25 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan) -> None:
         desired = unhidden(desired_conf(spec), texts, disk_paths())
         write(runner, multipath_format.edit(texts[FILE], desired))
     services.apply(runner, todo)
+
+
+def _refuse_renames(text: str) -> None:
+    """Raise Refused if ``text`` as multipath.conf renames a map in use."""
+    before = _texts()
+    after, renames = before | {FILE: text}, []
+    for name, wwid in sorted(wwids().items()):
+        if new := new_name(wwid, name, before.values(), after.values()):
+            path = str(MAPPER / name)
+            if use := blockdev.in_use(path, alone=True, held=False) or openers.opener(
+                path, alone=True
+            ):
+                renames.append(f"multipath would rename {name} ({wwid}) to {new}, but it is {use}")
+    if renames:
+        raise Refused(
+            "; ".join(renames),
+            hint="keep its name: an entry of storage.multipath.aliases needs only wwid and "
+            "options; or release the disk first, see docs/how-to/san.md#rename-a-map",
+        )
 
 
 def _texts() -> dict[str, str]:
@@ -73,11 +100,13 @@ def disk_paths(root: Path = Path("/")) -> dict[str, list[DiskPath]]:
 def plan_absent(alias: str) -> Plan:
     """Return what takes the name ``alias`` from its disk; the disk keeps its WWID for a name."""
     text = files.read(CONF) or ""
-    wwids = [wwid for wwid, name in multipath_format.Conf(text).aliases().items() if name == alias]
+    named = [wwid for wwid, name in multipath_format.Conf(text).aliases().items() if name == alias]
     changes = [
         Change(Action.DELETE, f"multipath.conf:multipaths[{wwid}]", alias, None, Disruption.RELOAD)
-        for wwid in wwids
+        for wwid in named
     ]
+    if changes:
+        _refuse_renames(multipath_format.without(text, alias))
     return Plan(tuple(changes), fingerprint(text))
 
 

@@ -12,7 +12,7 @@ from kvmha.disks import system_identity as identity
 from kvmha.spec import devices
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.multipath.format import Conf
-from kvmha.storage.multipath.paths import SbdMap, SinglePath, sbd_notes
+from kvmha.storage.multipath.paths import DiskMap, SinglePath, data_disks, data_notes, sbd_notes
 from kvmha.storage.multipath.warnings import aliased_sbd_disks
 
 _ROOT = Path("/")
@@ -21,15 +21,16 @@ _BLOCK = "sys/dev/block"
 
 def facts(runner: Runner, spec: ClusterSpec, root: Path = _ROOT) -> dict[str, Any]:
     """Return sentences for the preflight check: ``path_problems`` and ``path_notes``."""
-    maps = {path: found for path in spec.fencing.disks if (found := _sbd_map(runner, path, root))}
-    has_maps = maps or aliased_sbd_disks(spec)
+    maps = {path: found for path in spec.fencing.disks if (found := _map(runner, path, root))}
+    data = {path: found for path in data_disks(spec) if (found := _map(runner, path, root))}
+    notes = sbd_notes(spec, maps, _defaults(runner)) if maps or aliased_sbd_disks(spec) else ()
     return {
         "path_problems": [
             str(single)
             for single in single_paths(spec, root)
             if single.map_name or not spec.storage.multipath.used  # else the run starts multipath
         ],
-        "path_notes": list(sbd_notes(spec, maps, _defaults(runner))) if has_maps else [],
+        "path_notes": [*notes, *data_notes(spec, data)],
     }
 
 
@@ -63,12 +64,12 @@ def _is_map(folder: Path) -> bool:
     return _text(folder / "dm/uuid").startswith("mpath-")
 
 
-def _sbd_map(runner: Runner, path: str, root: Path) -> SbdMap | None:
+def _map(runner: Runner, path: str, root: Path) -> DiskMap | None:
     disk = _disk(path, root)
     if disk is None or not _is_map(disk):
         return None
     table = _output(runner, "dmsetup", "table", _text(disk / "dm/name"))
-    return SbdMap(
+    return DiskMap(
         wwid=identity.wwid(_text(disk / "dev"), root),
         queues="queue_if_no_path" in table.split(),
         failover=max(

@@ -12,7 +12,7 @@ from kvmha.spec.cluster import ClusterSpec
 
 RETRY, POLLING = "no_path_retry", "max_polling_interval"
 _WATCHDOG = "fencing.sbd.watchdog_timeout"
-_FAILS = ("fail", "0")
+FAILS = ("fail", "0")
 _BY_ALIAS = re.compile(r"/dev/(?:mapper/|disk/by-id/dm-name-)(.+)")
 _BY_WWID = re.compile(
     r"/dev/(?:mapper/|disk/by-id/(?:scsi-|dm-name-|dm-uuid-mpath-))([23][0-9a-f]{16,32})"
@@ -43,7 +43,7 @@ def path_warnings(spec: ClusterSpec) -> Iterator[Problem]:
         place = f"storage.multipath.aliases[{index}].options"
         if alias.wwid not in sbd_disks:
             settings[place] = alias.options
-        elif str(alias.options.get(RETRY, "fail")) not in _FAILS:
+        elif str(alias.options.get(RETRY, "fail")) not in FAILS:
             message = "makes an SBD disk queue I/O without a path, which blocks the fence agent"
             yield Problem(f"{place}.{RETRY}", message, "remove it", "SBD_DISK_QUEUES")
     for place, values in settings.items():
