@@ -72,7 +72,7 @@ def test_every_code_of_the_status_is_on_its_page():
     makers = (
         *("health/problems.py", "health/problems_cluster.py", "health/problems_storage.py"),
         *("health/problems_vms.py", "health/disks.py", "pacemaker/retries.py"),
-        "health/failover_result.py",
+        *("health/failover_result.py", "health/queueing.py"),
         *("health/guests.py", "health/problems_backups.py", "vms/snapshots/listing.py"),
         "pacemaker/cib/marks.py",
         "status/system_master.py",

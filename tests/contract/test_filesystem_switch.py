@@ -138,3 +138,17 @@ def test_the_next_deployment_finishes_an_interrupted_switch(three):
     pacemaker.edit(three.on(), lambda root: switch.begin(root, edited, 2**31))
     assert "interrupted" in deploy(three, AGENT).text()
     assert_switched_and_undisturbed(three)
+
+
+def test_mounts_switch_beside_a_host_that_is_off(three):
+    three.run("crm_attribute --node ha-host3 --name standby --update on")
+    three.settle()
+    three.power_off("ha-host3")
+    until(lambda: "OFFLINE" in three.run("crm_mon -1"), "ha-host3 is still a member")
+    three.settle()
+    before = [three.vm(vm).log() for vm in VMS]
+    for host in three.powered():
+        install(three, host)
+    deploy(three, AGENT)
+    assert [three.vm(vm).log() for vm in VMS] == before
+    assert not pacemaker.status(three.on())["failures"]

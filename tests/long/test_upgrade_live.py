@@ -84,7 +84,7 @@ def agents_in_use(story):
     return {
         line.split('provider="')[1].split('"')[0]
         for line in cib.splitlines()
-        if 'ce id="vm-' in line
+        if re.search('ce id="(vm|fs)-', line)
     }
 
 

@@ -239,7 +239,7 @@ def test_a_resource_that_others_need_stays(spec):
 
 def test_the_locking_daemon_is_installed_where_volume_groups_are_wanted(spec, example):
     assert "lvm2-lockd" in packages_for(platforms.DEBIAN, spec)
-    without = load(example("three_node"))
+    without = load(example("lab"))
     assert packages_for(platforms.DEBIAN, without) == platforms.DEBIAN.packages
     for platform in (platforms.SLES_15, platforms.LEAP_15, platforms.SLES_16, platforms.RHEL_9):
         assert "lvm2-lockd" in platform.packages
