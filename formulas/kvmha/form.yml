@@ -306,22 +306,22 @@ kvmha:
       aliases:
         $name: Aliases
         $type: edit-group
-        $help: 'Aliases: fixed names for multipath disks.'
+        $help: Fixed names and settings for multipath disks.
         $default: []
         $itemName: '${i}: ${name}'
         $prototype:
           $type: group
-          name:
-            $name: Name
-            $type: text
-            $default: ''
-            $match: ([A-Za-z0-9_][\w.\-]*)?
-            $help: Name of the disk in /dev/mapper. For example vmstore.
           wwid:
             $name: WWID
             $type: text
             $default: ''
             $help: WWID of the disk, as 'multipath -ll' shows it in parentheses. For example "36001405abcdef0123456789abcdef012".
+          name:
+            $name: Name
+            $type: text
+            $default: ''
+            $match: ([A-Za-z0-9_][\w.\-]*)?
+            $help: Name of the disk in /dev/mapper. Without it, the disk keeps its name. For example vmstore.
           options:
             $name: Options
             $type: edit-group
