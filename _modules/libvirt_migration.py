@@ -145,7 +145,7 @@ def facts(
 def _plan(
     cluster: ClusterSpec,
 ) -> tuple[desired_migration.DesiredTrust, desired_migration.Observed, Plan]:
-    migration.refuse_unknown_options(Runner(), cluster)
+    notes = migration.refuse_unknown_options(Runner(), cluster)
     name, known = cluster.name_of_minion(__opts__["id"]), __pillar__.get("kvmha_ssh") or {}
     has_master = __opts__["file_client"] != "local"
     uses_mine = not known and desired_migration.is_needed(cluster) and has_master
@@ -156,7 +156,7 @@ def _plan(
     if uses_mine:
         missing = desired_migration.sent(f"mine:{_MINE}", keys.get(name), _ssh(cluster).identity())
         plan = Plan((*plan.changes, *missing), plan.base, plan.notes)
-    return desired, observed, plan
+    return desired, observed, Plan(plan.changes, plan.base, (*plan.notes, *notes))
 
 
 def _send(cluster: ClusterSpec) -> None:

@@ -25,6 +25,7 @@ kvmha:
     - name: web1
       type: qemu  # emulation: the lab has no KVM
       memory: 160MiB
+      migrate: false  # the demo shows a failover, and saves the exchange of SSH keys
       heartbeat: serial
       start_timeout: 10min
       monitor_timeout: 5min

@@ -22,6 +22,7 @@ kvmha:
     - name: web1
       type: qemu  # emulation: the lab has no KVM
       memory: 32MiB
+      migrate: false
       heartbeat: serial
       disks:
         - {file: disk0.raw, size: 1MiB, source: "salt://kvmha-lab/heartbeat.img", bus: ide}

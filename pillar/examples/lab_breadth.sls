@@ -55,6 +55,7 @@ kvmha:
   tiers:
     - {name: db}
     - {name: ap, after: db, vip: {address: 192.168.56.200/24}}
+  vm_defaults: {migrate: false}
   vms:
     - &guest
       name: db1

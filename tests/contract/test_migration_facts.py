@@ -74,6 +74,12 @@ def test_virsh_refuses_a_misspelt_option(example, changed, keys):
         migration.refuse_unknown_options(Runner(), spec)
 
 
+def test_a_misspelt_option_is_a_note_where_vms_only_migrate_by_default(example, changed):
+    keys = {"vms[0].migrate": None, "libvirt.migration": {"options": "--compresed"}}
+    (note,) = migration.refuse_unknown_options(Runner(), load(changed(example("lab"), keys)))
+    assert "doesn't support option --compresed" in note
+
+
 def test_an_option_without_its_value_would_take_the_name_of_the_vm(example, changed):
     spec = load(changed(example("lab"), MOVING | {"libvirt.migration": {"options": "--timeout"}}))
     with pytest.raises(Refused, match="the last one lacks its value"):

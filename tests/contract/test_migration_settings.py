@@ -5,8 +5,11 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.plan import Disruption
+from kvmha.core.xml_text import text_of
 from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import marks, read, versions
+from kvmha.pacemaker.cib.document import parse
 from kvmha.pacemaker.resources import PARTS
 from kvmha.pillar import load
 from tests.contract.simulated import Simulated
@@ -39,13 +42,6 @@ def changes(plan):
     return {change.address.removeprefix(WEB1): change.new for change in own}
 
 
-def test_a_limit_that_stays_keeps_the_timeout_that_it_needs(plan):
-    large = {"vms[0].memory": "8GiB"}
-    found = plan(large | SLOW, large)
-    assert not found.changes
-    assert any("vm-web1 keeps its migration timeout of 2460s" in note for note in found.notes)
-
-
 @pytest.mark.parametrize(
     ("after", "limit"),
     [({"unmanaged": "remove"}, None), ({"libvirt.migration": {"bandwidth": 100}}, "100")],
@@ -54,7 +50,41 @@ def test_the_timeout_goes_with_the_limit(plan, after, limit):
     large = {"vms[0].memory": "8GiB"}
     found = changes(plan(large | SLOW, large | after))
     assert found.pop("param/migration_speed") == limit
-    assert list(found.values()) == ["300s"]
+    assert list(found.values()) == ["570s"]
+
+
+def test_the_default_reaches_a_running_vm_without_a_restart(plan):
+    found = plan({"vms[0].migrate": False}, {"vms[0].migrate": None})
+    assert changes(found)["meta/allow-migrate"] == "true"
+    assert (found.disruption, found.impact) == (Disruption.NONE, ())
+
+
+def test_a_backup_from_before_the_default_restarts_nothing(example, changed, tmp_path):
+    old, new = (
+        Simulated(load(changed(example("lab"), {"vms[0].migrate": value})), tmp_path)
+        for value in (False, None)
+    )
+    new.happens()
+    root = parse(new.text)
+    versions.restore(root.find("configuration"), parse(old.text).find("configuration"))
+    assert not versions.diff(parse(new.text).find("configuration"), root.find("configuration"))
+    new.text = text_of(root)
+    assert not new.happens()
+
+
+def test_the_agents_record_keeps_only_its_vm_in_place(example, tmp_path):
+    def spec(host):
+        vms = [{"name": name, "memory": "1GiB", "prefer": [host]} for name in ("a", "ab")]
+        kept = {"name": "ha-host1", "attributes": {"kvmha-keep-vm-a": "refused"}}
+        return load(example("lab") | {"vms": vms, "cib": {"nodes": [kept]}})
+
+    cluster = Simulated(spec("ha-host2"), tmp_path)
+    cluster.happens()
+    assert cluster.where == {"vm-a": "ha-host1", "vm-ab": "ha-host2"}
+    root = parse(cluster.text)
+    assert [wish.id for wish in read.Reading(root).wishes("vm-a", "ha-host1")] == [marks.KEEP]
+    assert not list(read.Reading(root).wishes("vm-ab", "ha-host1"))
+    assert not marks.marks(root)
 
 
 def test_the_user_goes_with_its_keys(plan):

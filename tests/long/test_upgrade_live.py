@@ -39,6 +39,8 @@ def copy(story, tmp_path_factory):
         link.unlink()
         link.symlink_to(target)
     typed(story, "systemctl restart salt-master")
+    with edited(story) as pillar:
+        del pillar["vms"][0]["migrate"]  # the upgrade switches it on
     story.deploy()
     return folder
 
@@ -102,6 +104,7 @@ def test_the_steps_of_the_manual_upgrade_the_cluster_and_restart_no_vm(story, co
     assert "never runs twice" in printed["salt-run kvmha.plan"]
     assert not re.search("is damaged|a newer kvmha", "".join(printed.values()))
     assert agents_in_use(story) == {"kvmha"}
+    assert story.succeeds("ha-host1", "crm_resource -r vm-ocfs1 -m -g allow-migrate | grep true")
     assert old_backups and old_backups <= backups(story)
     assert story.deploy()["changes"] == 0
     assert lives(story) == before

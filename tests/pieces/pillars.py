@@ -28,7 +28,13 @@ _LIBVIRT = {"networks": [{"name": "lan", "type": "direct", "dev": "vec0"}]}
 _STORE = {"name": "vmstore", "device": f"{DISK}vmstore", "mount": "/srv/vmstore", "max_nodes": 4}
 _LVM = {"filter": ["r|^/dev/ubd|"]}  # the lab has each disk under two names
 _FILE = {"file": "disk0.raw"}
-_VM = {"type": "qemu", "heartbeat": "serial", "start_timeout": "10min", "monitor_timeout": "5min"}
+_VM: Pillar = {
+    "type": "qemu",
+    "heartbeat": "serial",
+    "start_timeout": "10min",
+    "monitor_timeout": "5min",
+}
+_VM |= {"migrate": False}  # most tests rely on a VM that restarts when it moves
 
 
 def nodes(*numbers: int) -> list[Pillar]:

@@ -10,6 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.deployment import node_steps
 from kvmha.deployment.stages import stages
 from kvmha.deployment.steps import NodeSls, Step
+from kvmha.pacemaker.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 
 High = dict[str, Any]  # ID -> state function -> arguments; also ``include`` and ``extend``
@@ -114,7 +115,7 @@ def _highstate(spec: ClusterSpec, node: Node, rows: Sequence[NodeSls]) -> High:
         needs = [known[name] for name in row.needs if name in known]
         for step in node.steps(row) if needs else ():
             settles = step.function == node_steps.PACEMAKER and not step.options
-            options = {"settle": spec.deadlines.resources // 1000} if settles else {}
+            options = {"settle": migration_time.to_settle(spec)} if settles else {}
             extend[step.id] = _state(step.state.partition(".")[0], options, needs)
     waits = {"timeout": _JOINING}
     high = {node_steps.JOINED: _state("kvmha.members_present", waits, [known["running"]])}

@@ -15,6 +15,7 @@ from typing import Any, BinaryIO
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.values import utc
+from kvmha.pacemaker.resources import migration_time
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -67,7 +68,7 @@ def wait_until_idle(
             told = nodes
         return f"{nodes}: an earlier run is still in progress" if nodes else ""
 
-    master.wait(busy, timeout=cluster.deadlines.resources / 1000, interval=5)
+    master.wait(busy, timeout=migration_time.to_settle(cluster), interval=5)
     return bool(told)
 
 

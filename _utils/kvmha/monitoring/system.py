@@ -35,6 +35,7 @@ from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_health as storage
 from kvmha.storage import system_marks as marks
+from kvmha.vms.libvirt import migration_default
 
 _ROOT = Path("/")
 DISK_SECONDS = 15.0  # half of the shortest time that systemd gives the service
@@ -85,6 +86,7 @@ def write(runner: Runner, config: Path) -> str:
     Raises KvmhaError when there is no configuration.
     """
     spec, settings = timer.saved(desired.MetricsSettings, config, "kvmha_metrics.managed")
+    spec = migration_default.resolved(spec)
     figures = render(spec, observe(runner, spec, settings))
     files.write(settings.path, figures, mode=0o644)
     return settings.path

@@ -62,7 +62,13 @@ def build(
         secrets=secrets,
         types=types,
     )
-    return replace(desired, owners=owners(spec), aside=former(spec), initial=initial(spec))
+    return replace(
+        desired,
+        owners=owners(spec),
+        aside=former(spec),
+        initial=initial(spec),
+        defaults=vms.defaults(spec),
+    )
 
 
 def by_part(

@@ -19,6 +19,7 @@ from kvmha.spec.part import ClusterPart
 from kvmha.spec.reader import Reader, masked_problem, read_cluster, without_former
 from kvmha.spec.storage_part import HasStorage, StoragePart, is_storage_part
 from kvmha.storage.validate_alone import check_storage
+from kvmha.vms.libvirt import migration_default
 
 # What was read last, since each state of a run asks three times for the same document. It is told
 # by its bytes: for ``==`` true is 1, and Salt's own text of a pillar hides what is secret.
@@ -75,7 +76,7 @@ def _checked(data: Mapping[str, Any]) -> ClusterSpec:
     problems = [*reader.all_problems(), *validate.check(spec, unread=reader.unread)]
     if problems:
         raise InvalidInput("pillar kvmha", problems)
-    return without_former(spec)
+    return migration_default.resolved(without_former(spec))
 
 
 def load_part(data: Mapping[str, Any]) -> ClusterPart:

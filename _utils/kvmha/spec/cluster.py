@@ -256,6 +256,7 @@ class ClusterSpec:
         example=500,
     )
     former_vms: tuple[Vm, ...] = ()  # no key of the pillar
+    migrate_by_default: frozenset[str] = frozenset()  # nor this: VMs that migrate without the key
 
     @property
     def allowed(self) -> dict[str, str]:

@@ -110,7 +110,7 @@ class VmDefaults:
     type: str = field(
         "text", "Default of `vms[].type`.", default="", choices=("kvm", "qemu"), example="kvm"
     )
-    migrate: bool = field("boolean", "Default of `vms[].migrate`.", default=False, example=True)
+    migrate: bool | None = optional_field("boolean", "Default of `vms[].migrate`.", example=True)
     start_timeout: int | None = optional_field(
         "duration", "Default of `vms[].start_timeout`.", example="2min"
     )
@@ -216,10 +216,10 @@ class Vm(Removable):
     )
     monitor: Monitor | None = part("Health checks of the guest.", Monitor)
     watchdog: Watchdog | None = part("Watchdog device for the guest.", Watchdog)
-    migrate: bool = field(
+    migrate: bool | None = optional_field(
         "boolean",
-        "Migrate the virtual machine live instead of restarting it elsewhere.",
-        default=False,
+        "Migrate the virtual machine live instead of restarting it elsewhere. Default: true, "
+        "unless its devices or its storage may prevent that.",
         example=True,
     )
     allow: str = allow("Highest impact that a change may have on this virtual machine.")
@@ -240,8 +240,9 @@ class Vm(Removable):
     )
     migrate_to_timeout: int | None = optional_field(
         "duration",
-        "Timeout for a live migration on the source node. Default: three times the memory at "
-        "`libvirt.migration.bandwidth` or 100 MiB/s, and at least `stop_timeout`.",
+        "Time after which a live migration is aborted. Default: enough to send the memory three "
+        "times while `libvirt.migration.limit` migrations share the link, and at least "
+        "`stop_timeout`.",
         example="10min",
     )
     migrate_from_timeout: int | None = optional_field(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvmha.pacemaker.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
@@ -12,6 +13,5 @@ def of_vm(vm: Vm) -> int:
 
 
 def of_cluster(spec: ClusterSpec) -> int:
-    """Return the milliseconds for all VMs: one tier after the other, each as its slowest VM."""
-    tiers = {vm.tier for vm in spec.vms}
-    return sum(max(of_vm(vm) for vm in spec.vms if vm.tier == tier) for tier in tiers)
+    """Return the milliseconds for all VMs to leave a host, live or by a shutdown."""
+    return migration_time.to_empty(spec)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import time
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
@@ -12,11 +13,14 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result
 from kvmha.pillar import load
 from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.vms.libvirt import desired_shutdown
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt.desired import Observed
 from kvmha.vms.libvirt.format_virsh import domstats
 from kvmha.vms.libvirt.system import Host, apply_host, observe_host
 from kvmha.vms.libvirt.system_client import domains_of
+
+# A node that has the order of its shutdown already.
+Observed = partial(libvirt_host.Observed, drop_ins=desired_shutdown.order("libvirtd"))
 
 
 @pytest.fixture(name="spec")
@@ -34,8 +38,7 @@ def test_a_bare_node_gets_every_setting(spec):
 
 def test_what_was_written_leaves_nothing_to_change(spec):
     text = libvirt_host.desired_qemu_conf(spec, Observed())
-    drop_in = libvirt_host.drop_in("virtqemud")
-    observed = Observed(qemu_conf=text, drop_in=drop_in)
+    observed = Observed(qemu_conf=text, drop_ins=desired_shutdown.order("virtqemud"))
     assert libvirt_host.plan(spec, "virtqemud", observed).text() == ""
     assert libvirt_host.desired_qemu_conf(spec, observed) is None
 
@@ -175,7 +178,7 @@ def test_tcp_listens_on_the_cluster_alone_and_says_that_it_is_open(
 ):
     changes = MOVING | {"libvirt.migration": {"transport": "tcp"}}
     spec = load(changed(example("lab"), changes))
-    plan = planned(spec, Observed(drop_in=libvirt_host.drop_in(service)), service)
+    plan = planned(spec, Observed(drop_ins=desired_shutdown.order(service)), service)
     assert [change.address for change in plan.changes] == [
         f"{daemon}.conf:auth_tcp",
         f"file:/etc/systemd/system/{daemon}-tcp.socket.d/kvmha.conf",

@@ -58,6 +58,7 @@ class DesiredCib:
     ``secrets`` are values that are shown nowhere, whatever has them. ``owners`` names the VM of
     each resource that is there for one VM alone. ``initial`` are parameters, each with its resource
     before it, that only a new resource gets: one that is there keeps what it has.
+    ``defaults`` are properties, each with the values that kvmha gives it: any other value stays.
     """
 
     tree: Any
@@ -71,6 +72,7 @@ class DesiredCib:
     secrets: frozenset[str] = frozenset()
     owners: Mapping[str, str] = field(default_factory=dict)
     initial: tuple[tuple[str, str], ...] = ()
+    defaults: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
 def anything_started(text: str) -> bool:

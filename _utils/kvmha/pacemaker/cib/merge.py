@@ -100,7 +100,7 @@ class _Merger(Removal):
     def run(self) -> None:
         """Do all of it."""
         self.keep_initial()
-        self.keep_migration_timeouts()
+        self.keep_properties()
         empty = not any(len(section) for section in self.configuration)
         for section in self.tree:
             if self.configuration.find(section.tag) is None and (len(section) or empty):

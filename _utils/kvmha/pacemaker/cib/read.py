@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -169,7 +170,7 @@ class Reading:
             if constraint.get("node") == node:
                 yield Wish(constraint.get("id"), number(constraint.get("score")))
             for rule in constraint.iterfind("rule"):
-                if holds(rule, self.attributes(node)):
+                if holds(_expanded(rule, name), self.attributes(node)):
                     yield Wish(constraint.get("id"), number(rule.get("score")), rule=True)
 
     def colocations(self) -> Iterator[Pair]:
@@ -211,6 +212,16 @@ def _in_sequence(constraint: Any, sets: list[Any], score: int) -> Iterator[Pair]
         if resource_set.get("sequential") != "false":
             for before, name in pairwise(_members(resource_set)):
                 yield Pair(constraint.get("id"), name, before, score)
+
+
+def _expanded(rule: Any, name: str) -> Any:
+    """Return ``rule`` with ``%0`` replaced by the match of its constraint's pattern in ``name``."""
+    pattern = rule.getparent().get("rsc-pattern")
+    if pattern and (match := re.search(pattern, name)):
+        rule = copy.deepcopy(rule)
+        for expression in rule.iterfind(".//expression[@attribute]"):
+            expression.set("attribute", expression.get("attribute").replace("%0", match[0]))
+    return rule
 
 
 def holds(rule: Any, attributes: Mapping[str, str]) -> bool:

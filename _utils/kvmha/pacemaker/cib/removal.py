@@ -6,7 +6,6 @@ import functools
 from collections.abc import Iterator
 from typing import Any
 
-from kvmha.pacemaker.cib import migration_wait
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address
 from kvmha.pacemaker.cib.document import DesiredCib
@@ -74,10 +73,16 @@ class Removal(Edits):
                 if not len(nvset):
                     desired.remove(nvset)
 
-    def keep_migration_timeouts(self) -> None:
-        """Leave the timeouts that go with bandwidth limits, unless those are removed."""
-        if self.desired.unmanaged != "remove":
-            self.notes.extend(migration_wait.keep(self.configuration, self.resources))
+    def keep_properties(self) -> None:
+        """Let ``defaults`` give way to an administrator's values, unless those are removed."""
+        for name, ours in self.desired.defaults.items():
+            path = f"crm_config/*/nvpair[@name='{name}']"
+            for pair in self.configuration.iterfind(path):
+                if pair.get("value") in ours:
+                    self.claims[pair] = pair
+                elif self.desired.unmanaged != "remove":
+                    for default in self.tree.findall(path):
+                        default.getparent().remove(default)
 
     def in_tree(self, identity: str) -> Any:
         """Return the resource of ours with this id, or None."""

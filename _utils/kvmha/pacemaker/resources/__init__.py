@@ -54,6 +54,7 @@ def shorthand(
     return Cib(
         properties=values(
             (fencing.properties(spec) if fences else {})
+            | (vms.default_properties(spec) if whole else {})
             | vms.properties(spec)
             | (placement.properties(spec) if whole else {})
         ),

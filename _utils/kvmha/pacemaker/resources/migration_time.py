@@ -1,18 +1,63 @@
-"""How long a live migration may take."""
+"""How long live migrations may take, and emptying a host. In milliseconds, unless stated."""
 
 from __future__ import annotations
 
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
-GIGABIT = 100  # MiB per second
+DEFAULT_LIMIT = 2
+ABORT = 30_000  # the agent aborts a migration this long before its timeout
+# In minutes, from Pacemaker's default of shutdown-escalation. One more VM rarely needs the next.
+SHUTDOWN_STEPS = tuple(20 << step for step in range(10))
+_GIGABIT = 100  # MiB per second
 _PASSES = 3  # the memory that a busy guest changes is sent again
 _MINUTE = 60_000
 
 
 def to_target(spec: ClusterSpec, vm: Vm) -> int:
-    """Return the milliseconds for ``vm`` to leave its host: never less than for a shutdown."""
+    """Return the timeout for ``vm`` to leave its host while other migrations share the link.
+
+    The link is taken to carry 1 Gbit/s, or the bandwidth of one migration if that is more.
+    """
     own = str(vm.params.get("migration_speed", ""))
-    rate = (int(own) if own.isdecimal() else 0) or spec.libvirt.migration.bandwidth or GIGABIT
-    minutes = -(-_PASSES * vm.memory // ((rate << 20) * 60))
-    return vm.migrate_to_timeout or max(vm.stop_timeout, minutes * _MINUTE)
+    most = (int(own) if own.isdecimal() else 0) or spec.libvirt.migration.bandwidth or _GIGABIT
+    rate = min(most << 20, (max(most, _GIGABIT) << 20) // _at_once(spec) or 1)
+    minutes = -(-_PASSES * vm.memory // (rate * 60))
+    return (vm.migrate_to_timeout or max(vm.stop_timeout, minutes * _MINUTE)) + ABORT
+
+
+def to_empty(spec: ClusterSpec) -> int:
+    """Return the time for all VMs to migrate, and then to stop one tier after the other."""
+    return _of_all(spec) + sum(
+        max(vm.stop_timeout + vm.forced_stop_timeout for vm in spec.vms if vm.tier == tier)
+        for tier in {vm.tier for vm in spec.vms}
+    )
+
+
+def to_settle(spec: ClusterSpec) -> int:
+    """Return the seconds for the cluster to finish a change that may migrate all VMs."""
+    return (_of_all(spec) + spec.deadlines.resources) // 1000
+
+
+def shutdown_minutes(spec: ClusterSpec) -> int:
+    """Return the minutes that Pacemaker gets to empty a host that shuts down."""
+    needed = (to_empty(spec) + spec.deadlines.resources) / _MINUTE if spec.moves else 0
+    return next((step for step in SHUTDOWN_STEPS if step >= needed), SHUTDOWN_STEPS[-1])
+
+
+def _of_all(spec: ClusterSpec) -> int:
+    """Return the time for all VMs to migrate from one host; at worst, the slowest begins last."""
+    *others, slowest = sorted(to_target(spec, vm) for vm in spec.vms if vm.migrate) or [0]
+    return sum(others) // _at_once(spec) + slowest
+
+
+def _at_once(spec: ClusterSpec) -> int:
+    """Return how many migrations share a link.
+
+    Without a limit, all VMs do. Their number is rounded up, so that one more rarely changes it.
+    """
+    limit = spec.cib.property("migration-limit")
+    if limit is None:
+        return spec.libvirt.migration.limit or DEFAULT_LIMIT
+    number = int(limit) if str(limit).isdecimal() else 0
+    return number or 1 << (len(spec.vms) - 1).bit_length()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
 from kvmha.pacemaker.agents.virtual_domain import AGENT
+from kvmha.pacemaker.cib.marks import KEEP
 from kvmha.pacemaker.overlay import flatten
 from kvmha.pacemaker.resources import lvm, migration_time, placement, storage_watch, vm_monitor
 from kvmha.pacemaker.resources.parts import after, op, values
@@ -17,7 +18,6 @@ from kvmha.storage.schema import Filesystem
 from kvmha.vms.schema import Vm
 
 TRANSPORTS = ("ssh", "tcp")
-KEEP = "location-keep-vms"
 FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY, KEEP)
 
 
@@ -27,15 +27,41 @@ def properties(spec: ClusterSpec) -> dict[str, str]:
     return {} if limit is None else {"migration-limit": str(limit)}
 
 
+def default_properties(spec: ClusterSpec) -> dict[str, str]:
+    """Return the limits for emptying a host that apply unless somebody sets others."""
+    limits = {"migration-limit": str(migration_time.DEFAULT_LIMIT)} if spec.moves else {}
+    if (minutes := migration_time.shutdown_minutes(spec)) > migration_time.SHUTDOWN_STEPS[0]:
+        limits["shutdown-escalation"] = f"{minutes}min"
+    return {name: value for name, value in limits.items() if name in defaults(spec)}
+
+
+def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
+    """Return those limits that the pillar does not set, with all values that kvmha gives them."""
+    ours = {
+        "migration-limit": (str(migration_time.DEFAULT_LIMIT),),
+        "shutdown-escalation": tuple(
+            f"{minutes}min" for minutes in migration_time.SHUTDOWN_STEPS[1:]
+        ),
+    }
+    named = {*properties(spec)}
+    for nvset in spec.cib.properties:
+        named |= {*nvset.values, *(pair.name or "" for pair in nvset.pairs)}
+    return {name: given for name, given in ours.items() if name not in named}
+
+
 def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
     """Return the resource of ``vm``.
 
     The agent's utilization is off: it would write into the CIB at every monitor. A stop that
     takes too long fences the node, so it has time to power the VM off after the guest's own time.
     """
-    forced = 0 if _has_own_stop(spec, vm) else vm.forced_stop_timeout
+    stopping = vm.stop_timeout + vm.forced_stop_timeout
+    forced = 0 if _has_own(spec, vm, "stop", stopping) else vm.forced_stop_timeout
+    leaving = migration_time.to_target(spec, vm)
+    if vm.migrate_to_timeout and _has_own(spec, vm, "migrate_to", leaving):
+        leaving = vm.migrate_to_timeout
     moves = (
-        op("migrate_to", duration(migration_time.to_target(spec, vm)), on_fail="block"),
+        op("migrate_to", duration(leaving), on_fail="block"),
         op("migrate_from", duration(vm.migrate_from_timeout or vm.start_timeout)),
     )
     return Resource(
@@ -115,11 +141,10 @@ def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
     return after(f"vm-{vm.name}", filesystem.resource, f"disk-{filesystem.name}")
 
 
-def _has_own_stop(spec: ClusterSpec, vm: Vm) -> bool:
-    """Return True if ``cib`` sets another stop timeout; the agent then divides that time itself."""
+def _has_own(spec: ClusterSpec, vm: Vm, action: str, ours: int) -> bool:
+    """Return True if ``cib`` sets another timeout; the agent then divides that time itself."""
     overrides = (item for item in flatten(spec.cib.resources) if item.id == f"vm-{vm.name}")
-    timeouts = (each.timeout for item in overrides for each in item.ops if each.name == "stop")
-    ours = vm.stop_timeout + vm.forced_stop_timeout
+    timeouts = (each.timeout for item in overrides for each in item.ops if each.name == action)
     return any(duration_of(str(timeout)) != ours for timeout in timeouts if timeout)
 
 

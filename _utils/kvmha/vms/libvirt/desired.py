@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.libvirt import desired_shutdown, format_conf
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt import format_conf
 
 QEMU_CONF = "/etc/libvirt/qemu.conf"
 LOCKD_CONF = "/etc/libvirt/qemu-lockd.conf"
 AUTOSTART = "/etc/libvirt/qemu/autostart"
 RUNNING = "/run/libvirt/qemu"
-DROP_IN = "/etc/systemd/system/resource-agents-deps.target.d/kvmha-libvirt.conf"
 VIRTLOCKD = "virtlockd.socket"
 
 _Settings = dict[str, str | int | bool]
@@ -32,25 +31,13 @@ class Observed:
 
     qemu_conf: str | None = None
     lockd_conf: str | None = None
-    drop_in: str | None = None
+    drop_ins: Mapping[str, str | None] = field(default_factory=dict)
     active: bool = False
     stale: bool = False
     virtlockd: bool = False
     autostart: Sequence[str] = ()
     running: Sequence[str] = ()
     tcp: libvirt_tcp.Observed = libvirt_tcp.Observed()  # noqa: RUF009 - frozen
-
-
-def drop_in(service: str) -> str | None:
-    """Return the drop-in that stops the cluster before libvirt, None where none is needed.
-
-    The agent VirtualDomain orders the cluster after libvirtd.service only. With a modular
-    libvirt a reboot would stop the daemon first, the stop of a VM would fail, and the node
-    would be fenced (resource-agents issue 2081).
-    """
-    if service == "libvirtd":
-        return None
-    return f"[Unit]\nAfter={service}.service\n"
 
 
 def settings(spec: ClusterSpec, minion: str) -> _Settings:
@@ -100,9 +87,11 @@ def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") 
     the lock manager reaches a domain only when it next starts.
     """
     changes = _conf_changes(spec, minion, observed)
-    desired = drop_in(service)
-    if desired is not None and observed.drop_in != desired:
-        changes.append(Change.between(f"file:{DROP_IN}", observed.drop_in, desired))
+    drop_ins = desired_shutdown.drop_ins(spec, service)
+    for path in desired_shutdown.PATHS:
+        old, new = observed.drop_ins.get(path), drop_ins.get(path)
+        if old != new:
+            changes.append(Change.between(f"file:{path}", old, new))
     if spec.lockspace is not None and not observed.virtlockd:
         changes.append(Change(Action.RUN, f"service:{VIRTLOCKD}", None, "enable and start"))
     ours = {vm.name for vm in spec.vms}

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import re
+
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import field, optional_field
+
+AGENT_USER = re.compile("[a-z][-a-z0-9]*")  # the names that VirtualDomain accepts in migrate_to
 
 
 @vocabulary(frozen=True)
 class Migration:
-    """``libvirt.migration``: live migration of virtual machines that set ``migrate``.
+    """``libvirt.migration``: live migration of virtual machines.
 
     ``transport`` applies to the control connection between the libvirt daemons. Guest memory
     uses a separate connection, which is unencrypted unless ``options`` changes that
@@ -68,7 +72,8 @@ class Migration:
     )
     limit: int | None = optional_field(
         "integer",
-        "Maximum number of concurrent migrations per node.",
+        "Maximum number of concurrent migrations per node. Default: 2, unless the cluster has "
+        "another `migration-limit`.",
         example=2,
         minimum=1,
     )

@@ -14,10 +14,11 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired as libvirt_desired
+from kvmha.vms.libvirt import desired_shutdown, format_conf
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt.system_client import Libvirt
 
 _SHOWN = "ActiveState,UnitFileState,ExecMainStartTimestampMonotonic"
@@ -42,7 +43,7 @@ def observe_host(runner: Runner, service: str) -> libvirt_desired.Observed:
     return libvirt_desired.Observed(
         qemu_conf=files.read(libvirt_desired.QEMU_CONF),
         lockd_conf=files.read(libvirt_desired.LOCKD_CONF),
-        drop_in=files.read(libvirt_desired.DROP_IN),
+        drop_ins={path: files.read(path) for path in desired_shutdown.PATHS},
         active=began is not None,
         stale=began is not None and any(_is_newer(Path(path), began) for path in read),
         virtlockd=_listens(locks),
@@ -63,10 +64,10 @@ def apply_host(
 
     Domains keep running. A restart ends what somebody has the daemon do, as the start of a VM: a
     running cluster finishes first what it is at. Raises TimedOut when it does not within
-    ``deadlines.resources``.
+    ``deadlines.resources`` and the time for migrations.
     """
     if todo and observed.active and pacemaker.query(runner) is not None:
-        pacemaker.settle(runner, spec.deadlines.resources / 1000)
+        pacemaker.settle(runner, migration_time.to_settle(spec))
     service, minion = host.service, host.minion
     addresses = {change.address for change in todo.changes}
     drop_in = libvirt_tcp.drop_in(spec, minion)
@@ -74,7 +75,10 @@ def apply_host(
     if moved and drop_in is None:
         # While the drop-in is there: without it the socket would listen everywhere.
         runner.run(["systemctl", "disable", "--now", libvirt_tcp.socket(service)], timeout=120)
-    _write_units(runner, service, addresses, drop_in)
+    if observed.running and f"file:{desired_shutdown.ORDER}" in addresses:
+        runner.run(["systemctl", "start", desired_shutdown.GUESTS], ok=None)
+    units = dict.fromkeys(desired_shutdown.PATHS) | desired_shutdown.drop_ins(spec, service)
+    _write_units(runner, units | {libvirt_tcp.drop_in_path(service): drop_in}, addresses)
     for address in sorted(addresses):
         if address.startswith("domain:"):
             Libvirt(runner).set_autostart(address.split(":")[1], False)
@@ -109,17 +113,14 @@ def _make_mount_point(mount: str) -> None:
         files.make_folder(mount)
 
 
-def _write_units(runner: Runner, service: str, addresses: set[str], tcp: str | None) -> None:
-    path = libvirt_tcp.drop_in_path(service)
-    ours = {f"file:{libvirt_desired.DROP_IN}", f"file:{path}"} & addresses
-    if f"file:{libvirt_desired.DROP_IN}" in addresses:
-        files.write(libvirt_desired.DROP_IN, libvirt_desired.drop_in(service) or "")
-    if f"file:{path}" in addresses:
-        if tcp is None:
+def _write_units(runner: Runner, units: dict[str, str | None], addresses: set[str]) -> None:
+    due = {path: text for path, text in units.items() if f"file:{path}" in addresses}
+    for path, text in due.items():
+        if text is None:
             files.remove(path)
         else:
-            files.write(path, tcp)
-    if ours:
+            files.write(path, text)
+    if due:
         runner.run(["systemctl", "daemon-reload"])
 
 

@@ -65,13 +65,14 @@ def facts(
     }
 
 
-def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> None:
+def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
     """Raise Refused for options that virsh here does not know: each migration would fail.
 
     With ``--help`` at the end, virsh only reads them. If it is missing or broken, they pass.
+    A default refuses no deployment: if no VM sets ``migrate``, the errors are returned as notes.
     """
     if not spec.moves:
-        return
+        return []
     objects = Objects(spec)
     resources = (objects.resources.get(f"vm-{vm.name}") for vm in spec.vms if vm.migrate)
     used = {objects.parameter(it.resource, "migrate_options") for it in resources if it}
@@ -80,14 +81,19 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> None:
         done = runner.attempt(["virsh", "migrate", *options.split(), "--help"], ok=None)
         return done.output.partition("\n")[0] if done and done.returncode else ""
 
+    notes = []
     for options in sorted(filter(None, used)):
         if (why := error(options).removeprefix("error: ")) and not error(""):
             why = why if error(f"{options} --help") else "the last one lacks its value"
-            raise Refused(
+            refusal = Refused(
                 f"virsh refuses the migration options {options!r}: {why}",
                 hint="correct libvirt.migration.options, or the VM's parameter migrate_options; "
                 "for a list, see: virsh help migrate",
             )
+            if any(vm.migrate and vm.name not in spec.migrate_by_default for vm in spec.vms):
+                raise refusal
+            notes.append(str(refusal))
+    return notes
 
 
 def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str, str]:

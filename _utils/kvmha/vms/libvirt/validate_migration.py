@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
 from lxml import etree
@@ -13,6 +12,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rules import rule
 from kvmha.vms.domain.desired_xml import encode
 from kvmha.vms.libvirt import migration_blockers
+from kvmha.vms.libvirt.schema_migration import AGENT_USER
 
 # Parameters of the agent that have a word of their own, and the word.
 _WORDS = {
@@ -29,7 +29,6 @@ _SETTINGS = {
     "lock_manager": "libvirt.locking",
 }
 _FIRST_PORT, _LAST_PORT = 49152, 49215
-_USER = re.compile("[a-z][-a-z0-9]*")  # VirtualDomain, migrate_to
 
 
 @rule()
@@ -83,7 +82,7 @@ def migrating_domains_can_migrate(spec: ClusterSpec) -> Iterator[Problem]:
 def migration_user_is_accepted(spec: ClusterSpec) -> Iterator[Problem]:
     """Refuse a migration user whose name the resource agent ignores."""
     user, transport = spec.libvirt.migration.user, spec.libvirt.migration.transport
-    if spec.moves and transport == "ssh" and user and not _USER.fullmatch(user):
+    if spec.moves and transport == "ssh" and user and not AGENT_USER.fullmatch(user):
         message = f"the resource agent ignores the name '{user}', and would connect as root"
         hint = "use a name of lower-case letters, digits and hyphens that begins with a letter"
         yield Problem("libvirt.migration.user", message, hint, "MIGRATION_USER_IGNORED")

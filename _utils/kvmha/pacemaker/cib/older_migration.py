@@ -1,0 +1,41 @@
+"""Restoring a backup from before VMs migrated by default, and stayed put after a failure."""
+
+from __future__ import annotations
+
+import copy
+from typing import Any
+
+from kvmha.pacemaker.cib.marks import KEEP
+
+_RULE = f"constraints/rsc_location[@id='{KEEP}']"
+_LIMITS = "crm_config/*/nvpair[@name='migration-limit' or @name='shutdown-escalation']"
+_TRANSPORT = "instance_attributes/nvpair[@name='migration_transport']"
+_OPERATIONS = "operations/op[starts-with(@name, 'migrate_')]"
+_SETTINGS = "instance_attributes/nvpair[starts-with(@name, 'migrat')]"
+_ALLOWED = "meta_attributes/nvpair[@name='allow-migrate']"
+
+
+def upgrade(saved: Any, current: Any) -> None:
+    """Add today's migration settings to such a configuration: without them, VMs would restart."""
+    if saved.xpath(_RULE) or not current.xpath(_RULE):
+        return
+    saved.find("constraints").extend(map(copy.deepcopy, current.xpath(_RULE)))
+    _take(saved, current, _LIMITS)
+    today = {vm.get("id"): vm for vm in current.xpath(f"resources//primitive[{_TRANSPORT}]")}
+    for vm in saved.xpath("resources//primitive[starts-with(@id, 'vm-')]"):
+        if (model := today.get(vm.get("id"))) is not None:
+            _take(vm, model, _OPERATIONS)
+            if not vm.xpath(_TRANSPORT):
+                _take(vm, model, f"{_SETTINGS} | {_ALLOWED}")
+
+
+def _take(saved: Any, current: Any, path: str) -> None:
+    """Copy the elements at ``path``, in place of those with the same name."""
+    old = {element.get("name"): element for element in saved.xpath(path)}
+    for element in current.xpath(path):
+        if (former := old.pop(element.get("name"), None)) is not None:
+            former.getparent().replace(former, copy.deepcopy(element))
+            continue
+        tag = element.getparent().tag
+        for home in saved.xpath(f"{tag} | crm_config/{tag}")[:1]:
+            home.append(copy.deepcopy(element))

@@ -1,0 +1,88 @@
+"""Which VMs migrate live without the key ``migrate``: those that the pillar shows to be able.
+
+See docs/adr/0064-vms-migrate-by-default.md.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from kvmha.pacemaker.overlay import flatten
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.volumes import lookup
+from kvmha.vms.domain.desired_xml import encode
+from kvmha.vms.libvirt import migration_blockers
+from kvmha.vms.libvirt.schema_migration import AGENT_USER
+from kvmha.vms.schema import Vm
+
+_WRITABLE = "devices/disk[not(readonly or @device='cdrom')]"
+# Caches: qemuMigrationSrcIsSafe in libvirt's qemu_migration.c.
+_UP_TO_HOSTS = (
+    "devices/tpm | cpu[@mode != 'custom']"
+    f" | {_WRITABLE}/driver[@cache != 'none'][@cache != 'directsync']"
+    f" | {_WRITABLE}[source][not(source/@file and driver/@cache)]"
+)
+_STATIC_LABEL = "seclabel[@type='static' or @type='none'][not(@model != 'selinux')]"
+
+
+def resolved(spec: ClusterSpec) -> ClusterSpec:
+    """Return the valid ``spec`` with a value for each ``migrate``."""
+    unset = [vm for vm in spec.vms if vm.migrate is None] if _has_transport(spec) else []
+    own = _configured_in_cib(spec)
+    live = frozenset(vm.name for vm in unset if f"vm-{vm.name}" not in own and _is_able(spec, vm))
+    vms = tuple(replace(vm, migrate=vm.migrate or vm.name in live) for vm in spec.vms)
+    return replace(spec, vms=vms, migrate_by_default=live)
+
+
+def _has_transport(spec: ClusterSpec) -> bool:
+    """Return True if kvmha may connect the hosts. No default opens a port without a password."""
+    migration = spec.libvirt.migration
+    if "libvirt" in spec.as_found:
+        return False
+    if migration.transport == "tcp":
+        return spec.moves
+    return bool(AGENT_USER.fullmatch(migration.user or "root"))
+
+
+def _configured_in_cib(spec: ClusterSpec) -> set[str]:
+    """Return the resources for which ``cib`` decides whether they migrate."""
+    return {
+        resource.id
+        for resource in flatten(spec.cib.resources)
+        for meta in resource.meta
+        if "allow-migrate" in (*meta.values, *(pair.name for pair in meta.pairs))
+    }
+
+
+def _is_able(spec: ClusterSpec, vm: Vm) -> bool:
+    hosts = [node for node in spec.nodes if node.name not in vm.avoid]
+    has_tpm = (vm.os or spec.vm_defaults.os) == "windows"
+    root = encode(vm.domain) if vm.domain else None
+    is_bound = root is not None and (
+        migration_blockers.certain(root)
+        or migration_blockers.is_up_to_qemu(root)
+        or root.xpath(_UP_TO_HOSTS)
+    )
+    return len(hosts) > 1 and not has_tpm and not is_bound and _shares_storage(spec, vm, root)
+
+
+def _shares_storage(spec: ClusterSpec, vm: Vm, root: Any) -> bool:
+    """Return True if two hosts can use all storage of ``vm`` at once, even with SELinux."""
+    keeps_label = spec.libvirt.qemu_conf.get("security_driver") in ("none", "apparmor") or (
+        root is not None and root.xpath(_STATIC_LABEL)
+    )
+    shared = [
+        item
+        for item in spec.storage.filesystems
+        if item.is_shared
+        and (item.type != "gfs2" or keeps_label or ",context=" in f",{item.options}")
+    ]
+    mounts = tuple(f"{item.mount}/" for item in shared)
+    files = [] if root is None else root.xpath(f"{_WRITABLE}/source/@file")
+    volumes = (lookup(spec, disk.volume) for disk in vm.disks)
+    return (
+        all(item in shared for item in (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)))
+        and all(path.startswith(mounts) for path in files)
+        and all(volume.shared for volume in volumes if volume)
+    )

@@ -1,0 +1,151 @@
+"""Which VMs migrate without the key, and how much time a host gets to become empty."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import InvalidInput
+from kvmha.core.typed_values import duration_of
+from kvmha.health import gates
+from kvmha.pacemaker import desired
+from kvmha.pacemaker.cib import merge
+from kvmha.pacemaker.cib.document import EMPTY, parse
+from kvmha.pacemaker.resources import migration_time
+from kvmha.pillar import load
+from kvmha.vms.libvirt import desired_shutdown
+
+GFS2 = {"storage.filesystems[0].type": "gfs2"}
+LABEL = {"model": "selinux", "type": "static", "label": "system_u:system_r:svirt_t:s0:c1,c2"}
+TEN = [{"name": f"vm{number}", "memory": "8GiB"} for number in range(10)]
+ALONE = 8 * 1024 * 1000 // 100  # milliseconds for 8 GiB on 1 Gbit/s
+
+
+def disk(**keys):
+    return {"vms[0].domain": {"devices": {"disks": [{"target": {"dev": "hda"}} | keys]}}}
+
+
+def file(path):
+    driver = {"name": "qemu", "type": "raw", "cache": "none"}
+    return disk(type="file", target={"dev": "vdb"}, source={"file": path}, driver=driver)
+
+
+def volume(access):
+    group = {"name": "vg", "devices": ["/dev/disk/by-id/scsi-lvm"], "access": access}
+    return {
+        "storage.volume_groups": [group | {"volumes": [{"name": "lv", "size": "1GiB"}]}],
+        "vms[0].disks": [{"volume": "vg/lv", "size": "1GiB"}],
+    }
+
+
+@pytest.fixture
+def spec(example, changed):
+    return lambda keys: load(changed(example("lab"), {"vms[0].migrate": None} | keys))
+
+
+def deployed(spec, text=EMPTY):
+    return merge.merge(text, desired.build(spec, "external/sbd"))
+
+
+def value(text, name):
+    return parse(text).xpath("string(//nvpair[@name=$name]/@value)", name=name)
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {},
+        volume("shared"),
+        disk(driver={"cache": "directsync"}),
+        file("/srv/vmstore/more.raw"),
+        GFS2 | {"vms[0].domain": {"seclabels": [LABEL]}},
+        GFS2 | {"vm_defaults": {"migrate": True}},
+    ],
+)
+def test_a_vm_migrates_by_default(spec, keys):
+    assert spec(keys).vms[0].migrate is True
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"vms[0].migrate": False},
+        {"vm_defaults": {"migrate": False}},
+        {"cib": {"resources": [{"id": "vm-web1", "meta": {"allow-migrate": False}}]}},
+        {"vms[0].avoid": ["ha-host1", "ha-host2"], "validate": {}},
+        {"vms": [TEN[0] | {"os": "windows"}]},
+        {"vms[0].domain": {"cpu": {"mode": "host-passthrough"}}},
+        {"storage.filesystems[0].type": "xfs", "storage.filesystems[0].max_nodes": None},
+        GFS2,
+        volume("exclusive"),
+        disk(driver={"cache": "writeback"}),
+        disk(driver={"type": "vmdk", "cache": "none"}, source={"file": "/srv/vmstore/a.vmdk"}),
+        file("/var/lib/libvirt/images/more.raw"),
+        {"libvirt.migration": {"transport": "tcp"}},
+        {"libvirt.migration": {"user": "Mover_1"}},
+        {"as_found": ["libvirt"]},
+    ],
+)
+def test_a_vm_that_may_be_unable_stays_valid_and_restarts(spec, keys):
+    assert spec(keys).vms[0].migrate is False
+
+
+def test_ten_vms_of_8_gib_have_time_to_leave_on_one_gigabit(spec):
+    cluster = spec({"vms": TEN})
+    text, busy = deployed(cluster).text, 3 * ALONE
+    assert value(text, "migration-limit") == "2"
+    (timeout,) = set(parse(text).xpath("//op[@name='migrate_to']/@timeout"))
+    assert duration_of(timeout) - 30_000 >= 2 * busy
+    assert gates.gate("vms").deadline(cluster) > 10 * busy
+    assert migration_time.to_settle(cluster) * 1000 > 10 * busy
+    escalation = duration_of(value(text, "shutdown-escalation"))
+    assert escalation > 10 * busy
+    _, *limits = desired_shutdown.drop_ins(cluster, "libvirtd").values()
+    assert [duration_of(each.split("=")[1].strip()) > escalation for each in limits] == [True] * 3
+
+
+@pytest.mark.parametrize(
+    ("keys", "seconds"),
+    [
+        ({"libvirt.migration": {"limit": 1}}, 330),
+        ({"libvirt.migration": {"bandwidth": 10}}, 2490),
+        ({"cib": {"properties": {"migration-limit": 5}}}, 1290),
+        ({"cib": {"properties": {"migration-limit": -1}}}, 3990),
+        ({"vms": [TEN[0] | {"migrate_to_timeout": "20s"}]}, 50),
+    ],
+)
+def test_the_timeout_counts_those_that_share_the_link(spec, keys, seconds):
+    cluster = spec({"vms": TEN} | keys)
+    assert migration_time.to_target(cluster, cluster.vms[0]) == seconds * 1000
+
+
+def test_a_timeout_has_one_place(spec):
+    own = {"id": "vm-web1", "ops": [{"name": "migrate_to", "timeout": "5min"}]}
+    keys = {"vms[0].migrate": True, "vms[0].migrate_to_timeout": "9min"}
+    with pytest.raises(InvalidInput, match="VALUE_CONTRADICTS"):
+        spec(keys | {"cib": {"resources": [own]}})
+
+
+def test_more_vms_leave_the_others_alone_and_lengthen_the_shutdown(spec):
+    more = deployed(spec({"vms": TEN}), deployed(spec({"vms": TEN[:1]})).text)
+    assert not [change for change in more.changes if "vm-vm0" in change.address]
+    assert value(more.text, "shutdown-escalation") == "80min"
+
+
+@pytest.mark.parametrize(
+    ("keys", "limit"),
+    [
+        ({}, "4"),
+        ({"libvirt.migration": {"limit": 2}}, "2"),
+        ({"cib": {"properties": {"migration-limit": 3}}}, "3"),
+        ({"unmanaged": "remove"}, "2"),
+    ],
+)
+def test_an_administrators_limit_stays_unless_the_pillar_objects(spec, keys, limit):
+    text = deployed(spec({"libvirt.migration": {"limit": 4}})).text
+    assert value(deployed(spec(keys), text).text, "migration-limit") == limit
+
+
+def test_without_migrations_nothing_of_the_clusters_is_reported_as_foreign(spec):
+    after = deployed(spec({"vms[0].migrate": False}), deployed(spec({})).text)
+    assert "location-keep-vms" not in after.text
+    assert not [place for place in after.kept if "vm-web1" not in place]
