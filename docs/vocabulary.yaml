@@ -33,6 +33,7 @@ avoid:
 keep:
   - real-time clock
   - take it out of service
+  - Wants=
   # Written to hosts: new wording would make an upgrade plan a change.
   - say to each other
   - else it says what does not

@@ -47,4 +47,5 @@ kvmha:
       memory: 4GiB
       disks: [{file: disk0.raw, size: 40GiB}]
       # No live migration: this VM is forced off and started on another node.
+      migrate: false
       params: {force_stop: true}

@@ -9,7 +9,7 @@ from kvmha.core.xml_text import text_of
 from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import marks, read, versions
-from kvmha.pacemaker.cib.document import parse
+from kvmha.pacemaker.cib.document import KEEP, parse
 from kvmha.pacemaker.resources import PARTS
 from kvmha.pillar import load
 from tests.contract.simulated import Simulated
@@ -82,7 +82,7 @@ def test_the_agents_record_keeps_only_its_vm_in_place(example, tmp_path):
     cluster.happens()
     assert cluster.where == {"vm-a": "ha-host1", "vm-ab": "ha-host2"}
     root = parse(cluster.text)
-    assert [wish.id for wish in read.Reading(root).wishes("vm-a", "ha-host1")] == [marks.KEEP]
+    assert [wish.id for wish in read.Reading(root).wishes("vm-a", "ha-host1")] == [KEEP]
     assert not list(read.Reading(root).wishes("vm-ab", "ha-host1"))
     assert not marks.marks(root)
 

@@ -259,8 +259,8 @@ def test_a_vm_that_left_the_pillar_is_named_and_kept(example, changed, cib_file)
         *(f"constraint/{kind}-storage-vm-db1" for kind in ("order", "colocation")),
         "constraint/location-vm-db1-prefer-ha-host1",
     )
-    assert (plan.changes, plan.notes) == (
-        (),
+    assert ([change.address for change in plan.changes], plan.notes) == (
+        ["cib:property/shutdown-escalation"],
         tuple(f"cib:{address} is in the cluster but not in the pillar: kept" for address in left),
     )
 

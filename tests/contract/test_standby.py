@@ -89,9 +89,12 @@ def test_the_timeout_of_a_migration_follows_the_memory_and_restarts_nothing(
         return pacemaker.plan(runner, desired.build(spec, "external/sbd"))
 
     runner = cluster(migrate=True)
-    assert not plan("4GiB"), "stop_timeout is long enough"
+    assert not plan("2GiB"), "stop_timeout is long enough"
     longer = plan("64GiB")
-    assert [(change.old, change.new) for change in longer.changes] == [("180s", "1980s")]
+    assert [(change.old, change.new) for change in longer.changes] == [
+        (None, "160min"),
+        ("210s", "3990s"),
+    ]
     assert (longer.disruption, longer.impact) == (Disruption.NONE, ())
     faster = plan("64GiB", **{"libvirt.migration": {"bandwidth": 1000}})
-    assert "240s" in [change.new for change in faster.changes]
+    assert "450s" in [change.new for change in faster.changes]

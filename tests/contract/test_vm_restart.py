@@ -92,7 +92,7 @@ def test_a_vm_is_not_stopped_for_a_node_that_it_may_not_run_on(simulated):
 
 
 def test_the_plan_names_a_vm_that_has_to_make_room(simulated):
-    runner = simulated({})
+    runner = simulated({"vm_defaults": {"migrate": False}})
     (taken,) = retries.hosts(pacemaker.status(runner), "vm-db2")
     assert restart.plan(runner, "db1", taken).changes[0].hits[:2] == ("db1", "db2")
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import boolean
+from kvmha.pacemaker.cib.document import KEEP
 from kvmha.pacemaker.overlay import merge
 from kvmha.pacemaker.resources import lvm, shorthand, tiers
 from kvmha.pacemaker.schema import Cib, Constraint
@@ -48,7 +49,7 @@ class Objects:
     @functools.cached_property
     def own_places(self) -> dict[str, str]:
         """The place of the shorthand behind each id that shorthands make."""
-        places = {"fencing-sbd": "fencing.sbd"}
+        places = {"fencing-sbd": "fencing.sbd", KEEP: "libvirt.migration"}
         spec = self.spec
         for index, device in enumerate(spec.fencing.devices):
             places.setdefault(f"fencing-{device.name}", f"fencing.devices[{index}]")

@@ -1,4 +1,5 @@
 # A VM is away for what was changed of another.
 example: placement
-after: {"vms[4].priority": 1000, "vms[4].memory": 56GiB}
+before: {vm_defaults: {migrate: false}}
+after: {vm_defaults: {migrate: false}, "vms[4].priority": 1000, "vms[4].memory": 56GiB}
 hits: [dns1]

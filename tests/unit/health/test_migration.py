@@ -63,7 +63,8 @@ def with_changes(answer, changes):
 @pytest.mark.parametrize("folder", CASES, ids=lambda folder: folder.name)
 def test_matrix_is_the_recorded_one(folder, example, changed):
     case = yaml.safe_load((folder / "case.yaml").read_text())
-    spec = load(changed(example("three_node"), case["changed"]))
+    pillar = example("three_node") | {"vm_defaults": {"migrate": False}}
+    spec = load(changed(pillar, case["changed"]))
     answers = {}
     for node in NODES:
         changes = case["facts"].get(node, {})

@@ -118,7 +118,7 @@ def test_what_pillar_says_of_properties_wins(example, changed):
 def test_a_preference_is_weaker_than_staying(example):
     desired = build.build(load(example("three_node")), "external/sbd")
     sticky = int(option(desired, "resource-stickiness"))
-    scores = [int(item.get("score")) for item in locations(desired)]
+    scores = [int(item.get("score")) for item in locations(desired) if item.get("node")]
     assert scores == [100, 100, 90] and sticky > max(scores)
 
 
@@ -188,5 +188,5 @@ def test_a_vm_that_left_the_pillar_is_found(example, changed):
     text, _, _ = cib_merge.edit(cib.EMPTY, build.build(load(example("three_node")), "external/sbd"))
     fewer = load(changed(example("three_node"), {"vms[0]": None}))
     _, changes, notes = cib_merge.edit(text, build.build(fewer, "external/sbd"))
-    assert changes == ()
+    assert [change.address for change in changes] == ["cib:property/shutdown-escalation"]
     assert "cib:primitive/vm-db1 is in the cluster but not in the pillar: kept" in notes

@@ -36,6 +36,6 @@ def xpath_work(vms: int) -> list[int]:
 
 
 def test_more_vms_are_no_more_work_for_xpath():
-    few, many = xpath_work(2), xpath_work(20)
+    few, many = xpath_work(10), xpath_work(30)
     assert few
     assert many == few

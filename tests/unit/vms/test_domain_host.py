@@ -157,6 +157,24 @@ def test_qemu_can_enter_the_mount_point_of_the_lockspace(example, changed, tmp_p
     assert {path.stat().st_mode & 0o777 for path in (mount, mount.parent)} == {0o755}
 
 
+def test_running_guests_outlast_the_cluster_and_needless_limits_go(spec, tmp_path, monkeypatch):
+    order, limit, calls = tmp_path / "target.d/order.conf", tmp_path / "limit.conf", []
+    limit.write_text("old")
+    monkeypatch.setattr(desired_shutdown, "ORDER", str(order))
+    monkeypatch.setattr(desired_shutdown, "PATHS", (str(order), str(limit)))
+
+    class StandInSystemctl:
+        def run(self, argv, **_options):
+            calls.append(" ".join(argv[1:]))
+
+    text = libvirt_host.desired_qemu_conf(spec, Observed())
+    observed = Observed(qemu_conf=text, running=("web1",), drop_ins={str(limit): "old"})
+    host = Host("libvirtd", "ha-host2")
+    apply_host(StandInSystemctl(), spec, host, observed, planned(spec, observed))
+    assert calls == ["start virt-guest-shutdown.target", "daemon-reload"]
+    assert "blk-availability.service" in order.read_text() and not limit.exists()
+
+
 def test_another_lock_manager_is_not_ours_to_take_back(example, changed):
     spec = load(changed(example("lab"), {"libvirt": {"locking": "none"}}))
     assert planned(spec, Observed(qemu_conf='lock_manager = "sanlock"\n')).text() == ""

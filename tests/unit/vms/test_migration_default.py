@@ -71,7 +71,7 @@ def test_a_vm_migrates_by_default(spec, keys):
         {"vms[0].migrate": False},
         {"vm_defaults": {"migrate": False}},
         {"cib": {"resources": [{"id": "vm-web1", "meta": {"allow-migrate": False}}]}},
-        {"vms[0].avoid": ["ha-host1", "ha-host2"], "validate": {}},
+        {"nodes": [{"name": "ha-host1", "id": 1, "links": ["192.168.56.101"]}], "validate": {}},
         {"vms": [TEN[0] | {"os": "windows"}]},
         {"vms[0].domain": {"cpu": {"mode": "host-passthrough"}}},
         {"storage.filesystems[0].type": "xfs", "storage.filesystems[0].max_nodes": None},
@@ -143,6 +143,12 @@ def test_more_vms_leave_the_others_alone_and_lengthen_the_shutdown(spec):
 def test_an_administrators_limit_stays_unless_the_pillar_objects(spec, keys, limit):
     text = deployed(spec({"libvirt.migration": {"limit": 4}})).text
     assert value(deployed(spec(keys), text).text, "migration-limit") == limit
+
+
+def test_a_schema_without_patterns_gets_a_rule_for_each_vm(spec):
+    text = deployed(spec({}), EMPTY.replace("pacemaker-3.9", "pacemaker-2.5")).text
+    assert parse(text).xpath("//*[@rsc='vm-web1']//@attribute") == ["kvmha-keep-vm-web1"]
+    assert "rsc-pattern" not in text and not deployed(spec({}), text).changes
 
 
 def test_without_migrations_nothing_of_the_clusters_is_reported_as_foreign(spec):

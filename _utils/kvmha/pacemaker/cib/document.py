@@ -30,6 +30,8 @@ admin_epoch="0">
 KEPT = "kvmha-kept"
 SECRET = "kvmha-secret"
 
+KEEP = "location-keep-vms"  # keeps a VM on its host after a failed migration
+
 
 @dataclass(frozen=True)
 class Former:

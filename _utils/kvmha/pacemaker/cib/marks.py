@@ -19,7 +19,6 @@ from kvmha.pacemaker.cib.spelling import same_attribute
 
 STOPPED = "STOPPED"
 HOLD = "kvmha-switch-hold-"  # ids of what keeps resources unmanaged, see ``agents.switch``
-KEEP = "location-keep-vms"  # keeps a VM on its host after a failed migration
 TARGET = "kvmha-target-"  # ids of what ``steering.keep_targets`` writes: no mark, and no drift
 # Why kvmha took a node out of service (its attribute kvmha-REASON), and the code of that mark.
 REASONS = {"maintenance": "OUT_OF_SERVICE", "patch": "PATCHING"}

@@ -5,9 +5,9 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from kvmha.pacemaker.cib.marks import KEEP
+from kvmha.pacemaker.cib.document import KEEP
 
-_RULE = f"constraints/rsc_location[@id='{KEEP}']"
+_RULE = f"constraints/rsc_location[starts-with(@id, '{KEEP}')]"
 _LIMITS = "crm_config/*/nvpair[@name='migration-limit' or @name='shutdown-escalation']"
 _TRANSPORT = "instance_attributes/nvpair[@name='migration_transport']"
 _OPERATIONS = "operations/op[starts-with(@name, 'migrate_')]"
@@ -19,7 +19,9 @@ def upgrade(saved: Any, current: Any) -> None:
     """Add today's migration settings to such a configuration: without them, VMs would restart."""
     if saved.xpath(_RULE) or not current.xpath(_RULE):
         return
-    saved.find("constraints").extend(map(copy.deepcopy, current.xpath(_RULE)))
+    known = {None, *saved.xpath("resources//primitive/@id")}
+    rules = (rule for rule in current.xpath(_RULE) if rule.get("rsc") in known)
+    saved.find("constraints").extend(map(copy.deepcopy, rules))
     _take(saved, current, _LIMITS)
     today = {vm.get("id"): vm for vm in current.xpath(f"resources//primitive[{_TRANSPORT}]")}
     for vm in saved.xpath("resources//primitive[starts-with(@id, 'vm-')]"):

@@ -6,12 +6,14 @@ Sources: ChangeLog of Pacemaker 2.0 to 3.0, ``lib/common/options.c``, the RNG sc
 
 from __future__ import annotations
 
+import copy
 import re
 from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import canonical_name
+from kvmha.pacemaker.cib.document import KEEP
 from kvmha.pacemaker.options import META_ATTRIBUTES, PROPERTIES
 
 _ROLES = {"master": "Promoted", "slave": "Unpromoted"}
@@ -61,6 +63,7 @@ class Spelling:
     new_options: bool
     has_master: bool
     reads_new_roles: bool
+    has_patterns: bool
 
     @classmethod
     def from_cib(cls, root: Any) -> Spelling:
@@ -75,6 +78,7 @@ class Spelling:
             new_options=bool(renamed) or release >= _NEW_FENCING_NAMES,
             has_master=schema < (4, 0),
             reads_new_roles=not release or release >= _NEW_ROLE_NAMES,
+            has_patterns=not schema or schema >= (2, 6),
         )
 
     def option(self, name: str) -> str:
@@ -102,6 +106,20 @@ class Spelling:
             pair.set("name", self.option(pair.get("name")))
         for master in [] if self.has_master else list(tree.iter("master")):
             _as_promotable(master)
+        for keep in [] if self.has_patterns else tree.findall(f"constraints/*[@id='{KEEP}']"):
+            _for_each_resource(keep, tree.xpath("resources//primitive/@id"))
+
+
+def _for_each_resource(location: Any, resources: list[str]) -> None:
+    """Replace a location with a pattern by one for each of the ``resources`` that it matches."""
+    pattern = re.compile(location.attrib.pop("rsc-pattern"))
+    for name in filter(pattern.search, resources):
+        own = copy.deepcopy(location)
+        own.attrib.update({"id": f"{location.get('id')}-{name}", "rsc": name})
+        for expression in own.iter("expression"):
+            expression.set("attribute", expression.get("attribute").replace("%0", name))
+        location.addprevious(own)
+    location.getparent().remove(location)
 
 
 def _as_promotable(master: Any) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
 from kvmha.pacemaker.agents.virtual_domain import AGENT
-from kvmha.pacemaker.cib.marks import KEEP
+from kvmha.pacemaker.cib.document import KEEP
 from kvmha.pacemaker.overlay import flatten
 from kvmha.pacemaker.resources import lvm, migration_time, placement, storage_watch, vm_monitor
 from kvmha.pacemaker.resources.parts import after, op, values

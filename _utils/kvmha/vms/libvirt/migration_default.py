@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from kvmha.core.errors import KvmhaError
 from kvmha.pacemaker.overlay import flatten
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import lookup
@@ -38,7 +39,7 @@ def resolved(spec: ClusterSpec) -> ClusterSpec:
 def _has_transport(spec: ClusterSpec) -> bool:
     """Return True if kvmha may connect the hosts. No default opens a port without a password."""
     migration = spec.libvirt.migration
-    if "libvirt" in spec.as_found:
+    if len(spec.nodes) < 2 or "libvirt" in spec.as_found:
         return False
     if migration.transport == "tcp":
         return spec.moves
@@ -56,15 +57,17 @@ def _configured_in_cib(spec: ClusterSpec) -> set[str]:
 
 
 def _is_able(spec: ClusterSpec, vm: Vm) -> bool:
-    hosts = [node for node in spec.nodes if node.name not in vm.avoid]
     has_tpm = (vm.os or spec.vm_defaults.os) == "windows"
-    root = encode(vm.domain) if vm.domain else None
+    try:
+        root = encode(vm.domain) if vm.domain else None
+    except (KvmhaError, ValueError):  # reported where the domain is built
+        return False
     is_bound = root is not None and (
         migration_blockers.certain(root)
         or migration_blockers.is_up_to_qemu(root)
         or root.xpath(_UP_TO_HOSTS)
     )
-    return len(hosts) > 1 and not has_tpm and not is_bound and _shares_storage(spec, vm, root)
+    return not has_tpm and not is_bound and _shares_storage(spec, vm, root)
 
 
 def _shares_storage(spec: ClusterSpec, vm: Vm, root: Any) -> bool:

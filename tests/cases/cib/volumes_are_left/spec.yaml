@@ -1,6 +1,7 @@
 # What stood on volumes has moved to disks: nothing of ours needs the volumes any longer.
 example: shared_lvm
 changed:
+  vm_defaults: {migrate: false}
   storage.volume_groups[0].volumes:
     - {name: db1, size: 20GiB}
     - {name: images, size: 50GiB, access: shared}
