@@ -511,7 +511,7 @@ kvmha:
     migration:
       $name: Migration
       $type: group
-      $help: Live migration of virtual machines that set 'migrate'.
+      $help: Live migration of virtual machines.
       transport:
         $name: Transport
         $type: select
@@ -571,7 +571,8 @@ kvmha:
         $type: number
         $default: ''
         $min: 1
-        $help: Maximum number of concurrent migrations per node. At least 1. For example 2.
+        $help: 'Maximum number of concurrent migrations per node. Default: 2, unless the cluster has another
+          ''migration-limit''. At least 1. For example 2.'
     locking:
       $name: Locking
       $type: select
@@ -1077,9 +1078,14 @@ kvmha:
           0 to 1000000. For example 10.'
       migrate:
         $name: Migrate
-        $type: boolean
-        $default: false
-        $help: Migrate the virtual machine live instead of restarting it elsewhere.
+        $type: select
+        $values:
+        - ''
+        - 'true'
+        - 'false'
+        $default: ''
+        $help: 'Migrate the virtual machine live instead of restarting it elsewhere. Default: true, unless
+          its devices or its storage may prevent that.'
       allow:
         $name: Allow
         $type: select
@@ -1122,8 +1128,9 @@ kvmha:
         $type: text
         $default: ''
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
-        $help: 'Timeout for a live migration on the source node. Default: three times the memory at ''libvirt.migration.bandwidth''
-          or 100 MiB/s, and at least ''stop_timeout''. For example 10min.'
+        $help: 'Time after which a live migration is aborted. Default: enough to send the memory three
+          times while ''libvirt.migration.limit'' migrations share the link, and at least ''stop_timeout''.
+          For example 10min.'
       migrate_from_timeout:
         $name: Migrate from timeout
         $type: text
