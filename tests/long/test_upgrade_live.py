@@ -22,6 +22,8 @@ RELEASE = "71ad376a"
 def copy(story, tmp_path_factory):
     """Deploy with the release; return the folder from which the master has it."""
     folder = tmp_path_factory.mktemp("release")
+    with edited(story) as pillar:
+        del pillar["vms"][0]["migrate"]  # the upgrade switches it on
     deploy_release(story, RELEASE, folder)
     return folder
 
@@ -51,6 +53,7 @@ def test_the_steps_of_the_manual_upgrade_the_cluster_and_restart_no_vm(story, co
     assert "never runs twice" in printed["salt-run kvmha.plan"]
     assert not re.search("is damaged|a newer kvmha", "".join(printed.values()))
     assert agents_in_use(story) == {"kvmha"}
+    assert story.succeeds("ha-host1", "crm_resource -r vm-ocfs1 -m -g allow-migrate | grep true")
     assert old_backups and old_backups <= backups(story)
     assert story.deploy()["changes"] == 0
     assert lives(story) == before

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import time
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
@@ -12,11 +13,14 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result
 from kvmha.pillar import load
 from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.vms.libvirt import desired_shutdown
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt.desired import Observed
 from kvmha.vms.libvirt.format_virsh import domstats
 from kvmha.vms.libvirt.system import Host, apply_host, observe_host
 from kvmha.vms.libvirt.system_client import domains_of
+
+# A node that has the order of its shutdown already.
+Observed = partial(libvirt_host.Observed, drop_ins=desired_shutdown.order("libvirtd"))
 
 
 @pytest.fixture(name="spec")
@@ -34,8 +38,7 @@ def test_a_bare_node_gets_every_setting(spec):
 
 def test_what_was_written_leaves_nothing_to_change(spec):
     text = libvirt_host.desired_qemu_conf(spec, Observed())
-    drop_in = libvirt_host.drop_in("virtqemud")
-    observed = Observed(qemu_conf=text, drop_in=drop_in)
+    observed = Observed(qemu_conf=text, drop_ins=desired_shutdown.order("virtqemud"))
     assert libvirt_host.plan(spec, "virtqemud", observed).text() == ""
     assert libvirt_host.desired_qemu_conf(spec, observed) is None
 
@@ -154,6 +157,24 @@ def test_qemu_can_enter_the_mount_point_of_the_lockspace(example, changed, tmp_p
     assert {path.stat().st_mode & 0o777 for path in (mount, mount.parent)} == {0o755}
 
 
+def test_running_guests_outlast_the_cluster_and_needless_limits_go(spec, tmp_path, monkeypatch):
+    order, limit, calls = tmp_path / "target.d/order.conf", tmp_path / "limit.conf", []
+    limit.write_text("old")
+    monkeypatch.setattr(desired_shutdown, "ORDER", str(order))
+    monkeypatch.setattr(desired_shutdown, "PATHS", (str(order), str(limit)))
+
+    class StandInSystemctl:
+        def run(self, argv, **_options):
+            calls.append(" ".join(argv[1:]))
+
+    text = libvirt_host.desired_qemu_conf(spec, Observed())
+    observed = Observed(qemu_conf=text, running=("web1",), drop_ins={str(limit): "old"})
+    host = Host("libvirtd", "ha-host2")
+    apply_host(StandInSystemctl(), spec, host, observed, planned(spec, observed))
+    assert calls == ["start virt-guest-shutdown.target", "daemon-reload"]
+    assert "blk-availability.service" in order.read_text() and not limit.exists()
+
+
 def test_another_lock_manager_is_not_ours_to_take_back(example, changed):
     spec = load(changed(example("lab"), {"libvirt": {"locking": "none"}}))
     assert planned(spec, Observed(qemu_conf='lock_manager = "sanlock"\n')).text() == ""
@@ -175,7 +196,7 @@ def test_tcp_listens_on_the_cluster_alone_and_says_that_it_is_open(
 ):
     changes = MOVING | {"libvirt.migration": {"transport": "tcp"}}
     spec = load(changed(example("lab"), changes))
-    plan = planned(spec, Observed(drop_in=libvirt_host.drop_in(service)), service)
+    plan = planned(spec, Observed(drop_ins=desired_shutdown.order(service)), service)
     assert [change.address for change in plan.changes] == [
         f"{daemon}.conf:auth_tcp",
         f"file:/etc/systemd/system/{daemon}-tcp.socket.d/kvmha.conf",
