@@ -123,6 +123,7 @@ def test_an_election_makes_pacemaker_forget_the_migration(site, moment, wish):
         site.three.set_role("db1", "Stopped")
     key = "//node_state[@uname='ha-host1']//*[@op-status='-1']/@transition-key"
     first = site.cib().xpath(key)
+    site.three.weaken_dc()
     site.three.call_election()
     until(lambda: site.cib().xpath(key) != first, "the migration is not forgotten")
     until(lambda: site.three.is_dc_at("S_TRANSITION_ENGINE", "S_IDLE"), "no DC")

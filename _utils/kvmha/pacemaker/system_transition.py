@@ -135,7 +135,10 @@ class _Run:
                 return lines
             proposal = edit(self.text)
             changes_node = _differ(self.last, parse(proposal.new), "configuration/nodes")
-            return self._starts() if changes_node else []
+            # A VM that is still starting would be restarted, where it could migrate a little later.
+            moved = {move.resource for move in proposal.moves}
+            starting = self._begun(lambda item: item.resource in moved and _is_start(item))
+            return self._starts() if changes_node else starting
 
         try:
             self._wait(obstacles, (), "waiting: ")
@@ -279,6 +282,8 @@ class _Run:
 
         if missing():
             busy = {item.resource for item in history.under_way(self.last, time.time())}
+            if self.migrations:  # more may be queued
+                busy.update(self.last.xpath("//primitive[*/op/@name='migrate_to']/@id"))
             seconds = BUSY_SECONDS + steering.seconds(self.last, {*resources, *busy})
             eventually(missing, timeout=seconds, interval=0.5)
 

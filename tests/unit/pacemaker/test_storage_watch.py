@@ -89,23 +89,20 @@ def test_a_backup_from_before_the_agents_is_restored_with_them(example):
     assert [change for change in changes if "fencing" not in change.address] == []
 
 
-def test_an_older_backup_gets_on_fail_and_the_rules_of_the_agents_once(example, changed):
+def test_an_older_backup_gets_the_bans_for_lost_storage_once(example, changed):
     desired = build(load(changed(example("lab"), {"vms[0].migrate": True})), "external/sbd")
     text = merge.edit(document.EMPTY, desired)[0]
     saved, current = (document.parse(text).find("configuration") for _ in range(2))
-    saved.find(".//op[@name='migrate_to']").attrib.pop("on-fail", None)
-    current.find(".//op[@name='migrate_to']").set("on-fail", "block")
     for name, target, attribute in (
-        ("new-pattern", {"rsc-pattern": "^vm-"}, "kvmha-x"),
-        ("new-vm", {"rsc": "vm-web1"}, "kvmha-x"),
-        ("new-absent-vm", {"rsc": "vm-later"}, "kvmha-x"),
+        ("new-pattern", {"rsc-pattern": "^vm-"}, "kvmha-lost-x"),
+        ("new-vm", {"rsc": "vm-web1"}, "kvmha-lost-x"),
+        ("new-absent-vm", {"rsc": "vm-later"}, "kvmha-lost-x"),
         ("new-of-operator", {"rsc": "vm-web1"}, "room"),
     ):
         rule = E.rule(E.expression(attribute=attribute))
         current.find("constraints").append(E.rsc_location(rule, target, id=name))
     switch.upgrade(saved, current)
     switch.upgrade(saved, current)
-    assert saved.xpath(".//op[@name='migrate_to']/@on-fail") == ["block"]
     assert saved.xpath(".//@id[starts-with(., 'new-')]") == ["new-pattern", "new-vm"]
 
 

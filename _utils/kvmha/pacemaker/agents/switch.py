@@ -196,16 +196,11 @@ def upgrade(saved: Any, current: Any) -> None:
             primitive.set("provider", OURS)
             if primitive.get("type") == "VirtualDomain":
                 _upgrade_vm(primitive, ours[name])
-    upgraded = _wrapped(saved, OURS)
-    for name in upgraded.keys() & ours.keys():
-        for on_fail in ours[name].xpath("operations/op[@name='migrate_to']/@on-fail"):
-            for op in upgraded[name].xpath("operations/op[@name='migrate_to'][not(@on-fail)]"):
-                op.set("on-fail", on_fail)
     watch = "resources/clone[primitive/@type='StorageWatch']"
     if not saved.xpath(watch):
         saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch)))
     known = set(saved.xpath(".//@id"))
-    rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-')]]"
+    rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
     for location in current.xpath(rules):
         if location.get("id") not in known and known.issuperset(location.xpath("@rsc")):
             saved.find("constraints").append(copy.deepcopy(location))

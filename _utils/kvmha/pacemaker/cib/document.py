@@ -81,7 +81,8 @@ def anything_started(text: str) -> bool:
     """Tell whether the CIB's status remembers that a resource was started or found running."""
     active = ("start", "monitor", "promote", "migrate_from")
     return any(
-        op.get("operation") in active and op.get("rc-code") in ("0", "8")
+        (op.get("operation") in active and op.get("rc-code") in ("0", "8"))
+        or (op.get("operation"), op.get("op-status")) == ("start", "-1")
         for op in parse(text).iterfind("status//lrm_rsc_op")
     )
 
