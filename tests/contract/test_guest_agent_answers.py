@@ -34,8 +34,9 @@ def asked_by_agent(example, changed, tmp_path):
 
 
 @pytest.fixture
-def ask(spec, tmp_path):
+def ask(spec, tmp_path, monkeypatch):
     """Return a function that runs the program which asks the guest: its end and its words."""
+    monkeypatch.setenv("KVMHA_RUN", str(tmp_path))
 
     def run():
         done = subprocess.run(

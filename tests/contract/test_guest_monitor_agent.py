@@ -47,7 +47,7 @@ def resource_agent(spec, libvirt, tmp_path):
     (params,) = vms.primitive(spec, vm).params
     parameters = {f"OCF_RESKEY_{name}": str(value) for name, value in params.values.items()}
     parameters |= {"OCF_ROOT": "/usr/lib/ocf", "OCF_RESOURCE_INSTANCE": "vm-web1"}
-    parameters |= {"OCF_RESKEY_CRM_meta_timeout": "11000"}
+    parameters |= {"OCF_RESKEY_CRM_meta_timeout": "11000", "KVMHA_RUN": str(tmp_path)}
 
     def act(action):
         done = subprocess.run(

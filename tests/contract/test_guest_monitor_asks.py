@@ -14,6 +14,7 @@ import pytest
 
 from kvmha.pillar import load
 from kvmha.vms import desired_monitor as guest_monitor
+from kvmha.vms import system_stalls as stalls
 from tests.contract.libvirtd import as_system
 
 PATIENT = "10min"  # longer than a test waits for the program
@@ -54,6 +55,12 @@ def listening(*, accept=True):
         yield port
         for filler in fillers:
             filler.close()
+
+
+@pytest.fixture(autouse=True)
+def _own_stalls(tmp_path, monkeypatch):
+    monkeypatch.setenv("KVMHA_RUN", str(tmp_path))
+    monkeypatch.setattr(stalls, "FOLDER", tmp_path / "stalled")
 
 
 @pytest.fixture
@@ -186,16 +193,40 @@ def test_all_has_to_be_true(asked, log):
     assert asked(serial={}, tcp=there)[0] == 1
 
 
-def test_agent_that_is_not_there_does_not_answer(asked):
-    assert asked(guest_agent=True) == (1, "the guest agent does not answer")
+@pytest.mark.parametrize(
+    ("libvirt", "age", "status"), [("true", 600, 1), ("true", 5, 0), ("false", 600, 0)]
+)
+def test_a_silent_agent_counts_only_if_libvirt_could_ask_it(asked, libvirt, age, status):
+    stand_in = f"timeout() {{ [[ $* == *domstate* ]] && {libvirt}; }}\n"
+    stand_in += f"stat() {{ echo {int(time.time()) - age}; }}"
+    assert asked(stand_in, guest_agent=True)[0] == status
+
+
+@pytest.mark.parametrize(
+    ("is_killed", "ago", "status"), [(True, 290, 0), (True, 370, 1), (False, 45, 0), (False, 70, 1)]
+)
+def test_a_stall_excuses_the_guest_for_a_limited_time(asked, is_killed, ago, status):
+    with contextlib.suppress(KeyboardInterrupt), stalls.stalling("web1"):
+        if is_killed:
+            raise KeyboardInterrupt
+    mark = stalls.FOLDER / "web1"
+    mark.write_text(f"{int(mark.read_text()) - ago}\n")
+    assert asked(serial={"max_age": "30s"})[0] == status
+
+
+def test_a_stall_excuses_ports_and_pages_but_ends_no_start(asked, monkeypatch):
+    stalls.begin("web1")
+    with listening(accept=False) as port:
+        there = {"host": "127.0.0.1", "port": port}
+        assert asked(tcp=there)[0] == asked(http={"url": f"http://127.0.0.1:{port}/"})[0] == 0
+        monkeypatch.setenv("KVMHA_STARTING", "/dev/null")
+        assert asked(tcp=there)[0] == 1
 
 
 @pytest.mark.parametrize(("running", "status"), [("<devices/>", 0), ("org.qemu.guest_agent.0", 1)])
 def test_a_check_waits_for_its_device_until_the_next_start(asked, tmp_path, running, status):
-    asked(guest_agent=True)
+    asked("timeout() { [[ $* == *domstate* ]]; }", guest_agent=True)
     (tmp_path / "qemu").mkdir()
     (tmp_path / "qemu/web1.xml").write_text(running)
-    assert (
-        subprocess.run([*as_system(tmp_path), tmp_path / "monitor"], check=False).returncode
-        == status
-    )
+    argv = [*as_system(tmp_path), "env", f"BASH_ENV={tmp_path}/stand-in", tmp_path / "monitor"]
+    assert subprocess.run(argv, check=False).returncode == status

@@ -22,6 +22,7 @@ from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.format_libvirt import Disk
 from kvmha.vm_backup.format_records import SCRATCH, Manifest
 from kvmha.vm_backup.system_images import Instant, Source
+from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.libvirt.system_virsh import Virsh
@@ -95,7 +96,7 @@ class Running:
         """Remove what a backup has in libvirt, in the guest and in the VM's folder."""
         if self.is_active():
             if self._frozen.exists():
-                with suppress(CommandFailed):
+                with suppress(CommandFailed), stalls.stalling(self._name):
                     self._virsh("domfsthaw", self._name)
             self.abort()
             for name in self._virsh("checkpoint-list", self._name, "--name").split():
@@ -154,7 +155,8 @@ class Running:
             commands = [["domfsfreeze", self._name], *commands, ["domfsthaw", self._name]]
         alone = ["setsid", "--fork", "--wait", "sh", "-c", 'trap "" HUP INT PIPE TERM; exec "$@"']
         virsh = ["sh", "virsh", "--connect", self._here.uri, "; ".join(map(shlex.join, commands))]
-        done = self._here.runner.run([*alone, *virsh], ok=None, timeout=600)
+        with stalls.stalling(self._name):
+            done = self._here.runner.run([*alone, *virsh], ok=None, timeout=600)
         is_quiesced = "Froze " in done.stdout
         if is_quiesced and "Thawed " not in done.stdout:
             hint = f"on {self._here.node}: virsh domfsthaw {self._name}"

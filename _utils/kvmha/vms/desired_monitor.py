@@ -19,6 +19,7 @@ from kvmha.vms.schema_monitor import Monitor, place_of
 
 __all__ = ["changes", "path", "script"]
 
+_RECOVERY_SECONDS = 30  # for a guest after a stall, and for libvirt after its start
 _HEAD = """\
 #!/bin/bash
 # Asks the guest of {vm} whether it works: ends with 0 if it does, else it says what does not.
@@ -86,11 +87,33 @@ within() {  # program: at most as long as is left, and never for ever
     timeout $((SECONDS < end ? end - SECONDS : 1)) "$@"
 }
 """
-_TAIL = r"""
+_STALLED = """
+stalled() {{  # by a job of kvmha, during this check or just before it
+    local over now
+    read -r over 2> /dev/null < "${{KVMHA_RUN:-/run/kvmha}}/stalled/{vm}" || return
+    read -r now _ < /proc/uptime
+    ((${{now%.*}} - SECONDS <= over + {recovery})) && why+=", but a job of kvmha has stalled it"
+}}
+"""
+_UNASKED = """
+unasked() {{  # the way to the agent is through libvirt, which is away or has only just started
+    local started now
+    [[ $why == "the guest agent "* ]] || return
+    if timeout 10 virsh --quiet --connect qemu:///system domstate {vm} > /dev/null 2>&1; then
+        started=$(stat --format=%Y /run/libvirt/qemu/driver.pid 2> /dev/null) || return
+        printf -v now '%(%s)T' -1
+        ((started <= now && now - SECONDS <= started + {recovery})) || return
+    fi
+    why="libvirt cannot ask the guest agent now"
+}}
+"""
+_TAIL = """
 until checks; do
     if ((SECONDS >= end)); then
+        status=1
+        if [[ ! $KVMHA_STARTING ]] && {excuses}; then status=0; fi
         echo "$why"
-        exit 1
+        exit $status
     fi
     sleep 1
 done
@@ -100,8 +123,9 @@ done
 def script(spec: ClusterSpec, vm: Vm) -> str:
     """Return the text of the program that asks the guest of ``vm``.
 
-    It goes on asking until all is true, or ``monitor.timeout`` is over. Raises ValueError for a
-    VM without ``monitor``.
+    It goes on asking until all is true, or ``monitor.timeout`` is over. Except during a start, a
+    guest also passes if a job or libvirt kept it from answering. Raises ValueError for a VM without
+    ``monitor``.
     """
     if vm.monitor is None:
         raise ValueError(f"vm {vm.name} has no monitor")
@@ -109,13 +133,17 @@ def script(spec: ClusterSpec, vm: Vm) -> str:
     checks = " &&\n".join(f"    {shlex.join(call)}" for call in calls)
     seconds = whole_seconds(vm.monitor.timeout)
     used = [call[0] for call in calls]
+    silence = whole_seconds(vm.monitor.serial.max_age) if vm.monitor.serial else 0
+    has_agent = vm.monitor.guest_agent
     return "".join(
         [
             _HEAD.format(vm=vm.name, timeout=seconds, checks=checks),
             *([] if used == ["serial"] else [_WITHIN]),
             *([_LACKS.format(vm=vm.name)] if {"agent", "serial"} & set(used) else []),
             *(_FUNCTIONS[name] for name in used),
-            _TAIL,
+            _STALLED.format(vm=vm.name, recovery=_RECOVERY_SECONDS + silence),
+            *([_UNASKED.format(vm=vm.name, recovery=_RECOVERY_SECONDS)] if has_agent else []),
+            _TAIL.format(excuses="{ stalled || unasked; }" if has_agent else "stalled"),
         ]
     )
 

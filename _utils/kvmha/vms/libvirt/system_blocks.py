@@ -9,6 +9,7 @@ from collections.abc import Callable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
 from kvmha.vms.libvirt import format_virsh
@@ -31,7 +32,8 @@ class Blocks(Virsh):
 
     def resize(self, name: str, target: str, size: int) -> None:
         """Give a disk ``size`` bytes, and tell the guest. A smaller size cuts its end off."""
-        self.run("blockresize", name, target, f"{size}B")
+        with stalls.stalling(name):
+            self.run("blockresize", name, target, f"{size}B")
 
     def mirror(self, name: str, target: str, path: str, on_percent: Callable[[int], None]) -> None:
         """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``.
@@ -65,6 +67,7 @@ class Blocks(Virsh):
         before it would not release the copy's lease, and the guest could never be resumed.
         """
         pause, switch = ("suspend", name), ("blockjob", name, target, "--pivot")
+        stalls.begin(name)
         if not has_leases:
             self.run(*pause)
             self.run(*switch)
@@ -88,6 +91,7 @@ class Blocks(Virsh):
         """Let a paused guest go on."""
         if self.is_paused(name):
             self.run("resume", name)
+            stalls.end(name)
 
     def is_paused(self, name: str) -> bool:
         """Tell whether the guest is paused."""

@@ -25,11 +25,11 @@ class Virsh:
         """The daemon that is asked."""
         return self._uri
 
-    def run(self, *arguments: str, xml: str | None = None) -> str:
+    def run(self, *arguments: str, xml: str | None = None, timeout: float = 60.0) -> str:
         """Return what virsh prints."""
         argv = ["virsh", "--quiet", "--connect", self._uri, *arguments]
         try:
-            return self._runner.run(argv, stdin=xml, hint=HINT).stdout
+            return self._runner.run(argv, stdin=xml, timeout=timeout, hint=HINT).stdout
         except CommandFailed as error:
             if error.returncode in (None, 127):
                 raise

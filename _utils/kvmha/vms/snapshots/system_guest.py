@@ -22,6 +22,7 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
@@ -96,7 +97,9 @@ class Guest(Virsh):
         options = ["--disk-only", "--atomic", "--no-metadata", "--reuse-external"]
         options += ["--quiesce"] if quiesce else []
         text = xml_text.text_of(E.domainsnapshot(disks))
-        self.run("snapshot-create", self.name, "/dev/stdin", *options, xml=text)
+        command = ["snapshot-create", self.name, "/dev/stdin", *options]
+        with stalls.stalling(self.name):
+            self.run(*command, xml=text, timeout=stalls.LONGEST_SECONDS)
 
     def commit(
         self, target: str, chain: Sequence[str], index: int, on_percent: Callable[[int], None]
@@ -110,7 +113,8 @@ class Guest(Virsh):
         if not self._progress(target):
             command = ["blockcommit", self.name, target, "--top", chain[index]]
             command += ["--base", chain[index + 1], "--keep-relative" if index else "--active"]
-            pause = self._without_leases(written_by(chain, index), command)
+            with stalls.stalling(self.name):
+                pause = self._without_leases(written_by(chain, index), command)
 
         def missing() -> str:
             if not (numbers := self._progress(target)):
@@ -133,6 +137,7 @@ class Guest(Virsh):
 
     def pivot(self, target: str) -> None:
         """Pause the guest, and have it use the lower file. Both are equal until ``resume``."""
+        stalls.begin(self.name)
         self._run_all(["suspend", self.name], ["blockjob", self.name, target, "--pivot"])
 
     def resume(self, root: Element) -> None:
@@ -142,6 +147,7 @@ class Guest(Virsh):
             self._unplug(leases)
         if self.is_suspended():
             self.run("resume", self.name)
+            stalls.end(self.name)
         if leases and (resumed := self._root()) is not None:
             self._unplug(_plugged(resumed))
 

@@ -1,0 +1,39 @@
+"""Jobs tell the guest check when they freeze or pause a guest, so that it is not taken for hung.
+
+A file has the host's uptime at which the stall ends at the latest. Nobody has to remove it, so a
+job that is killed excuses the guest for LONGEST_SECONDS only. See ADR 63.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from kvmha.core import files
+
+FOLDER = Path("/run/kvmha/stalled")  # read by the script of ``desired_monitor``
+LONGEST_SECONDS = 300
+
+
+@contextmanager
+def stalling(vm: str) -> Iterator[None]:
+    """Excuse the guest of ``vm`` during the block. After an error, it may still be stalled."""
+    begin(vm)
+    yield
+    end(vm)
+
+
+def begin(vm: str) -> None:
+    """Excuse the guest of ``vm`` until ``end``."""
+    _ends_in(vm, LONGEST_SECONDS)
+
+
+def end(vm: str) -> None:
+    """Record that the guest of ``vm`` runs again."""
+    _ends_in(vm, 0)
+
+
+def _ends_in(vm: str, seconds: int) -> None:
+    files.write(FOLDER / vm, f"{time.clock_gettime(time.CLOCK_BOOTTIME) + seconds:.0f}\n")
