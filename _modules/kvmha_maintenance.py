@@ -285,6 +285,7 @@ def leave_plan(cluster: str) -> dict[str, Any]:
     """Return the plan to remove this host from ``cluster``. Changes nothing; needs no pillar.
 
     ``nowayout`` is the driver of SBD's watchdog if that would reset the host when SBD stops.
+    ``paused`` has the VMs that are paused or asleep here.
     ``power_cuts`` and ``failed_migrations`` have the epoch time of each VM's last one on this host.
 
     CLI Example:
@@ -294,7 +295,8 @@ def leave_plan(cluster: str) -> dict[str, Any]:
         salt ha-host1 kvmha_maintenance.leave_plan alpha
     """
     plan = removal.plan_leave(cluster, platform.node())
-    return plan.to_dict() | {"nowayout": nowayout()} | incidents()
+    obstacles = {"nowayout": nowayout(), "paused": removal.paused(Runner())}
+    return plan.to_dict() | obstacles | incidents()
 
 
 @user_errors

@@ -328,7 +328,7 @@ def completed(name: str) -> dict[str, Any]:
         name,
         missing=lambda: _master().call(completion.left),
         test=__opts__["test"],
-        notes=lambda: completion.side_effects(_master()),
+        notes=lambda: completion.side_effects(_master()) + completion.sick_vms(_master()),
     )
 
 

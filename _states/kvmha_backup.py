@@ -3,6 +3,7 @@
 from typing import Any
 
 from kvmha.backup import system_master as system_backup
+from kvmha.jobs import system_excuses as excuses
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
@@ -34,4 +35,5 @@ def taken(name: str, deployed: bool = False) -> dict[str, Any]:
     plan = master.call(system_backup.around_change, reason=reason)
     if deployed:
         master.call(system_drift.note_deployment)
+        master.call(excuses.end)
     return result | {"comment": "\n".join(plan.notes), "plan": plan.to_dict()}

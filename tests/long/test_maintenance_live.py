@@ -21,6 +21,21 @@ def test_no_job_trusts_votes_that_are_not_deployed(story: Story) -> None:
     story.nodes[0].run("rm /etc/apt/sources.list.d/updates.list")
 
 
+def test_a_paused_vm_holds_up_only_the_maintenance_of_its_own_host(story: Story) -> None:
+    host, other = story.host_of("db1"), story.host_of("web1")
+    idle = next(node.name for node in story.nodes if node.name not in (host, other))
+    paused = f"db1 is paused on {host}"
+    story.lab.node(host).run("virsh -c qemu:///system suspend db1")
+    try:
+        refusal = run(story, f"maintenance {host} test=True allow=resource_restart", 1)
+        assert "Refused" in refusal and paused in refusal
+        for words in (idle, f"{idle} end=True"):
+            result = run(story, f"maintenance {words} confirm={idle}")
+            assert f"not caused by this job: {paused}" in result
+    finally:
+        story.lab.node(host).run("virsh -c qemu:///system resume db1")
+
+
 @pytest.mark.disrupts(hosts=1, vms=["web1"])
 def test_a_host_is_switched_off_and_gets_what_was_deployed_meanwhile(story: Story) -> None:
     host, other = story.host_of("db1"), story.host_of("web1")

@@ -52,7 +52,7 @@ CORE = (
           live(notifications=["delivers_a_test", "power_cut"], host_failures=REST, promises=REST),
           _DEMO),
     Piece("hosts", "maintenance with permission, and a rolling patch with live migration",
-          live(maintenance=["is_switched_off"], real_updates=REST), _LINUX),
+          live(maintenance=["a_paused_vm", "is_switched_off"], real_updates=REST), _LINUX),
     Piece("guests", "import from VMware, a proven backup and its restore, snapshots",
           whole("imported_guest_boots") | live(vm_backups=["a_proof", "in_place"], snapshots=REST),
           _LINUX),

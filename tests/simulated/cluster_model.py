@@ -61,6 +61,9 @@ class Host:
     failed_migrations: dict[str, int] = field(default_factory=dict)
     pauses_backups: bool = False
     nowayout: str = ""
+    paused: set[str] = field(default_factory=set)  # VMs that are paused whenever they are here
+    starting: set[str] = field(default_factory=set)  # VMs whose start here does not end
+    cannot_start: set[str] = field(default_factory=set)
 
 
 @dataclass
@@ -138,7 +141,8 @@ class Cluster:
             root = document.parse(self.cib)
             standby = E.instance_attributes(E.nvpair(id="a", name="standby", value="on"), id="b")
             (state,) = root.xpath("status/node_state[@uname=$name]", name=name)
-            state.append(E.transient_attributes(standby, id="c"))
+            state.append(E.transient_attributes(id="c"))
+            state.find("transient_attributes").append(standby)  # Pacemaker reads only the first
             self.cib = xml_text.text_of(root)
             self.settle()
         self.hosts[name].pacemaker = False
@@ -196,6 +200,15 @@ class Cluster:
             started = document.parse(cib_tools.transition(xml_text.text_of(started)).cib)
             root.replace(root.find("status"), started.find("status"))
             self.cib = cib_tools.canonical(xml_text.text_of(root))
+
+    def fail(self, vm: str, name: str, action: str) -> None:
+        """Record that ``action`` of ``vm`` has failed for good on the host ``name``."""
+        inject = f"--op-inject=vm-{vm}_{action}@{name}=1"
+        argv = ("crm_simulate", "--xml-pipe", inject, "--save-output={cib}")
+        root = document.parse(cib_tools.run(argv, self.cib, self.cib).cib)
+        for count in root.xpath("//nvpair[starts-with(@name, $it)]", it=f"fail-count-vm-{vm}#"):
+            count.set("value", "INFINITY")
+        self.cib = cib_tools.canonical(xml_text.text_of(root))
 
     def react(self, delay: float = _REACTION) -> None:
         """Let Pacemaker act on a change, after ``delay`` seconds."""
@@ -257,7 +270,9 @@ class Cluster:
                 self.hosts[action.source].domains.remove(vm)
             else:
                 self.shut_down(vm, action.source)
-        if action.target:
+        if action.target and vm in self.hosts[action.target].cannot_start:
+            self.fail(vm, action.target, "start_0")
+        elif action.target:
             self.hosts[action.target].domains.add(vm)
             verb = f"migrates from {action.source} to" if is_live else "starts on"
             self.log.append(f"  {vm} {verb} {action.target}")

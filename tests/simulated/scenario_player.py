@@ -100,6 +100,7 @@ class Site:
         records.pop("outages.json", None)  # only an uninterrupted stop is timed
         records.pop("authkey.replaced", None)  # of a random key, once a rotation is repeated
         records.pop("deployed.json", None)  # not written after a kill that left nothing to do
+        records.pop("excused.json", None)  # it only lets a run continue
         timeless = {name: re.sub(rb"\d{10}[.\d]*", b"", data) for name, data in records.items()}
         return state | {
             "cib": etree.tostring(configuration),

@@ -33,6 +33,7 @@ from kvmha.health.snapshot import ObservedNode
 from kvmha.health.system import of_crm_mon
 from kvmha.pacemaker import system_archive
 from kvmha.pacemaker.cib import document
+from kvmha.pacemaker.transitions import Transition
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import is_refusal
 from kvmha.spec.cluster import ClusterSpec
@@ -113,6 +114,11 @@ class Node:
             seen |= {"expected_votes": cluster.expected_votes, "nowayout": host.nowayout}
         if host.pacemaker:
             seen |= _pacemaker_view(cluster.cib, is_dc=status_of(cluster.cib)["dc"] == host.name)
+            seen["transitions"] = {
+                f"vm-{vm}": Transition("starting", other.name)
+                for other in cluster.hosts.values()
+                for vm in other.starting & other.domains
+            }
         if self.has_storage:
             look = recorded("kvmha_observe.node")
             seen |= {key: look[key] for key in ("mounts", "lockspaces", "locks_over", "used")}
@@ -122,7 +128,9 @@ class Node:
             held=host.held,
             switching=host.switching,
             failed_migrations=dict(host.failed_migrations),
-            domains=dict.fromkeys(sorted(host.domains), "running"),
+            domains={
+                vm: "paused" if vm in host.paused else "running" for vm in sorted(host.domains)
+            },
             processes=tuple(sorted(host.domains)),
             **seen,
         )
@@ -352,7 +360,8 @@ class Node:
         change = Change(Action.RUN, f"cluster:{name}.leave", None, "leave", _STOP, (name,))
         todo = Plan((change,) if self.host.written else (), name)
         nowayout = self.host.nowayout if self.host.running else ""
-        return todo.to_dict() | {"nowayout": nowayout} | self.incidents()
+        paused = sorted(self.host.paused & self.host.domains)
+        return todo.to_dict() | {"nowayout": nowayout, "paused": paused} | self.incidents()
 
     def kvmha_maintenance__leave_apply(self, **_: Any) -> Answer:
         done = self.kvmha_maintenance__leave_plan()

@@ -28,13 +28,14 @@ class Problem:
 
     ``place`` is where it stands (``nodes[2].id``) or the node that has it, ``message`` what was
     wanted and found, ``hint`` the next step. Programs decide by ``place`` and by ``code``, a stable
-    name (``NODE_ID_DUPLICATE``).
+    name (``NODE_ID_DUPLICATE``). ``resource`` is that of a VM or address, if nothing else suffers.
     """
 
     place: str
     message: str
     hint: str = ""
     code: str = ""
+    resource: str = ""
 
     def text(self) -> str:
         """Return the problem without its code."""

@@ -106,7 +106,7 @@ def text(data: Mapping[str, Any], *, details: bool = False) -> str:
     lines += [at_next_start(vm, is_written=not data["changes"]) for vm in data["pending"]]
     lines += [f"determined during deployment: {line}" for line in data["later"]]
     lines += remarks(data, details=details)
-    lines += _section("Current problems (a deployment fails if they persist):", data["health"])
+    lines += _section("Current problems:", data["health"])
     return "\n".join([*lines, *_permission(data, details=details)])
 
 

@@ -12,10 +12,11 @@ from kvmha.deployment import cluster_plan
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.survey import Survey
 from kvmha.deployment.system_plan import EXPECTED
-from kvmha.health import gates
+from kvmha.health import gates, sickness
 from kvmha.health.answers import grouped
+from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_health import keep_as_latest
+from kvmha.jobs.system_health import keep_as_latest, latest
 from kvmha.jobs.system_states import UNREPORTED
 from kvmha.salt_adapter.states import IDLE
 from kvmha.salt_adapter.system_salt_master import Master
@@ -32,7 +33,7 @@ def left(master: Master) -> list[str]:
     pillar, cluster = master.cluster(None)
     listed = steps(cluster)
     seen = preflight.observe_again(master, cluster, pillar)
-    snapshot, names = seen.snapshot, master.in_service(cluster)
+    snapshot, names = excuses.applied(master, seen.snapshot), master.in_service(cluster)
     keep_as_latest(master, snapshot, is_unjudged=True)
     if gates.gate("validated").problems_among(cluster, snapshot, names):
         master.context.get(IDLE, {}).pop(VALIDATED, None)
@@ -64,6 +65,11 @@ def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
         addresses = [change.address for change in plan.changes if change.address in unreported]
         if addresses and reason is not None:
             yield Problem(node, printable.line(f"{printable.some(addresses, _MOST)}: {reason}"))
+
+
+def sick_vms(master: Master) -> list[str]:
+    """Return a note for each VM that was sick before this deployment, and still is."""
+    return sickness.notes(master.cluster(None)[1], latest(master, None))
 
 
 def side_effects(master: Master) -> list[str]:

@@ -8,12 +8,13 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.health import failover_result, guests
+from kvmha.health import failover_result, guests, sickness
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.system_health import earlier, latest, validate
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_preflight import IN_USE
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.salt_adapter.call_minions import call_all_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -41,7 +42,8 @@ def apply(
 
 def on_request(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
     """Prove a failover of a cluster in use; see ``salt-run kvmha.prove_failover``."""
-    return run(master, "a failover test", _work, confirm=confirm, test=test)
+    work = beside_sick_vms("prove_failover", _work, test=test)
+    return run(master, "a failover test", work, confirm=confirm, test=test)
 
 
 def _work(job: Job) -> Work:
@@ -49,6 +51,8 @@ def _work(job: Job) -> Work:
     if not todo:
         return Work(notes=todo.notes)
     refuse([f"{node} is in maintenance" for node in job.snapshot.out_of_service])
+    victims = job.hosts([failover_result.vm_to_prove(job.cluster)])
+    refuse(texts(sickness.harmed(job.cluster, job.snapshot, victims)))
 
     def act() -> Plan:
         refuse(validate(job.master, job.pillar))  # one more node less may be one too many

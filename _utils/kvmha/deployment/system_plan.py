@@ -16,6 +16,7 @@ from kvmha.deployment import system_joining as joining
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.due import due
+from kvmha.deployment.node_steps import DOMAIN
 from kvmha.deployment.stages import RESTART, rows, steps
 from kvmha.deployment.steps import NodeSls, Step
 from kvmha.deployment.survey import Answers, Survey
@@ -24,7 +25,9 @@ from kvmha.health import preflight as health_preflight
 from kvmha.health.answers import by_node
 from kvmha.health.migration import moves
 from kvmha.health.problems import problems
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
+from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_preflight as preflight
@@ -72,6 +75,7 @@ def plan(
     unready = by_node([*seen.failures, *unready], names) + silence.causes(master, cluster, snapshot)
     job = Job(master, pillar, cluster, snapshot)
     if rest := cluster_wide_master.unfinished(job):
+        _excusing(job, {})
         return _continuation(job, rest, unready)
     fresh = [node for node, answer in seen.answers.items() if not answer.was_node]
     unfit, awaited = joining.plan(master, spec, snapshot, fresh)
@@ -83,6 +87,7 @@ def plan(
     parts = dict(own.between(cluster_plan.in_order(cluster, listed, of_nodes)))
     whole = cluster_plan.joined(parts.values(), allowance(master.pillar))
     master.context[migration.MOVES] = moves(whole.whole, snapshot)
+    snapshot = _excusing(job, of_nodes)
     refused, later, broken = (
         by_node((problem for problem in unknown if problem.code == kind), names)
         for kind in (cluster_plan.REFUSED, cluster_plan.LATER, cluster_plan.VM_BROKEN)
@@ -137,6 +142,21 @@ def plan(
     )
 
 
+def _excusing(job: Job, parts: Mapping[str, Part]) -> Snapshot:
+    """Return the snapshot with the VMs that this deployment does not wait for."""
+    domains = (step for step in steps(job.cluster) if step.function == DOMAIN and step.id in parts)
+    changed = [f"vm-{step.arguments['vm']}" for step in domains if parts[step.id].pending]
+    started = [
+        name
+        for part in parts.values()
+        for plan in part.plans.values()
+        for name, (before, _) in plan.placement.items()
+        if not before and not job.snapshot.transition(name)
+    ]
+    spec = (job.pillar, job.cluster)
+    return excuses.begin(job.master, "deploy", job.snapshot, spec, changed=changed, started=started)
+
+
 def _health(cluster: ClusterSpec, seen: Survey, nodes: Sequence[str]) -> Sequence[Problem]:
     """Return the cluster's problems, except those of VMs and hosts that this run would add."""
     unused = {node for node, answer in seen.answers.items() if not answer.in_use}
@@ -186,6 +206,10 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
     if result and not count and data["health"]:
         changes = {"cluster": {"old": "; ".join(data["health"]), "new": "checked again"}}
     if result and not master.opts["test"]:
+        if changes:
+            excuses.keep(master)
+        else:
+            excuses.end(master)
         master.progress(f"  {count} change{'s' * (count != 1)} to be made")
         listed = data["outline"]["changed"] if master.opts.get("fun") != "kvmha.deploy" else []
         more = [f"... and {len(listed) - _SHOWN} more"] if len(listed) > _SHOWN else []

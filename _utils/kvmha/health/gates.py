@@ -33,8 +33,16 @@ class Gate:
         return "examination" in self.aspects
 
     def problems(self, spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
-        """Return what keeps the gate closed: what is wrong, where, and what to do."""
-        return problems(spec, combined(spec, snapshot), self.aspects)
+        """Return what keeps the gate closed: what is wrong, where, and what to do.
+
+        The problem of a single VM counts only at a gate for VMs, and unless the VM is excused.
+        """
+        return tuple(
+            problem
+            for problem in problems(spec, combined(spec, snapshot), self.aspects)
+            if not problem.resource
+            or ("vms" in self.aspects and problem.resource not in snapshot.excused)
+        )
 
     def problems_among(
         self, spec: ClusterSpec, snapshot: Snapshot, names: Sequence[str]

@@ -98,7 +98,8 @@ def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Problem]:
     """Yield the guests with ``heartbeat: serial`` that wrote nothing between two looks."""
     for vm in with_serial(spec):
-        if not now.is_stopped(f"vm-{vm}") and not _has_written(before, now, vm):
+        is_expected = not now.is_stopped(f"vm-{vm}") and f"vm-{vm}" not in now.excused
+        if is_expected and not _has_written(before, now, vm):
             beat, hosts = now.heartbeat(vm), now.hosts(vm)
             text = (
                 f"the heartbeat is not advancing (last value: {'none' if beat is None else beat})"

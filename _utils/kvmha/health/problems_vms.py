@@ -42,7 +42,7 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for place in (*status.vms, *status.addresses):
         label = f"address {place.address}" if place.address else place.name
         if transition := status.snapshot.transition(place.resource):
-            yield Problem("", transition.text(label), code="IN_TRANSITION")
+            yield Problem("", transition.text(label), "", "IN_TRANSITION", place.resource)
         elif is_hidden(status, place) or len(place.nodes) > 1:
             continue
         elif not any(place.resource in node.resources for node in status.snapshot.nodes):
@@ -52,12 +52,12 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                 yield from _down(status, place, label)
         elif set(place.nodes) != set(place.believed):
             text = f"{label} is {_on(place.nodes)}, but Pacemaker reports it {_on(place.believed)}"
-            yield Problem("", text, code="MISPLACED")
+            # What runs without Pacemaker's knowledge could be started a second time by any job.
+            yield Problem("", text, "", "MISPLACED", "" if place.nodes else place.resource)
         elif not place.address and place.name in status.snapshot.node(place.nodes[0]).moving:
             text = f"a disk of {label} is being moved: do not migrate or resume the VM"
-            yield Problem(
-                "", text, "if the move was interrupted, run salt-run kvmha.deploy", "DISK_MOVING"
-            )
+            hint = "if the move was interrupted, run salt-run kvmha.deploy"
+            yield Problem("", text, hint, "DISK_MOVING", place.resource)
         elif not place.address and place.nodes == status.snapshot.paused(place.name):
             text = f"{label} is paused on {place.nodes[0]}"
             hint = (
@@ -69,7 +69,7 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             usage = status.snapshot.node(place.nodes[0]).vm_snapshots.get(place.name)
             if usage and (begun := usage.catalogue.begun):
                 hint = f"do not resume it by hand: {begun.command_line(place.name)}"
-            yield Problem("", text, hint, "VM_PAUSED")
+            yield Problem("", text, hint, "VM_PAUSED", place.resource)
 
 
 def _without_resource(status: Status, place: Place, label: str) -> Problem:
@@ -96,7 +96,8 @@ def _down(status: Status, place: Place, label: str) -> Iterator[Problem]:
     if not status.snapshot.is_stopped(place.resource):
         subject = place.name if place.resource == f"vm-{place.name}" else place.resource
         code = "ADDRESS_DOWN" if place.address else "VM_DOWN"
-        yield Problem("", f"{label} is not running", f"salt-run kvmha.explain {subject}", code)
+        hint = f"salt-run kvmha.explain {subject}"
+        yield Problem("", f"{label} is not running", hint, code, place.resource)
 
 
 def is_hidden(status: Status, place: Place) -> bool:
@@ -115,18 +116,26 @@ def resources(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             bad = [state for state in states if state != "unmanaged"]
             if bad:
                 text = f"resource {name} is {' and '.join(bad)}"
-                yield Problem("", text, code="RESOURCE_FAILED")
+                yield Problem("", text, "", "RESOURCE_FAILED", _if_service(status, name))
     outlooks = _outlooks(status)
     for failure in status.failures:
         name, outlook = outlooks.get(failure, ("", ACTION_FAILED))
         hint = f"fix the cause, then crm_resource --cleanup{f' --resource {name}' if name else ''}"
         if outlook == ACTION_FAILED:
-            yield Problem("", f"failed: {failure}", hint, ACTION_FAILED)
+            yield Problem("", f"failed: {failure}", hint, ACTION_FAILED, _if_service(status, name))
         elif outlook == GIVEN_UP:
             hosts = ", ".join(status.snapshot.active_on(name))
             limit = f"it runs on {hosts}, but cannot fail over"
             end = limit if hosts else "Pacemaker will not retry"
-            yield Problem("", f"failed: {failure}; {end}", hint, GIVEN_UP)
+            yield Problem(
+                "", f"failed: {failure}; {end}", hint, GIVEN_UP, _if_service(status, name)
+            )
+
+
+def _if_service(status: Status, resource: str) -> str:
+    """Return ``resource`` if it is a VM or an address; others are needed by the whole cluster."""
+    is_address = any(place.resource == resource for place in status.addresses)
+    return resource if is_address or status.snapshot.vm_of(resource) else ""
 
 
 def past_failures(status: Status) -> Iterator[Problem]:

@@ -22,7 +22,7 @@ EVERYTHING = "look"
 ADOPTED = "adopted VMs"  # the key where their resources could not be read
 SCHEDULED = "scheduled actions"  # the key where the DC could not tell them
 POWER_CUTS, FAILED_MIGRATIONS = "power cuts", "failed migrations"  # keys there, too
-_HALTED = ("paused", "pmsuspended")  # states of libvirt's
+HALTED = ("paused", "pmsuspended")  # states of libvirt's
 
 
 @dataclass(frozen=True)
@@ -174,10 +174,14 @@ def storage_at(mount: str) -> str:
 
 @dataclass(frozen=True)
 class Snapshot:
-    """All nodes at one look. ``time`` is in seconds since the epoch, by the master's clock."""
+    """All nodes at one look. ``time`` is in seconds since the epoch, by the master's clock.
+
+    ``excused`` are the resources that were sick before the job that looks: see ``sickness``.
+    """
 
     time: float
     nodes: tuple[ObservedNode, ...]
+    excused: tuple[str, ...] = ()
 
     def node(self, name: str) -> ObservedNode:
         """Return what ``name`` says; a node that nobody asked is a silent one."""
@@ -237,7 +241,7 @@ class Snapshot:
 
     def paused(self, vm: str) -> tuple[str, ...]:
         """Return the nodes whose libvirt has ``vm`` in memory, but does not let it run."""
-        return tuple(node.name for node in self.nodes if node.domains.get(vm) in _HALTED)
+        return tuple(node.name for node in self.nodes if node.domains.get(vm) in HALTED)
 
     @property
     def places(self) -> dict[str, tuple[str, ...]]:

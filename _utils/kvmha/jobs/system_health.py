@@ -8,6 +8,7 @@ from kvmha.core.errors import Problem, texts
 from kvmha.health import answers, gates, guests, problems_cluster, problems_vms, system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
+from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
@@ -52,6 +53,8 @@ def check_gate(
     if writing:
         problems += guests.standing(cluster, earlier(master, snapshot), snapshot)
     lines = answers.grouped(problems, [node.name for node in cluster.nodes])
+    if any(problem.resource for problem in problems):
+        lines = list(dict.fromkeys([*lines, *excuses.blamed(master, snapshot)]))
     return {"problems": lines, "is_final": gates.is_final(problems)}
 
 
@@ -132,6 +135,7 @@ def observe(
         nodes=master.in_service(cluster),
     )
     snapshot = system_gather.snapshot(cluster, returned, master.world.now())
+    snapshot = excuses.applied(master, snapshot, is_light=light)
     keep_as_latest(master, snapshot, is_unjudged=False)
     return snapshot
 

@@ -13,6 +13,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.restarts import STOP
+from kvmha.health import sickness
 from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import perform
@@ -110,6 +111,9 @@ def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
         yield "no node is removed in a run that stops the cluster (hint: deploy them separately)"
     for vm in set(job.snapshot.places) - set(_running(job)) if job.snapshot.trusted else ():
         yield f"{vm} runs outside the cluster, and could lose its storage (hint: shut it down)"
+    for problem in sickness.of_vms(job.cluster, job.snapshot):
+        if problem.code == "VM_PAUSED":  # it cannot shut down, and would lose its pending writes
+            yield problem.text()
     ours = {node.name for node in job.cluster.nodes} | set(removal.retired_ids(job).values())
     for disk in cluster_wide.disks(todo.to_dict()):
         slots = {name for node in job.snapshot.nodes for name in node.slots.get(disk, ())}

@@ -14,15 +14,18 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
 from kvmha.deployment.stages import before_start, steps
+from kvmha.health import sickness
 from kvmha.health.migration import moves
 from kvmha.health.problems import problems as problems_of
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.health.stopping import resets
+from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.absence import needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
 from kvmha.salt_adapter.system_salt_master import Master
@@ -40,10 +43,11 @@ def apply(
 ) -> dict[str, Any]:
     """Begin or ``end`` the maintenance of ``node``; see ``salt-run kvmha.maintenance``."""
     title, work = f"the maintenance of {node}", _end if end else _begin
+    name = f"{'return' if end else 'maintenance'} of {node}"
     return run(
         master,
         title,
-        lambda job: work(job, node),
+        beside_sick_vms(name, lambda job: work(job, node), test=test),
         allow=allow,
         confirm=confirm,
         test=test,
@@ -156,7 +160,10 @@ def _ending_jobs(job: Job, node: str, standby: Plan) -> list[Step]:
 
 def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
     """Return why the cluster is not fit to do without ``node``; less where that is under way."""
-    unfit = [] if job.snapshot.is_parked(node) else job.problems(gate) + behind(job, node)
+    unfit = []
+    if not job.snapshot.is_parked(node):
+        unfit += job.problems(gate) + excuses.blamed(job.master, job.snapshot)
+        unfit += texts(sickness.harmed(job.cluster, job.snapshot, [node])) + behind(job, node)
     return unfit + resets(job.snapshot, [node])
 
 

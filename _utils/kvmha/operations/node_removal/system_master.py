@@ -6,7 +6,7 @@ stay forget them afterwards, by their own states.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -94,6 +94,7 @@ def _removal(job: Job) -> _Removal:
             removal.leaves[minion] = plan_of(minion, answer)
             if driver := answer.get("nowayout"):
                 reasons.append(reset(answer["base"], driver))
+            reasons += _paused(job, answer["base"], answer.get("paused", ()))
     reasons += [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
     reasons = reasons or [
         line for name in removal.running for line in obstacles(job, name, "fencing")
@@ -164,6 +165,13 @@ def _retire(job: Job, removal: _Removal) -> Step:
         for name in new
     ]
     return Step(Plan(tuple(changes), notes=tuple(notes)), act)
+
+
+def _paused(job: Job, node: str, paused: Collection[str]) -> Iterator[str]:
+    """No snapshot has the domains of a node that has left the pillar."""
+    for vm in paused if not job.snapshot.is_parked(node) else ():
+        if node in job.snapshot.active_on(job.snapshot.resource_of(vm)):
+            yield f"{vm} is paused on {node} (hint: run virsh resume {vm} there)"
 
 
 def _objections(job: Job, removal: _Removal) -> Iterator[str]:

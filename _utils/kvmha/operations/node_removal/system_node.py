@@ -14,6 +14,7 @@ from kvmha.core.wait import eventually
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.fencing import system_sbd as sbd
+from kvmha.health.snapshot import HALTED
 from kvmha.host import system_services as services
 from kvmha.monitoring.desired import UNIT as METRICS
 from kvmha.notifications import system as notifications
@@ -24,6 +25,7 @@ from kvmha.pacemaker.cib.address import address
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.desired import TIMER as BACKUPS
 from kvmha.vms.libvirt import desired_migration
+from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.libvirt.system_openssh import Ssh
 
 NODE = "cib:node/"
@@ -48,6 +50,14 @@ def plan_leave(cluster: str, name: str) -> Plan:
         Action.RUN, f"cluster:{name}.leave", None, text, Disruption.CLUSTER_STOP, (name,)
     )
     return Plan((change,), name)
+
+
+def paused(runner: Runner) -> list[str]:
+    """Return the VMs that are paused here. A host whose libvirt is broken can still be removed."""
+    try:
+        return [name for name, vm in Libvirt(runner).domains().items() if vm.state in HALTED]
+    except KvmhaError:
+        return []
 
 
 def leave(runner: Runner, name: str, migration_user: str = "") -> None:

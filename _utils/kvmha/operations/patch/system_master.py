@@ -7,12 +7,15 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.allowance import AllowanceLike
+from kvmha.core.errors import texts
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age
+from kvmha.health import sickness
 from kvmha.health.stopping import resets
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_job import Job, plan_of, refuse
 from kvmha.jobs.system_runner import Step, Work, perform, run
+from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.window import next_time
 from kvmha.operations.maintenance import system_master as maintenance
 from kvmha.operations.patch.system_node import REBOOT
@@ -33,7 +36,8 @@ def apply(
 ) -> dict[str, Any]:
     """Update each host that has updates or needs a reboot; see ``salt-run kvmha.patch``."""
     now = datetime.fromtimestamp(master.world.now())
-    work = partial(_work, until=until, end=next_time(until, now) if until else None)
+    turns = partial(_work, until=until, end=next_time(until, now) if until else None)
+    work = beside_sick_vms("patch", turns, test=test)
     return run(master, "the update of its hosts", work, allow=allow, confirm=confirm, test=test)
 
 
@@ -90,6 +94,8 @@ def _turns(job: Job) -> dict[str, Plan]:
         ]
         + resets(job.snapshot, hosts)
     )
+    if not begun:  # a host that is half-way comes back first
+        refuse(texts(sickness.harmed(job.cluster, job.snapshot, hosts, later=True)))
     maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
     leader = job.leader()
     moves = job.call([leader], "turns", hosts=hosts)[leader].get("plans", ())

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -10,9 +10,10 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.deployment import restarts
-from kvmha.health import gates
+from kvmha.health import gates, sickness
 from kvmha.health.migration import Move, moves
 from kvmha.health.stopping import resets
+from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
@@ -79,7 +80,7 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
     if plan:
         job = Job(master, pillar, cluster, latest(master, pillar))
         turns = [restarts.node_of(change) for change in plan.changes]
-        if reasons := resets(job.snapshot, turns):
+        if reasons := resets(job.snapshot, turns) + _harmed(job, turns):
             text = f"no cluster services restart; correct this, then: {restarts.COMMAND}"
             return Plan(notes=(text, *reasons))
         for node in turns:
@@ -116,6 +117,13 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
             "\n".join(["cannot restart a node while another is unavailable:", *reasons])
         )
 
+    def blamed() -> str:
+        return "\n".join(excuses.blamed(master, job.look()))
+
+    if excuses.blamed(master, job.snapshot):  # the VMs of the last turn may still be starting
+        master.wait(blamed, timeout=limit, interval=2)
+        known = _check_gates(job)[1]
+
     def missing() -> str:
         job.look()
         away, others = _check_gates(job)
@@ -123,7 +131,8 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
 
     def restart(node: str) -> None:
         incidents.stop_after_failed_migration(master, node)
-        if reasons := _failing_migrations(job, node):  # the turns before have moved VMs
+        # The turns before have moved VMs.
+        if reasons := _harmed(job, [node]) or _failing_migrations(job, node):
             raise KvmhaError("\n".join([f"{node} was not restarted:", *reasons]))
         order = {"spec": job.pillar, "expect": nodes[node].digest}
         call_all_minions(
@@ -138,6 +147,10 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
         perform(job, steps)
     if cluster.corosync.quorum.device.model:  # what had to wait for the longer watchdog
         job.call([node.name for node in cluster.nodes], "corosync.apply")
+
+
+def _harmed(job: Job, nodes: Collection[str]) -> list[str]:
+    return texts(sickness.harmed(job.cluster, job.snapshot, nodes, later=True))
 
 
 def _failing_migrations(job: Job, node: str) -> list[str]:
@@ -163,5 +176,4 @@ def _check_gates(job: Job) -> tuple[list[str], list[str]]:
     """Return what keeps the gate of membership closed, and what keeps the others closed."""
     away = gates.gate("quorate").problems(job.cluster, job.snapshot)
     others = gates.gate("vms").problems(job.cluster, job.snapshot)  # looks at all
-    away += tuple(problem for problem in others if problem.code == "DISK_MOVING")
     return texts(away), texts(problem for problem in others if problem not in away)

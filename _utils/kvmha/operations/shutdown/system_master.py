@@ -16,6 +16,7 @@ from kvmha.health.stopping import resets
 from kvmha.jobs.absence import needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.operations.maintenance.system_master import end_command
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -24,12 +25,14 @@ CHANGING = "stop.json"  # the record of a deployment's stop, on the master
 
 def stop(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
     """Shut down all VMs and the cluster services of all nodes; see ``salt-run kvmha.stop``."""
-    return run(master, "its stop", _stop, confirm=confirm, test=test)
+    work = beside_sick_vms("stop", _stop, test=test)
+    return run(master, "its stop", work, confirm=confirm, test=test)
 
 
 def start(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
     """Start the cluster services of all nodes, then all VMs; see ``salt-run kvmha.start``."""
-    return run(master, "its start", _start, confirm=confirm, test=test)
+    work = beside_sick_vms("start", _start, test=test)
+    return run(master, "its start", work, confirm=confirm, test=test)
 
 
 def _stop(job: Job) -> Work:

@@ -1,0 +1,40 @@
+"""The work of a job that waits for VMs, beside VMs that were sick before it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from kvmha.core.plan import Plan
+from kvmha.health import sickness
+from kvmha.jobs import system_excuses as excuses
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_runner import Step, Work
+
+
+def beside_sick_vms(name: str, plan: Callable[[Job], Work], *, test: bool) -> Callable[[Job], Work]:
+    """Return ``plan`` of the job ``name``, with those VMs excused at gates and named in notes."""
+
+    def planned(job: Job) -> Work:
+        master = job.master
+        job.snapshot = excuses.begin(master, name, job.snapshot, (job.pillar, job.cluster))
+        work = plan(job)
+
+        def end() -> None:
+            if sickness.is_visible(job.snapshot):  # else the cluster's start needs the record
+                excuses.end(master)
+
+        def closing() -> list[str]:
+            lines = list(work.closing())
+            end()
+            return [*sickness.notes(job.cluster, job.snapshot), *lines]
+
+        if not work.steps:
+            if not test:
+                end()
+            return replace(work, notes=[*work.notes, *excuses.blamed(master, job.snapshot)])
+        steps = [Step(Plan(), lambda: excuses.keep(master)), *work.steps]
+        notes = [*sickness.notes(job.cluster, job.snapshot), *work.notes]
+        return replace(work, steps=steps, notes=notes, closing=closing)
+
+    return planned
