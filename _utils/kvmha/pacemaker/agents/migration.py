@@ -22,7 +22,6 @@ readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # From the beginning of a migration until it has succeeded, or Pacemaker has looked at the VM again.
 # Its lines are the action's process id, and the reason of a failure.
 readonly migrating=$run/vms/$name.migrating
-readonly departed=$run/vms/$name.departed # from a success until the stop
 readonly members="/cib/status/node_state[@join='member']"
 readonly history="lrm/*/lrm_resource[@id='$resource']" values='transient_attributes/*/nvpair'
 readonly is_true="contains(' true on yes y 1 ', concat(' ', @value, ' '))"
@@ -132,8 +131,7 @@ send() { # sets `reason` if it fails
     timeout --signal=KILL "$limit" "$stock" migrate_to > /dev/null 2> "$errors" &
     sending=$!
     # A new DC forgets actions under way. Its own would time out while they wait for this one.
-    local ours="*[@operation='migrate_to'][@op-status='-1']" forgotten=/nothing
-    local node="${members}[@uname='$here']"
+    local ours="*[@operation='migrate_to'][@op-status='-1']" node="${members}[@uname='$here']"
     cib_has "$node/$history/$ours" && forgotten="$node/${history}[not($ours)]"
     echo $sending > "$migrating.pid"
     while [[ -d /proc/$sending ]]; do
@@ -180,12 +178,13 @@ would_complete() { # if Pacemaker planned again after a success of migrate_to
 # is set only where that may happen, since it interrupts Pacemaker's other work.
 secure_arrival() {
     would_complete && [[ $(scheduler_inputs) == "$inputs" ]] && return
+    ! cib_has "$forgotten" || return
     forget_old_migrations
     pin "$target" $ARRIVING && would_complete
 }
 
 migrate_to() {
-    local reason before began epoch inputs
+    local reason before began epoch inputs forgotten=/nothing
     # A new DC does not know of an action under way, and may have queued a second one.
     [[ ! -e $migrating ]] || fail "the last migration of $name has just failed"
     now
@@ -201,7 +200,6 @@ migrate_to() {
         reason="this host has lost $lost"
     elif abort_jobs; send; then
         if [[ $OCF_RESKEY_CRM_meta_on_fail != block ]] || secure_arrival; then
-            : > "$departed"
             rm -f "$migrating"
             end_progress
             return 0
@@ -225,7 +223,6 @@ migrate_to() {
 # Succeeds if QEMU lives: a guest that fails its check is left to the monitor.
 migrate_from() {
     local waiting
-    rm -f "$migrating" "$departed"
     if read_attribute $KEEP "$OCF_RESKEY_CRM_meta_migrate_source"; then
         fail "$name did not migrate, and cannot stay: ${value#* * }"
     fi
@@ -244,11 +241,9 @@ migrate_from() {
 # With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
 # `recover` outlives the action, and ends the block by having Pacemaker probe the VM.
 
-is_migration_open() { [[ -e $migrating || -e $departed ]]; }
-
 close_migration() { # at a probe, a start or a stop
-    is_migration_open || return 0
-    rm -f "$migrating" "$departed"
+    [[ -e $migrating ]] || return 0
+    rm -f "$migrating"
     end_progress
 }
 

@@ -274,7 +274,7 @@ case $1 in
     stop) close_migration; unpin "$here"; stop ;;
     monitor)
         ((OCF_RESKEY_CRM_meta_interval)) || close_migration
-        is_migration_open || monitor ;; # a new DC may have queued it behind a migration
+        [[ -e $migrating ]] || monitor ;; # a new DC may have queued it behind a migration
     migrate_to | migrate_from) "$1" ;;
     # For kvmha itself:
     recover) "$@" ;;
