@@ -11,7 +11,7 @@ from kvmha.pacemaker.resources.storage_watch import Watched, needed_by, watched
 from kvmha.pillar import load
 from kvmha.spec import timeouts
 from tests.conftest import ROOT
-from tests.pieces.pillars import DISK, DISK_OF, on_storage
+from tests.pieces.pillars import DISK, DISK_OF, on_storage, xfs_on_a_volume
 
 RELEASED = ROOT / "tests/cases/cib/released_cluster_gets_the_agents/observed.xml"
 TARGET = {"iqn": "iqn.2026-11.com.example:san1", "portals": ["192.0.2.1", "192.0.2.2"]}
@@ -43,6 +43,21 @@ def test_the_disks_of_an_adopted_vm_are_watched_too(changed, disk, avoid, needed
     spec = load(changed(on_storage(DISK_OF)["kvmha"], changes))
     assert needed_by(spec, spec.vms[0]) == ["fs-vmstore", *needed]
     assert set(needed) <= {each.name for each in watched(spec)}
+
+
+def test_luns_with_the_same_file_name_are_told_apart(example, changed):
+    disks = [{"device": f"/dev/{group}/data", "size": "1GiB"} for group in ("vga", "vgb")]
+    spec = load(changed(example("lab"), {"vms[0].disks": disks}))
+    names = [each.name for each in watched(spec)]
+    assert names == needed_by(spec, spec.vms[0])
+    assert names[1] == "lun-data" != names[2]
+
+
+def test_a_single_mount_is_banned_from_a_host_that_has_lost_it():
+    tree = build(load(xfs_on_a_volume()["kvmha"]), "sbd").tree
+    bans = tree.xpath("//rsc_location[rule/@score='-INFINITY']")
+    found = {ban.get("rsc"): ban.find("rule/expression").get("attribute") for ban in bans}
+    assert found == {"fs-dbfiles": "kvmha-lost-fs-dbfiles"}
 
 
 def test_volumes_are_watched_through_the_disks_of_their_group(changed):

@@ -44,6 +44,7 @@ def shorthand(
     if whole:
         _add(resources, constraints, lvm.activation(spec, for_vms=True))
         resources += storage_watch.resources(spec)
+        constraints += storage_watch.mount_constraints(spec)
         for vm in spec.vms:
             resources.append(vms.primitive(spec, vm))
             constraints += vms.constraints(spec, vm)

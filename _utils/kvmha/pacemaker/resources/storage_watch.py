@@ -1,7 +1,8 @@
-"""Pacemaker resources for storage failover: the clone ``storage-watch``, and bans of VMs."""
+"""Pacemaker resources for storage failover: the clone ``storage-watch``, and its bans."""
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -67,21 +68,35 @@ def resources(spec: ClusterSpec) -> list[Resource]:
 
 
 def constraints(spec: ClusterSpec, vm: Vm) -> Iterator[Constraint]:
-    """Yield the bans of ``vm`` from hosts that have lost one of its volumes or LUNs.
+    """Yield the bans of ``vm`` from hosts that have lost one of its volumes or LUNs."""
+    return (_ban(f"vm-{vm.name}", each.name) for each in _block_storage(spec, vm))
 
-    Filesystems need none: a host that loses one is fenced, and cannot mount it afterwards.
+
+def mount_constraints(spec: ClusterSpec) -> Iterator[Constraint]:
+    """Yield the bans of single mounts from hosts that have lost them; their VMs follow them.
+
+    Cluster filesystems need none: a host that loses one is fenced, and cannot mount it afterwards.
     """
-    for name in (each.name for each in _block_storage(spec, vm)):
-        lost = Condition(attribute=f"{LOST_PREFIX}{name}", operation="eq", value="1")
-        yield Constraint(
-            kind="location",
-            id=f"{FAMILY}{name}-vm-{vm.name}",
-            rsc=f"vm-{vm.name}",
-            rules=(Rule(score="-INFINITY", conditions=(lost,)),),
-        )
+    single = (each for each in spec.storage.filesystems if not each.is_shared)
+    return (_ban(each.resource, _filesystem(spec, each).name) for each in single)
+
+
+def _ban(resource: str, storage: str) -> Constraint:
+    lost = Condition(attribute=f"{LOST_PREFIX}{storage}", operation="eq", value="1")
+    return Constraint(
+        kind="location",
+        id=f"{FAMILY}{storage}-{resource}",
+        rsc=resource,
+        rules=(Rule(score="-INFINITY", conditions=(lost,)),),
+    )
 
 
 def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
+    groups, luns = _groups_and_luns(spec, vm)
+    return list(dict.fromkeys((*map(_group, groups), *(_lun(spec, lun) for lun in luns))))
+
+
+def _groups_and_luns(spec: ClusterSpec, vm: Vm) -> tuple[list[VolumeGroup], list[str]]:
     """Return its volume groups and LUNs. With ``avoid``, ``domain`` may name local disks."""
     volumes = [spec_volumes.lookup(spec, disk.volume) for disk in vm.disks]
     luns = [disk.device for disk in vm.disks if disk.device]
@@ -90,8 +105,7 @@ def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
             volumes.append(volume)
         elif source.path.startswith(_SAN_NAMES) and not vm.avoid:
             luns.append(source.path)
-    groups = [_group(volume.group) for volume in volumes if volume]
-    return list(dict.fromkeys((*groups, *map(_lun, luns))))
+    return [volume.group for volume in volumes if volume], luns
 
 
 def _filesystem(spec: ClusterSpec, filesystem: Filesystem) -> Watched:
@@ -110,6 +124,14 @@ def _group(group: VolumeGroup) -> Watched:
     return Watched(f"vg-{group.name}", group.devices, tuple(exclusive))
 
 
-def _lun(device: str) -> Watched:
-    name = re.sub(r"[^A-Za-z0-9_.-]", "_", device.rpartition("/")[2])
+def _lun(spec: ClusterSpec, device: str) -> Watched:
+    """Name a LUN after its file, with a digest of its path if an earlier LUN has that name."""
+    name = _short_name(device)
+    luns = (lun for vm in spec.vms for lun in _groups_and_luns(spec, vm)[1])
+    if next((lun for lun in luns if _short_name(lun) == name), device) != device:
+        name += f"-{hashlib.sha256(device.encode()).hexdigest()[:8]}"
     return Watched(f"lun-{name}", (device,))
+
+
+def _short_name(device: str) -> str:
+    return re.sub(r"[^A-Za-z0-9_.-]", "_", device.rpartition("/")[2])
