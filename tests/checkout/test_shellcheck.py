@@ -21,7 +21,6 @@ INTENDED = {
     2016: r"within bash -c '",  # the inner shell expands its arguments
     2030: r"^Modification of disk ",  # the pipeline's `disk` feeds the loop's own `disk`
     2031: r"^disk was modified ",
-    2086: r'is_reached_by "\$1" \$renewed;',  # a list of hosts
     2154: r"^OCF_RESKEY_\w+ is referenced",  # Pacemaker sets these
     2174: r'-m (700 "\$found"|711 "\$folder/tpm"|711 \$tpms)',  # the mode is not for the parents
 }

@@ -1,129 +1,38 @@
-"""The agent StorageWatch on three hosts, in a time that the test sets.
-
-Stand-ins: a FIFO is a disk that hangs, a missing file one that fails, and ``attrd_updater`` keeps
-attributes in files. Like that of Pacemaker 2.1.5, it lists only the agent's own node while the
-environment names one. The last test compares its output with the real program's.
-"""
+"""The agent StorageWatch on hosts whose clock, disks and cluster are stand-ins."""
 
 from __future__ import annotations
 
-import os
 import subprocess
-from contextlib import suppress
-from pathlib import Path
 
 import pytest
 
-from kvmha.core.wait import eventually
-from kvmha.pacemaker.agents.system import install
-from tests.contract.cluster_of_one import Inside, started
+from tests.contract.watching_hosts import Hosts, released
 
-ATTRD = r"""#!/bin/bash
-name=$2
-case $* in
-    *--query*) for file in "$ATTRIBUTES/$name"@$OCF_RESKEY_CRM_meta_on_node*; do
-        [[ -e $file ]] && echo "name=\"$name\" host=\"${file##*@}\" value=\"$(< "$file")\""
-    done ;;
-    *--delete*) rm -f "$ATTRIBUTES/$name@$OCF_RESKEY_CRM_meta_on_node" ;;
-    *--update*) echo "${@: -1}" > "$ATTRIBUTES/$name@$OCF_RESKEY_CRM_meta_on_node" ;;
-esac
-"""
-HOSTS = ("a", "b", "c")
-WITH_KERNEL_FILES = """mount --bind "$0/uptime" /proc/uptime
-[ ! -e "$0/sys" ] || { mount --bind "$0/sys" /sys/fs; mount --bind "$0/mounts" /proc/$$/mounts; }
-exec "$@"
-"""
-
-
-class Hosts:
-    def __init__(self, folder):
-        self.folder, self.time = folder, 1000
-        self.params = {"timeout": "30", "holds": ""}
-        self.monitored = list(HOSTS)
-        install(folder / "bin")
-        (folder / "bin/attrd_updater").write_text(ATTRD)
-        (folder / "bin/attrd_updater").chmod(0o755)
-        (folder / "attributes").mkdir()
-        for host in HOSTS:
-            self.kernel(host).mkdir()
-            self.heal(host)
-            assert self.act(host, "start") == 0
-
-    def disk(self, host):
-        return self.folder / f"disk-{host}"
-
-    def kernel(self, host):
-        return self.folder / f"kernel-{host}"
-
-    def mount(self, host, filesystem, withdrawn=0):
-        table = self.kernel(host) / "sys/gfs2/alpha:lun-db"
-        table.mkdir(parents=True, exist_ok=True)
-        (table / "withdraw").write_text(f"{withdrawn}\n")
-        (self.kernel(host) / "mounts").write_text(f"/dev/dm-1 /srv/db {filesystem},relatime 0 0\n")
-
-    def act(self, host, action):
-        (self.kernel(host) / "uptime").write_text(f"{self.time}.00 0.00\n")
-        params = {**self.params, "disks": f"lun-db={self.disk(host)}", "CRM_meta_on_node": host}
-        environment = {f"OCF_RESKEY_{name}": value for name, value in params.items()} | {
-            "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
-            "KVMHA_RUN": str(self.folder / host),
-            "ATTRIBUTES": str(self.folder / "attributes"),
-        }
-        alone = ["unshare", "--mount", "sh", "-ec", WITH_KERNEL_FILES, self.kernel(host)]
-        argv = [*alone, self.folder / "bin/StorageWatch", action]
-        done = subprocess.run(argv, env=environment, capture_output=True, text=True, check=False)
-        assert not done.stderr
-        return done.returncode
-
-    def wait(self, seconds):
-        for _ in range(seconds // 5):
-            self.time += 5
-            for host in self.monitored:
-                assert self.act(host, "monitor") == 0
-                if not self.disk(host).is_fifo():
-                    self.await_read(host)
-
-    def await_read(self, host):
-        results = list((self.folder / host).glob("storage/probes/*.result"))
-        reading = lambda: "" if all(map(Path.read_text, results)) else "dd runs"  # noqa: E731
-        eventually(reading, timeout=120, interval=0.005)
-
-    def fail(self, host):
-        self.disk(host).unlink()
-
-    def hang(self, host):
-        self.fail(host)
-        os.mkfifo(self.disk(host))
-
-    def heal(self, host):
-        disk = self.disk(host)
-        if disk.is_fifo():
-            with suppress(OSError):  # nobody reads it
-                os.close(os.open(disk, os.O_WRONLY | os.O_NONBLOCK))
-                self.await_read(host)
-            disk.unlink()
-        disk.write_bytes(bytes(4096))
-
-    def having(self, attribute):
-        files = (self.folder / "attributes").glob(f"{attribute}@*")
-        return sorted(file.name.partition("@")[2] for file in files)
-
-    @property
-    def lost(self):
-        return self.having("kvmha-lost-lun-db")
-
-    def unreachable(self, host):
-        file = self.folder / host / "storage/unreachable"
-        return file.read_text().split()[:2] if file.exists() else []
+HOSTS = "abc"
+TWO_ARRAYS = {"fs-x": ["x"], "fs-y": ["y"]}
 
 
 @pytest.fixture
-def hosts(tmp_path):
-    made = Hosts(tmp_path)
-    made.wait(10)
-    yield made
-    for host in HOSTS:
-        made.heal(host)
+def cluster(tmp_path):
+    """Yield a function that makes hosts which have all their storage mounted."""
+    made = []
+
+    def make(*args, **kwargs):
+        made.append(hosts := Hosts(tmp_path, *args, **kwargs))
+        hosts.params["holds"] = " ".join(f"{name}=/" for name in hosts.storage)
+        hosts.wait(10)
+        return hosts
+
+    yield make
+    for hosts in made:
+        hosts.heal(hosts.names)
+
+
+@pytest.fixture
+def hosts(cluster):
+    made = cluster()
+    made.params["holds"] = ""
+    return made
 
 
 @pytest.mark.parametrize("fault", [Hosts.fail, Hosts.hang])
@@ -169,32 +78,23 @@ def test_short_stalls_do_not_add_up(hosts):
         assert not hosts.lost
 
 
-def test_nobody_gives_up_an_array_that_stalls_and_returns_host_by_host(hosts):
-    for host in HOSTS:
-        hosts.hang(host)
-        hosts.wait(5)
-    hosts.wait(90)
-    for host in HOSTS:
-        hosts.heal(host)
-        hosts.wait(10)
-        assert not hosts.lost
-
-
 def test_a_host_that_stays_cut_off_after_the_array_returns_gives_it_up(hosts):
     for host in HOSTS:
         hosts.hang(host)
     hosts.wait(60)
     hosts.heal("b")
     hosts.heal("c")
-    hosts.wait(50)
+    hosts.wait(205)
+    assert not hosts.lost
+    hosts.wait(15)
     assert hosts.lost == ["a"]
 
 
 def test_the_last_report_of_a_host_in_maintenance_proves_nothing(hosts):
-    hosts.monitored.remove("c")
+    hosts.set_mode("c", "maintenance")
     hosts.hang("a")
     hosts.hang("b")
-    hosts.wait(90)
+    hosts.wait(240)
     assert not hosts.lost
 
 
@@ -212,6 +112,8 @@ def test_without_failover_a_lost_disk_is_only_reported(hosts):
     hosts.fail("a")
     hosts.wait(60)
     assert (hosts.lost, hosts.unreachable("a")) == ([], ["stalled", "lun-db"])
+    for host in HOSTS:  # VirtualDomain excuses the guests' checks by it
+        assert hosts.text(host, "storage/stalls") == f"lun-db {hosts.time}\n"
 
 
 def test_a_stop_leaves_nothing(hosts):
@@ -222,11 +124,168 @@ def test_a_stop_leaves_nothing(hosts):
     assert hosts.act("a", "monitor") == 7
 
 
-def test_the_stand_in_answers_as_attrd_updater_does(hosts):
-    query = ["attrd_updater", "--name", "kvmha-storage", "--query", "--all"]
-    with started() as pid:
-        Inside(pid).run([*query[:3], "--private", "--update", "1005"])
-        real = Inside(pid).run(query).stdout
-    environment = {"PATH": f"{hosts.folder}/bin", "ATTRIBUTES": f"{hosts.folder}/attributes"}
-    ours = subprocess.run(query, env=environment, capture_output=True, text=True, check=False)
-    assert real.replace("ha-host1", "a").strip() == ours.stdout.splitlines()[0]
+@pytest.mark.parametrize(
+    ("names", "modes", "settings", "asks"),
+    [
+        ("ab", {}, {}, True),
+        ("ab", {"b": "standby"}, {}, False),
+        ("ab", {}, {"flags": "Qdevice", "qdevice": 1}, True),
+        ("ab", {}, {"flags": "Qdevice", "qdevice": 0}, False),
+        ("ab", {}, {"flags": "AutoTieBreaker"}, False),
+        ("ba", {}, {"flags": "AutoTieBreaker"}, True),
+        ("abc", {"c": "standby"}, {}, True),
+        ("abc", {"c": "down"}, {}, False),
+        ("abc", {"c": "shutdown"}, {}, False),
+        ("abc", {}, {"votes": {"a": 2, "b": 1, "c": 1}}, False),
+    ],
+)
+def test_a_host_asks_only_if_the_others_keep_quorum(cluster, names, modes, settings, asks):
+    hosts = cluster(names)
+    vars(hosts).update(settings)
+    for host, mode in modes.items():
+        hosts.set_mode(host, mode)
+    hosts.hang("a")
+    hosts.wait(35)
+    assert hosts.asking == hosts.lost == (["a"] if asks else [])
+
+
+def test_a_majority_waits_and_has_time_to_return_host_by_host(cluster):
+    hosts = cluster()
+    hosts.hang("bc")
+    hosts.wait(240)
+    assert hosts.text("c", "log").count("would have no quorum") == 1
+    hosts.heal("b")
+    hosts.wait(25)
+    assert not hosts.asking
+    hosts.wait(10)
+    assert hosts.asking == ["c"]
+
+
+@pytest.mark.parametrize(("names", "second"), [("abc", []), ("abcde", ["b"])])
+def test_hosts_leave_one_at_a_time(cluster, names, second):
+    hosts = cluster(names, TWO_ARRAYS)
+    hosts.params["holds"], hosts.holds = "", {"a": "fs-x=/", "b": "fs-y=/"}
+    hosts.hang("a", "x")
+    hosts.hang("b", "y")
+    hosts.wait(45)
+    assert hosts.asking == ["a"]
+    hosts.set_mode("a", "down")
+    hosts.wait(5)
+    assert hosts.asking == second
+
+
+@pytest.mark.parametrize(("needs", "lost"), [("fs-x", ["a"]), ("fs-x fs-y", [])])
+def test_a_vm_is_powered_off_only_if_another_host_can_run_it(cluster, needs, lost):
+    hosts = cluster("ab", TWO_ARRAYS)
+    hosts.params["holds"], hosts.vms = "", {"db1": ("a", needs)}
+    hosts.fail("a", "x")
+    hosts.fail("b", "y")
+    hosts.wait(40)
+    assert hosts.having("kvmha-lost-fs-x") == lost
+
+
+@pytest.mark.parametrize(("fault", "lost"), [(Hosts.fail, ["a"]), (Hosts.hang, [])])
+def test_a_vm_whose_stop_would_cost_quorum_keeps_waiting(hosts, fault, lost):
+    hosts.vms = {"db1": ("a", "lun-db")}
+    hosts.set_mode("c", "down")
+    fault(hosts, "a")
+    hosts.wait(40)
+    assert hosts.lost == lost
+
+
+def test_a_host_that_does_without_a_lun_still_votes(hosts):
+    hosts.vms = {"db1": ("a", "lun-db")}
+    hosts.fail("c")
+    hosts.wait(60)
+    hosts.hang("a")
+    hosts.wait(35)
+    assert hosts.lost == ["a", "c"]
+
+
+@pytest.mark.parametrize(
+    ("names", "fencer", "hanging", "asking"),
+    [
+        ("abc", "fence_sbd", ["s1"], ["a"]),
+        ("abc", "external/sbd", ["s1", "s2"], []),
+        ("abc", "fence_ipmilan", ["s1", "s2"], ["a"]),
+        ("ab", "fence_ipmilan", ["s1", "s2"], []),
+    ],
+)
+def test_a_host_asks_only_if_the_others_can_fence_it(cluster, names, fencer, hanging, asking):
+    hosts = cluster(names)
+    hosts.sbd, hosts.fencer = ["s1", "s2", "s3"], fencer
+    hosts.hang(names, *hanging)
+    hosts.hang("a")
+    hosts.wait(35)
+    assert hosts.asking == asking
+
+
+def test_a_ban_ends_although_the_disks_are_slow_and_out_of_step(cluster):
+    hosts = cluster("ab", {"vg-vg": ["x", "y"]})
+    hosts.params["holds"] = ""
+    hosts.hang("a")
+    hosts.wait(35)
+    assert hosts.lost == ["a"]
+    for disk in "xy":
+        hosts.delay("a", 6, disk)
+        hosts.wait(5)
+    hosts.wait(60)
+    assert not hosts.lost
+
+
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_a_single_mount_that_has_shut_down_is_given_up_without_fencing(hosts, kind):
+    mount = hosts.folder / "mount"
+    hosts.holds["a"] = f"lun-db={mount}"
+
+    def run(script):
+        subprocess.run(["sh", "-ec", script], cwd=hosts.folder, check=True)
+
+    run(f"mkdir mount; truncate -s 300M image; mkfs.{kind} -q image; mount -o loop image mount")
+    try:
+        hosts.wait(15)
+        assert not hosts.unreachable("a")
+        run(
+            "xfs_io -x -c shutdown mount"
+            if kind == "xfs"
+            else "mount -o remount,errors=remount-ro mount; disk=$(findmnt -no SOURCE mount); "
+            "echo test > /sys/fs/ext4/${disk##*/}/trigger_fs_error"
+        )
+        hosts.wait(35)
+        assert (hosts.lost, hosts.asking) == (["a"], [])
+        hosts.mount("a", f"{kind} rw", errors=1, at=mount)  # as Linux 6.12 lists it
+        hosts.wait(45)
+        assert hosts.lost == ["a"]
+        (hosts.folder / "a/mounts").unlink()
+    finally:
+        run("umount mount; rm image")
+    hosts.wait(5)
+    assert not hosts.lost
+
+
+@pytest.mark.parametrize("upgraded", ["a", "bc"])
+def test_hosts_with_the_released_script_and_with_this_one_work_together(cluster, upgraded):
+    hosts = cluster(script=released())
+    hosts.params["holds"] = ""
+    for host in upgraded:
+        hosts.install(host)
+    hosts.hang("a")
+    hosts.wait(35)
+    assert hosts.lost == ["a"]
+    hosts.install("a")
+    hosts.wait(5)
+    assert hosts.text("a", "storage/unreachable") == "lost lun-db 35\n"
+    hosts.heal("a")
+    hosts.wait(5)
+    assert not hosts.lost
+
+
+def test_an_upgrade_while_the_array_returns_remembers_its_stall(cluster):
+    hosts = cluster("ab", script=released())
+    hosts.hang("ab")
+    hosts.wait(30)
+    hosts.heal("b")
+    hosts.wait(20)
+    hosts.install("a")
+    hosts.wait(60)
+    assert not hosts.asking
