@@ -56,7 +56,7 @@ def inject(
     Faults and their arguments: ``cut`` (peers, links), ``isolate``, ``link_down`` (links),
     ``sbd_disk_loss`` (devices), ``san_loss``, ``san_hang``, ``vm_disk_loss`` (vm), ``kill``
     (daemon), ``freeze`` (seconds), ``power_off``, ``crash`` (how), ``fill`` (filesystem, headroom),
-    ``clock_jump`` (seconds), ``restart`` (unit), ``kill_guest`` (vm).
+    ``clock_jump`` (seconds), ``restart`` (unit), ``kill_guest`` (vm), ``abort_migration`` (vm).
 
     CLI Example:
 

@@ -310,7 +310,7 @@ def _possible_drills(story: Story) -> list[str]:
 
 def _drill(story: Story, name: str) -> Task:
     commands = (f"drill {name} {SLOW} {confirm(story)}",)
-    if name == "lose_array":
+    if name in ("lose_array", "uneven_array", "abort_migration"):
         return Task(commands, is_drill=True)
     hosts = [node.name for node in story.nodes]  # the drill judges who may be fenced
     return Task(commands, VMS, hosts=hosts, is_drill=True)

@@ -25,7 +25,7 @@ pytestmark = pytest.mark.lab
 # This lab has one link: the refusal is what can be seen. With two: test_links_live.py.
 LACKING = {"lose_link": "requires two links"}
 HARMLESS = ("lose_link", "lose_sbd_disk", "lose_array", "kill_libvirtd", "restart_libvirtd")
-HARMLESS += ("fill_filesystem", "clock_jump", "migration_storm")
+HARMLESS += ("fill_filesystem", "clock_jump", "migration_storm", "abort_migration", "uneven_array")
 OUTAGES = {name: {} for name in HARMLESS} | {
     "partition3": {"vms": ["*"]},
     "lose_master": {"vms": ["*"]},

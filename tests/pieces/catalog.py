@@ -165,6 +165,8 @@ FURTHER = (
           live(drills=["longer_deadline", "lost_lun", "without_storage_failover"]), _BREADTH),
     Piece("drills-ended", "drills that are ended in the middle",
           live(drills=["_heals", "starts_twice"]), _BREADTH),
+    Piece("drills-harmless", "an aborted migration and an uneven array, also with old agents",
+          live(harmless_drills=REST), _LINUX),
     Piece("drills-others", "all other drills", live(drills=REST), _BREADTH),
 
     Piece("slow", "the tests marked slow that need no lab",

@@ -175,7 +175,7 @@ class Run:
     def _hang_array(self) -> None:
         """Let the disks of all nodes hang; raise KvmhaError, which heals all, if one is late.
 
-        A node that still reaches the disks would have the others fenced after the storage timeout.
+        A node that still reaches the disks could have others fenced after the storage timeout.
         """
         seconds = self.setting.timing.storage_loss / 2
         if problems := self.backend.inject_everywhere("san_hang", seconds):

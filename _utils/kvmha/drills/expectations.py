@@ -22,7 +22,7 @@ from kvmha.drills.outcome import (
     unclean,
 )
 from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED
-from kvmha.drills.schema import ARRAY_HANG, Drill, Step
+from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, Drill, Step
 from kvmha.health.snapshot import EVERYTHING, Snapshot
 from kvmha.health.timeline import BOTH
 from kvmha.spec.cluster import ClusterSpec
@@ -160,7 +160,7 @@ class Expectations:
 
     def _spared(self) -> str:
         """Return what a hanging array has left alone, once ``_disruptions`` found nothing."""
-        if self._action and self._action.fault == ARRAY_HANG and self._setting.fencing:
+        if self._fault in ARRAY_FAULTS and self._setting.fencing:
             return "no node was fenced, and no VM was stopped or moved"
         return ""
 
@@ -179,15 +179,21 @@ class Expectations:
                 yield f"{name} is being fenced"
             elif name in self.down and (has_left or snapshot.node(name).uptime):
                 yield f"{name} was fenced or reset"
+        aborted = [fault.arguments["vm"] for fault in faults if fault.fault == ABORT_MIGRATION]
         for vm in vms:
             if host := self._places.get(vm.name):
-                yield from guests.interruptions(snapshots, vm)
+                yield from guests.interruptions(snapshots, vm, aborted=vm.name in aborted)
                 for other in guests.moves(snapshots, vm.name, host):
                     yield f"{vm.name} moved from {host} to {other}"
 
     def _overdue(self, snapshots: Sequence[Snapshot]) -> list[str]:
-        """Return what is left of a storage failover in a snapshot that began after its deadline."""
+        """Return what is left of a recovery in a snapshot that began after its deadline."""
         action = self._action
+        if action and action.fault == ABORT_MIGRATION:
+            limit = self._setting.timing.patience(action)
+            why = guests.unprotected(snapshots[-1], action.arguments["vm"], action.node)
+            is_due = snapshots[-1].time - snapshots[1].time >= limit
+            return [f"after {limit:.0f} s, {why}"] if why and is_due else []
         if not action or action.fault not in STORAGE_LOSS or not self._setting.fencing:
             return []
         problems = [*self._stranded(action, snapshots), *self._storage_problems(snapshots)]
@@ -235,7 +241,7 @@ class Expectations:
     def _vm_problems(self, snapshots: Sequence[Snapshot]) -> list[str]:
         """Return in sentences which VMs are not where they should be, or do not go on."""
         action, snapshot, terms = self._action, snapshots[-1], self._setting.terms
-        if self._fault == ARRAY_HANG:  # they wait for their disks, and so may libvirt
+        if self._fault in ARRAY_FAULTS:  # they wait for their disks, and so may libvirt
             return [f"{vm} has no process" for vm in terms.vms if not guests.copies(snapshot, vm)]
         problems = place_problems(snapshot, terms.vms)
         if action is None:
@@ -249,13 +255,15 @@ class Expectations:
         if vm and action.fault == "migrate" and guests.copies(snapshot, vm.name) != (action.node,):
             hosts = ", ".join(guests.copies(snapshot, vm.name)) or "no node"
             problems.append(f"{vm.name} is on {hosts}, not on {action.node}")
+        if vm and action.fault == ABORT_MIGRATION:
+            problems += filter(None, [guests.unprotected(snapshot, vm.name, action.node)])
         if vm and action.fault == "kill_guest" and not guests.interruptions(snapshots, vm):
             problems.append(f"{vm.name} was not restarted")
         return [*problems, *self._waited_for_host(action, snapshots)]
 
     def _storage_problems(self, snapshots: Sequence[Snapshot]) -> list[str]:
         """Return in sentences where a filesystem does not respond, or is no longer mounted."""
-        if self._fault == ARRAY_HANG:
+        if self._fault in ARRAY_FAULTS:
             return []
         sick = self._action.node if self._action and self._fault in STORAGE_LOSS else ""
         shared = {fs.mount for fs in self._setting.spec.storage.filesystems if fs.is_shared}

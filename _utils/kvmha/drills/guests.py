@@ -29,20 +29,35 @@ def absence(snapshot: Snapshot, vm: str) -> str:
     return f"{vm} runs on no node that responds"
 
 
-def interruptions(snapshots: Sequence[Snapshot], vm: Vm, *, migrates: bool = False) -> list[str]:
+def interruptions(
+    snapshots: Sequence[Snapshot], vm: Vm, *, migrates: bool = False, aborted: bool = False
+) -> list[str]:
     """Return the evidence that ``vm`` was stopped or restarted after the first snapshot.
 
     Nodes respond one after the other, so a VM that ``migrates`` can be missed in one snapshot.
+    The failure of a migration that was ``aborted`` on purpose is no evidence.
     """
     before = _failures(snapshots[0], vm)
     failures = {text for snapshot in snapshots[1:] for text in _failures(snapshot, vm)} - before
+    failures = {text for text in failures if not (aborted and "migrate_to" in text)}
     evidence = [f"{vm.name} failed: {text}" for text in sorted(failures)]
     gone = [_is_gone(snapshot, vm.name) for snapshot in snapshots[1:]]
     if any(map(all, pairwise(gone)) if migrates else gone):
         evidence.append(f"{vm.name} was stopped")
-    elif not migrates and any(later < sooner for sooner, later in pairwise(_cpu(snapshots, vm))):
+    elif not migrates and _has_new_process(snapshots, vm):
         evidence.append(f"{vm.name} was restarted")
     return evidence
+
+
+def unprotected(snapshot: Snapshot, vm: str, host: str) -> str:
+    """Return how Pacemaker shows ``vm``, unless that is as started on ``host``, and managed."""
+    resource = f"vm-{vm}"
+    for node in (node for node in snapshot.nodes if node.pacemaker):
+        if troubles := node.troubles.get(resource):
+            return f"Pacemaker shows {vm} as {', '.join(troubles)}"
+        if node.resources.get(resource) != (host,) or resource in node.transitions:
+            return f"Pacemaker does not show {vm} as started on {host}"
+    return ""
 
 
 def moves(snapshots: Sequence[Snapshot], vm: str, host: str) -> list[str]:
@@ -64,6 +79,15 @@ def _failures(snapshot: Snapshot, vm: Vm) -> set[str]:
 def _is_gone(snapshot: Snapshot, vm: str) -> bool:
     is_complete = all(n.answered and not n.is_unobserved("processes") for n in snapshot.nodes)
     return is_complete and not copies(snapshot, vm)
+
+
+def _has_new_process(snapshots: Sequence[Snapshot], vm: Vm) -> bool:
+    first = {node.name: node.pids[vm.name] for node in snapshots[0].nodes if vm.name in node.pids}
+    return any(
+        snapshot.node(host).pids.get(vm.name, pid) != pid
+        for snapshot in snapshots[1:]
+        for host, pid in first.items()
+    ) or any(later < sooner for sooner, later in pairwise(_cpu(snapshots, vm)))
 
 
 def _cpu(snapshots: Sequence[Snapshot], vm: Vm) -> Iterator[int]:

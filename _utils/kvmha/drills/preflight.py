@@ -12,7 +12,7 @@ from kvmha.drills import actions, expectations, scenarios
 from kvmha.drills.actions import Action, Standing
 from kvmha.drills.expectations import Setting
 from kvmha.drills.outcome import outcome_text, partitions_text
-from kvmha.drills.schema import ARRAY_HANG, Step
+from kvmha.drills.schema import ARRAY_FAULTS, Step
 from kvmha.health.snapshot import Snapshot
 
 FENCING_OFF = (
@@ -122,10 +122,10 @@ def interrupted(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) 
     for address in terms.addresses:
         holders = [host for host in snapshot.holders(address) if host in nodes]
         lines += [f"{address}, on {host}, may move" for host in holders]
+    stalls = [plan.action for plan in steps if plan.step.fault in ARRAY_FAULTS]
+    if seconds := sum(map(setting.timing.patience, stalls)):
+        lines.append(f"all guests wait for their disks for at least {seconds:.0f} s")
     for plan in steps:
-        if plan.step.fault == ARRAY_HANG:
-            seconds = setting.timing.patience(plan.action)
-            lines.append(f"all guests wait for their disks for at least {seconds:.0f} s")
         if plan.action and plan.action.moves and "vm" in plan.action.arguments:
             fate = "moves to another node" if plan.action.fault == "migrate" else "restarts"
             lines.append(f"{plan.action.arguments['vm']} {fate}")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kvmha.drills.schema import ARRAY_HANG, Drill, Step
+from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, ARRAY_RETURN, Drill, Step
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 
@@ -76,6 +76,17 @@ SHIPPED: tuple[Drill, ...] = (
         "lose_array",
         "When storage hangs on all hosts, no host is fenced, and the guests go on afterwards.",
         Step(name="let the array hang", fault=ARRAY_HANG),
+        needs=("san", "vm"),
+    ),
+    Drill(
+        name="uneven_array",
+        proves="When storage returns to one host before the others, no host is fenced.",
+        steps=(
+            _BASELINE,
+            Step(name="let the array hang", fault=ARRAY_HANG, wait=60_000),
+            Step(name="return it to one host", fault=ARRAY_RETURN, node="1"),
+            _HEAL,
+        ),
         needs=("san", "vm"),
     ),
     _single_fault(
@@ -159,6 +170,13 @@ SHIPPED: tuple[Drill, ...] = (
             ),
             _HEAL,
         ),
+        needs=("vm", "migration"),
+    ),
+    _single_fault(
+        "abort_migration",
+        "A VM whose live migration fails keeps running, and is protected again within a minute.",
+        Step(name="abort a migration", fault=ABORT_MIGRATION, node="host-of:migrating",
+             arguments={"vm": "migrating"}),
         needs=("vm", "migration"),
     ),
 )  # fmt: skip

@@ -18,6 +18,8 @@ FAULTS = {
     "san_hang": "holds the node's I/O to all shared disks, without an error",
     "array_hang": "holds the I/O of all nodes to all shared disks for `wait` (default: four times "
     "the storage timeout)",
+    "array_return": "ends `array_hang` on the node, while the others go on hanging for `wait` "
+    "(default: the storage timeout plus 30 s)",
     "vm_disk_loss": "fails the node's I/O to the first LUN or volume group of `vm`",
     "kill": "kills `daemon`",
     "freeze": "freezes the node for `seconds` (default: 30), then resumes it",
@@ -28,8 +30,12 @@ FAULTS = {
     "restart": "restarts the libvirt `unit` (default: the main daemon)",
     "kill_guest": "kills the QEMU process of `vm`",
     "migrate": "moves `vm` to the node",
+    "abort_migration": "begins a live migration of `vm` from the node, and aborts it",
 }
 ARRAY_HANG = "array_hang"  # san_hang on all nodes at once, so its step names no node
+ARRAY_RETURN = "array_return"
+ARRAY_FAULTS = (ARRAY_HANG, ARRAY_RETURN)
+ABORT_MIGRATION = "abort_migration"
 # What a fault has to be told, beside where it is.
 NEEDED = {
     "cut": ("peers",),
@@ -39,6 +45,7 @@ NEEDED = {
     "clock_jump": ("seconds",),
     "kill_guest": ("vm",),
     "migrate": ("vm",),
+    ABORT_MIGRATION: ("vm",),
 }
 
 
@@ -103,8 +110,9 @@ class Step:
     )
     wait: int | None = field(
         "duration",
-        "Maximum time to wait for the cluster to settle, the deadline of a storage failover, or "
-        "the duration of `array_hang`. Default: derived from the timeouts.",
+        "Maximum time to wait for the cluster to settle, the deadline of a storage failover or "
+        "of `abort_migration`, or the duration of `array_hang` or `array_return`. Default: derived "
+        "from the timeouts.",
         default=None,
         example="5min",
     )

@@ -71,8 +71,13 @@ def disarm(runner: Runner) -> None:
 def move(runner: Runner, vm: str, node: str) -> None:
     """Move ``vm`` to ``node``, live where it can; it may go elsewhere again after ten minutes."""
     runner.run(["crm_resource", "--resource", f"vm-{vm}", "--clear"], ok=None)
+    runner.run(move_command(vm, node))
+
+
+def move_command(vm: str, node: str) -> list[str]:
+    """Return the command that sends ``vm`` to ``node`` for ten minutes."""
     until = f"--lifetime={_LIFETIME}"
-    runner.run(["crm_resource", "--resource", f"vm-{vm}", "--move", "--node", node, until])
+    return ["crm_resource", "--resource", f"vm-{vm}", "--move", "--node", node, until]
 
 
 def cleanup(runner: Runner, resources: Sequence[str]) -> None:

@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.drills.backend import NO_ANSWER, NoAnswer
 from kvmha.drills.record import Record
+from kvmha.drills.schema import ARRAY_RETURN
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.call_minions import Answers
 
@@ -45,7 +46,10 @@ class OverSalt:
         return (self._arm_orders(seconds) if self._suspended else {}) | problems
 
     def inject(self, node: str, fault: str, arguments: Mapping[str, Any]) -> str:
-        """Make a fault on ``node``, or have Pacemaker move a VM there."""
+        """Make a fault on ``node``, return its disks to it, or have Pacemaker move a VM there."""
+        if fault == ARRAY_RETURN:
+            healed = self.call("kvmha_fault.heal", {"drill": self.drill}, (node,))
+            return "; ".join(_problems(healed).values())
         if fault == _MOVE:
             vm = str(arguments["vm"])
             self._moved.add(vm)

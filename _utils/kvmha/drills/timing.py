@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from kvmha.drills.actions import CUTS, LOST, NOTHING, STORAGE_LOSS, Action
 from kvmha.drills.record import Absence
-from kvmha.drills.schema import ARRAY_HANG, Drill, Step
+from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, ARRAY_HANG, ARRAY_RETURN, Drill, Step
 from kvmha.health import timeline
 from kvmha.health.timeline import Sample
 from kvmha.spec import timeouts
@@ -15,7 +15,9 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 _BUSY = 30  # seconds that a host which has much to do may need beside all timeouts
-_MONITORED = ("kill_guest", "restart", "fill", "migrate")  # no node is lost: a monitor tells
+# No node is lost: a monitor tells.
+_MONITORED = ("kill_guest", "restart", "fill", "migrate", ABORT_MIGRATION)
+_PROTECTED = 60.0  # seconds from a failed migration until Pacemaker manages the VM again
 # Seconds in which a monitor of storage or of fencing finds out (op monitor interval and timeout).
 _MONITOR = 120.0
 _STORAGE_LOSS = 30.0  # stands in for the storage timeout while storage failover is disabled
@@ -56,6 +58,10 @@ class Timing:
             return self.settle if healed and not any(fault.moves for fault in healed) else 0.0
         if action.fault == ARRAY_HANG:
             return action.wait or 4 * self.storage_loss
+        if action.fault == ARRAY_RETURN:
+            return action.wait or self.storage_loss + _BUSY
+        if action.fault == ABORT_MIGRATION:
+            return action.wait or _PROTECTED
         soon = action.effect in (CUTS, LOST) or (action.moves and action.effect == NOTHING)
         return self.settle if soon else self.monitor
 
@@ -70,7 +76,9 @@ class Timing:
             return patience + (wait or (self.heal if step.heal else self.step))
         if action.fault in STORAGE_LOSS:
             return self.deadline(action) + max(self.step, patience)
-        if wait and action.fault != ARRAY_HANG:
+        if action.fault == ABORT_MIGRATION:  # the migration has to begin first
+            return self.monitor + patience + self.join
+        if wait and action.fault not in ARRAY_FAULTS:
             return wait
         if not action.moves:
             return patience + self.join

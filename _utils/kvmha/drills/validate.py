@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.drills.schema import ARRAY_HANG, NEEDED, Step, selector
+from kvmha.drills.schema import ARRAY_FAULTS, ARRAY_HANG, ARRAY_RETURN, NEEDED, Step, selector
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known, repeated_in
 from kvmha.spec.rules import rule
@@ -47,10 +47,18 @@ def array_hang_is_healed(spec: ClusterSpec) -> Iterator[Problem]:
     """Require a healing step after ``array_hang``: it checks that the guests go on."""
     for i, drill in enumerate(spec.drills):
         for j, step in enumerate(drill.steps):
-            if step.fault == ARRAY_HANG and not any(s.heal for s in drill.steps[j + 1 : j + 2]):
+            if step.fault == ARRAY_RETURN and not (j and drill.steps[j - 1].fault in ARRAY_FAULTS):
                 yield Problem(
                     f"drills[{i}].steps[{j}]",
-                    f"{ARRAY_HANG} is not healed by the next step",
+                    f"{ARRAY_RETURN} does not follow {ARRAY_HANG}",
+                    f"add the step {{name: hang, fault: {ARRAY_HANG}}} before it",
+                    "STEP_INCOMPLETE",
+                )
+            ends = any(s.heal or s.fault == ARRAY_RETURN for s in drill.steps[j + 1 : j + 2])
+            if step.fault in ARRAY_FAULTS and not ends:
+                yield Problem(
+                    f"drills[{i}].steps[{j}]",
+                    f"{step.fault} is not healed by the next step",
                     "add the step {name: heal, heal: true} after it",
                     "STEP_INCOMPLETE",
                 )

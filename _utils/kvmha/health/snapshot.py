@@ -53,7 +53,7 @@ class ObservedNode:
     ``dc`` is empty where Pacemaker has none. ``online`` and ``flags`` ({node: (standby,
     maintenance, pending, unclean)}) are Pacemaker's words, ``resources`` ({resource id: nodes on
     which Pacemaker here believes it active}) too. ``domains`` ({VM: libvirt's state}),
-    ``processes`` (the VM of each QEMU process, whatever libvirt says),
+    ``processes`` (the VM of each QEMU process, whatever libvirt says) and their ``pids``,
     ``addresses`` (without prefix length), ``mounts``, ``lockspaces`` of DLM and the protocol that
     it speaks (``locks_over``: tcp, sctp), ``disks`` ({path: Disk}), the iSCSI ``initiator``,
     whether ``sbd`` runs, and ``heartbeats`` ({VM: count}) are facts of this host alone. ``slots``
@@ -104,6 +104,7 @@ class ObservedNode:
     resources: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     domains: Mapping[str, str] = field(default_factory=dict)
     processes: tuple[str, ...] = ()
+    pids: Mapping[str, int] = field(default_factory=dict)
     addresses: tuple[str, ...] = ()
     mounts: tuple[str, ...] = ()
     lockspaces: tuple[str, ...] = ()

@@ -65,7 +65,7 @@ from kvmha.vms.domain import system as domain_system
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.system_processes import guests
+from kvmha.vms.system_processes import guest_processes, guests
 
 _POLL_SECONDS = 5.0
 _EXAMINE_SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
@@ -106,7 +106,7 @@ def observe(
         "links": lambda: _links(runner, names, seconds),
         "pacemaker": lambda: _pacemaker(runner, seconds, light=light),
         "libvirt": Libvirt(runner).domains,
-        "processes": guests,
+        "processes": guest_processes,
         "addresses": addresses,
         "mounts": lambda: tuple(sorted(_disk_mounts(host.mounts()))),
         "lockspaces": system_lockspaces.lockspaces,
@@ -150,7 +150,8 @@ def observe(
         answered=True,
         links=links,
         domains={domain.name: domain.state for domain in domains.values()},
-        processes=results.get("processes", ()),
+        processes=tuple(sorted(vm for vm, _ in results.get("processes", ()))),
+        pids=dict(results.get("processes", ())),
         addresses=results.get("addresses", ()),
         mounts=results.get("mounts", ()),
         lockspaces=results.get("lockspaces", ()),

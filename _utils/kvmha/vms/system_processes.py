@@ -16,7 +16,12 @@ _KVM = "anon_inode:kvm-vm"  # what the kernel calls the handle of a guest (virt/
 
 def guests() -> tuple[str, ...]:
     """Return the name of the VM of each QEMU process that libvirt has started."""
-    names = []
+    return tuple(sorted(name for name, _ in guest_processes()))
+
+
+def guest_processes() -> list[tuple[str, int]]:
+    """Return the VM and the ID of each QEMU process that libvirt has started."""
+    found = []
     for process in processes():
         try:
             if not (process / "comm").read_bytes().startswith(b"qemu"):
@@ -24,12 +29,12 @@ def guests() -> tuple[str, ...]:
             arguments = (process / "cmdline").read_bytes().decode(errors="replace").split("\0")
         except OSError:  # it has ended
             continue
-        names += [
-            value.partition(",")[0].removeprefix("guest=")
+        found += [
+            (value.partition(",")[0].removeprefix("guest="), int(process.name))
             for option, value in pairwise(arguments)
             if option == "-name" and value.startswith("guest=")
         ]
-    return tuple(sorted(names))
+    return found
 
 
 def without_libvirt() -> Iterator[str]:

@@ -13,7 +13,7 @@ from kvmha.drills.backend import NoAnswer
 from kvmha.health.snapshot import ObservedNode, Snapshot
 
 DETECT, FENCE, BOOT, START, LATE = 6.0, 20.0, 40.0, 15.0, 70.0
-STORAGE_LOSS = 30.0
+STORAGE_LOSS, UNEVEN = 30.0, 180.0
 
 
 @dataclass
@@ -60,6 +60,8 @@ class Cluster:
     unmounted: set[str] = field(default_factory=set)
     light_looks: int = 0
     hung: bool = False  # the array did
+    blocked_until: float = 0.0  # the VMs, after a failed migration
+    pid: int = 100
 
     def __post_init__(self):
         whole = frozenset(self.names)
@@ -116,6 +118,7 @@ class Cluster:
             self._fails(arguments["vm"])
         elif fault == "migrate":
             self.vms[arguments["vm"]] = node
+        self._fails_halfway(node, fault, arguments)
         self._side_effects(node, arguments.get("daemon"))
         return ""
 
@@ -184,6 +187,16 @@ class Cluster:
         """Raise what is to end the runner at this point, once."""
         if event in self.ends_at and self.cuts:
             raise self.ends_at.pop(event)
+
+    def _fails_halfway(self, node, fault, arguments):
+        if fault == "array_return":
+            del self.sick[node]
+            patience = 0 if "impatient" in self.wrong else UNEVEN
+            self.sick = dict.fromkeys(self.sick, ("san_hang", self.time + patience))
+        elif fault == "abort_migration":
+            self.failed = {"migrate_to failed": f"vm-{arguments['vm']}"}
+            self.blocked_until = self.time + (LATE if "stays blocked" in self.wrong else START)
+            self.pid += "new process" in self.wrong
 
     def _side_effects(self, node, daemon):
         """Do what is planted to follow any fault."""
@@ -350,6 +363,11 @@ class Cluster:
             flags=unclean,
             domains=runs,
             processes=tuple(sorted({*runs, *left})),
+            pids=dict.fromkeys(runs, self.pid),
+            resources={f"vm-{vm}": (where,) for vm, where in self.vms.items() if where},
+            troubles={
+                f"vm-{vm}": ("blocked",) for vm in self.vms if self.time < self.blocked_until
+            },
             failures=tuple(self.failed),
             failed=self.failed,
             heartbeats=dict.fromkeys(self.vms, self.beats * 10),

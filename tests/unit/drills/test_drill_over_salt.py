@@ -54,6 +54,12 @@ def test_backend_is_whole():
     assert [name for name in names if not hasattr(backend(Nodes()), name)] == []
 
 
+def test_the_array_returns_to_one_node_by_healing_that_alone():
+    nodes = Nodes()
+    assert backend(nodes).inject("n2", "array_return", {}) == ""
+    assert [(function, on) for function, _, on in nodes.asked] == [("kvmha_fault.heal", ("n2",))]
+
+
 def test_silent_and_failing_nodes_are_told_by_name():
     nodes = Nodes({"kvmha_fault.arm": {"n2": None, "n3": {"error": "no systemd-run"}}})
     assert backend(nodes).arm(100) == {"n2": "no response", "n3": "no systemd-run"}

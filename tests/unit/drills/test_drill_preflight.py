@@ -206,7 +206,8 @@ def test_shipped_scenarios_use_every_fault():
 
 
 def test_faults_of_the_vocabulary_are_those_that_nodes_can_make():
-    assert set(FAULTS) - {"migrate", "array_hang"} == set(faults.FAULTS), "the master makes those"
+    by_the_master = {"migrate", "array_hang", "array_return"}
+    assert set(FAULTS) - by_the_master == set(faults.FAULTS)
     for name, fault in faults.FAULTS.items():
         assert set(NEEDED.get(name, ())) <= set(fault.arguments)
 

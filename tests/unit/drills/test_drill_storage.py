@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.core.errors import InvalidInput
 from kvmha.drills import actions, expectations, preflight, scenarios, timing
 from kvmha.drills.engine import Run
 from kvmha.drills.expectations import Setting
@@ -143,6 +144,12 @@ def test_hang_that_misses_a_host_is_undone_before_the_others_are_fenced(drill):
     assert (record.verdict, record.healed) == ("failed", True)
     assert "did not reach all nodes within 15 s: ha-host1: no response" in record.problems[0]
     assert all(host.booted == -1000 for host in cluster.hosts.values())
+
+
+def test_a_return_of_the_array_stands_between_its_hang_and_the_healing(drill):
+    steps = [{"name": "back", "fault": "array_return", "node": "1"}]
+    with pytest.raises(InvalidInput, match=r"(?s)does not follow array_hang.*is not healed"):
+        drill("own", changes={"drills": [{"name": "own", "proves": "x", "steps": steps}]})
 
 
 QDEVICE = {"device": {"model": "net", "net": {"host": "qnetd.example.org", "algorithm": "lms"}}}

@@ -107,6 +107,11 @@ FAULTS: Mapping[str, Fault] = {
     "kill_guest": Fault(
         "SIGKILL the QEMU process of `vm`", "Pacemaker, which restarts the VM", {"vm": "vm"}
     ),
+    "abort_migration": Fault(
+        "have Pacemaker begin a live migration of `vm`, and abort it",
+        "clearing the move, and then the attribute that keeps the VM on this node",
+        {"vm": "vm"},
+    ),
 }
 
 

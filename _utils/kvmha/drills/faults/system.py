@@ -13,6 +13,7 @@ from kvmha.drills.faults import kinds as faults
 from kvmha.drills.faults import system_cuts as cuts
 from kvmha.drills.faults import system_disks as disks
 from kvmha.drills.faults import system_machine as machine
+from kvmha.drills.faults import system_migration as migration
 from kvmha.drills.faults import system_processes as processes
 from kvmha.drills.faults.healing import FOLDER
 from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
@@ -36,6 +37,7 @@ KINDS: Mapping[str, Kind] = {
     "clock_jump": Kind(machine.prepare_clock, machine.put_clock, machine.clock_in_force),
     "restart": Kind(processes.prepare_restart, processes.put_restart),
     "kill_guest": Kind(processes.prepare_guest, processes.put_guest),
+    "abort_migration": Kind(migration.prepare, migration.put),
 }
 
 

@@ -1,0 +1,96 @@
+"""An aborted migration and an array that returns unevenly harm nobody, unless the agents are old.
+
+The drill's hang is the same as the lab's own: both suspend the maps of the disks.
+"""
+
+from __future__ import annotations
+
+import base64
+import gzip
+from contextlib import contextmanager
+
+import pytest
+
+from kvmha.pacemaker.agents import storage_watch, virtual_domain
+from kvmha.pacemaker.agents.system import FOLDER
+from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, steps
+from tests.cluster.storage_loss import recover
+from tests.contract.watching_hosts import released
+
+pytestmark = pytest.mark.lab
+
+QEMU = "pgrep -f '[g]uest=db1,' || true"
+MIGRATE_TO = "//primitive[@id='vm-db1']//op[@name='migrate_to']"
+
+
+@pytest.fixture(autouse=True)
+def _healthy(story):
+    status = f"salt-run kvmha.status {SLOW}"
+    story.until(lambda: not story.lab.master.run(status, check=False).returncode)
+
+
+def run(story, name, *words):
+    return drill(story, name, f"confirm={story.spec['cluster']['name']}", *words)
+
+
+def failure(found):
+    """Return the steps of a drill that has begun and has not passed."""
+    assert "record" in found, found["problems"]
+    print(steps(found))
+    assert found["record"]["verdict"] in ("failed", "broken")
+    return steps(found)
+
+
+@contextmanager
+def released_agent(story, agent):
+    def install(script):
+        path = FOLDER / agent.AGENT.rpartition(":")[2]
+        packed = base64.b64encode(gzip.compress(script.encode())).decode()
+        for node in story.nodes:
+            node.run(
+                f"echo {packed} | base64 -d | gunzip > {path}.new && chmod 755 {path}.new && "
+                f"mv {path}.new {path} && sync -f {path}"
+            )
+
+    install(released(agent))
+    try:
+        yield
+    finally:
+        recover(story)
+        install(agent.SCRIPT)
+
+
+def test_an_aborted_migration_keeps_the_process(story):
+    before = story.everywhere(QEMU)
+    assert_passed(run(story, "abort_migration"))
+    print(f"QEMU before: {before}; after: {story.everywhere(QEMU)}")
+    assert story.everywhere(QEMU) == before
+    assert_nothing_left(story)
+    left = "//*[@id='cli-prefer-vm-db1'] | //status//nvpair[@name='kvmha-keep-vm-db1']"
+    assert not story.succeeds("ha-host1", f'cibadmin --query --xpath "{left}"')
+
+
+def test_an_uneven_return_fences_nobody(story):
+    assert_passed(run(story, "uneven_array"))
+    assert_nothing_left(story)
+
+
+@pytest.mark.disrupts(vms=["db1"])
+def test_the_released_agent_restarts_the_vm(story):
+    node = story.nodes[0]
+    node.run(f'cibadmin --query --xpath "{MIGRATE_TO}" > /run/migrate_to.xml')
+    replace = "cibadmin --replace --scope resources --xml-pipe"
+    node.run(f"""sed 's/ on-fail="[a-z]*"//' /run/migrate_to.xml | {replace}""")
+    try:
+        with released_agent(story, virtual_domain):
+            said = failure(run(story, "abort_migration"))
+    finally:
+        node.run(f"{replace} < /run/migrate_to.xml")
+    assert any(f"db1 {words}" in said for words in ("was stopped", "was restarted", "moved from"))
+
+
+@pytest.mark.disrupts(hosts=4, vms=["*"])
+def test_the_released_agent_has_hosts_fenced(story):
+    with released_agent(story, storage_watch):
+        said = failure(run(story, "uneven_array"))
+    assert "is being fenced" in said or "was fenced or reset" in said
