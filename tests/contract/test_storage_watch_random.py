@@ -11,7 +11,7 @@ from kvmha.pacemaker.agents.storage_watch import SCRIPT
 from tests.contract.watching_hosts import Hosts, released
 
 STORAGE = {"fs-x": ["x1", "x2"], "fs-y": ["y"], "lun-z": ["z"]}
-QUICK, ALL = 4, 24
+SEEDS = range(24)
 
 
 def cluster(folder, chance, size, script):
@@ -94,12 +94,12 @@ def any_fencing_helps(hosts, chance):
             assert any(is_read(other, ["sbd"], second) for other in hosts.serving), harm
 
 
-PROPERTIES = (
-    an_uneven_return_harms_nobody,
-    slow_disks_harm_nobody,
-    a_lone_loss_is_given_up_in_time_if_quorum_stays,
-    any_fencing_helps,
-)
+PROPERTIES = {  # with the seeds that are not marked slow
+    an_uneven_return_harms_nobody: (0, 1),
+    slow_disks_harm_nobody: (0, 2),
+    a_lone_loss_is_given_up_in_time_if_quorum_stays: (0, 1, 2, 3),
+    any_fencing_helps: (1, 3),
+}
 
 
 def check(holds, seed, folder, script):
@@ -111,9 +111,13 @@ def check(holds, seed, folder, script):
         hosts.heal(hosts.names)
 
 
-@pytest.mark.parametrize("holds", PROPERTIES)
 @pytest.mark.parametrize(
-    "seed", [*range(QUICK), *(pytest.param(n, marks=pytest.mark.slow) for n in range(QUICK, ALL))]
+    ("holds", "seed"),
+    [
+        pytest.param(holds, seed, marks=() if seed in quick else pytest.mark.slow)
+        for holds, quick in PROPERTIES.items()
+        for seed in SEEDS
+    ],
 )
 def test_property(holds, seed, tmp_path):
     check(holds, seed, tmp_path, SCRIPT)
@@ -123,7 +127,7 @@ def test_property(holds, seed, tmp_path):
 @pytest.mark.parametrize("holds", PROPERTIES)
 def test_the_agent_that_counts_no_votes_lacks_the_property(holds, tmp_path):
     def check_all():
-        for seed in range(ALL):
+        for seed in SEEDS:
             check(holds, seed, tmp_path, released())
 
     with pytest.raises(AssertionError, match=r"^harm"):

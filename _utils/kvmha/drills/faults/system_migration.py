@@ -5,10 +5,10 @@ from __future__ import annotations
 import shlex
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills import system as cluster
 from kvmha.drills.faults import system_processes as processes
 from kvmha.drills.faults.healing import Piece
 from kvmha.drills.faults.system_fault import Facts, Here, Prepared
+from kvmha.drills.system import move_command
 
 _VIRSH = "virsh --quiet --connect qemu:///system"
 _BEGINS_WITHIN = 120  # seconds
@@ -70,7 +70,7 @@ def prepare(here: Here, arguments: Facts) -> Prepared:
 def put(here: Here, facts: Facts) -> None:
     """Have Pacemaker move the VM, and abort that; raise KvmhaError if nothing was aborted."""
     vm, target = facts["vm"], facts["target"]
-    words = [vm, facts["speed"], str(_BEGINS_WITHIN), *cluster.move_command(vm, target)]
+    words = [vm, facts["speed"], str(_BEGINS_WITHIN), *move_command(vm, target)]
     done = here.runner.run(
         ["bash", "-c", ABORTING, "bash", *words], ok=None, timeout=2 * _BEGINS_WITHIN
     )

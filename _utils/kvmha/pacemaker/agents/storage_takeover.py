@@ -25,7 +25,7 @@ look_at_cluster() {
     quorum_status=$(timeout 10 corosync-quorumtool -s -i) # its exit status varies by version
     while read -r line; do
         case $line in
-            '<node '*' online='*)
+            '<node'*' online='*)
                 xml_value name host && xml_value id id
                 [[ $host != "$me" && $id != *[!0-9]* ]] || continue
                 [[ $line != *' unclean="true"'* ]] || unclean=$host
@@ -39,7 +39,7 @@ look_at_cluster() {
                 xml_value resource_agent value
                 [[ $value == stonith:* && $value != *sbd ]] && has_other_fencing=1
                 ;;
-            "<node name=\"$me\" id="*) [[ ! $vm ]] || needs[$vm]=' ' ;;
+            '<node'*" name=\"$me\" id="*) [[ ! $vm ]] || needs[$vm]=' ' ;;
         esac
     done <<< "$status"
     while read -r line; do

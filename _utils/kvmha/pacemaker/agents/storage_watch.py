@@ -96,7 +96,7 @@ reads() { dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct; }
 writes() { # a full filesystem has not shut down
     local answer
     answer=$(mktemp "$1/.kvmha-XXXXXX" 2>&1) && rm -f "$answer"
-    [[ $answer != *"Read-only file system" && $answer != *"Input/output error" ]]
+    [[ $answer != *": Read-only "* && $answer != *"Input/output error" ]]
 }
 
 is_nonzero() { # a file that matches the pattern $1
