@@ -6,6 +6,7 @@
 
 import time
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
@@ -28,6 +29,7 @@ from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED, refuse_other_forms
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import unless_as_found, user_errors
+from kvmha.salt_adapter.progress_events import tell
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_dlm as dlm
 from kvmha.storage.system_platform import tolerated
@@ -314,9 +316,9 @@ def restart_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
     """
     cluster, runner = _fitted(spec), Runner()
     plan = _restart(cluster)
-    return plan.carry_out(
-        expect, lambda: restart.apply(runner, cluster, plan, lambda: _start(runner, cluster))
-    ).to_dict()
+    plan.refuse_stale(expect)
+    start, on_progress = partial(_start, runner, cluster), partial(tell, __salt__, __opts__)
+    return (restart.apply(runner, cluster, plan, start, on_progress) if plan else plan).to_dict()
 
 
 def _start(runner: Runner, cluster: ClusterSpec) -> None:

@@ -203,8 +203,8 @@ def vm_absent_apply(
         salt ha-host1 pacemaker.vm_absent_apply ap1 expect=2f1c33a07c1b94ee
     """
     todo = _removal(spec, vm)
-    remove = partial(removal.remove_vms, Runner(), todo, _progress)
-    return todo.plan.carry_out(expect, remove).to_dict()
+    todo.plan.refuse_stale(expect)
+    return (removal.remove_vms(Runner(), todo, _progress) if todo.plan else todo.plan).to_dict()
 
 
 @user_errors

@@ -16,7 +16,8 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import retries
+from kvmha.core.xml_text import text_of
+from kvmha.pacemaker import retries, system_cib
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents import switch, system_switch
 from kvmha.pacemaker.agents.system import install
@@ -143,9 +144,15 @@ def test_a_switch_ends_by_itself_when_its_job_is_killed(node):
     assert_never_stopped(node)
 
 
+def begin(node, edited, until):
+    base = pacemaker.query(node)
+    switch.begin(root := parse(base), edited, until)
+    assert system_cib.send(node, base, text_of(root))
+
+
 def test_the_next_run_continues_a_switch_whose_host_died(node):
     edited = switch.edit(pacemaker.query(node), desired(AGENT))
-    pacemaker.edit(node, lambda root: switch.begin(root, edited, 2**31))
+    begin(node, edited, 2**31)
     plan = pacemaker.plan(node, desired(AGENT))
     assert "finish the interrupted change" in plan.text()
     deploy(node, desired(AGENT))
@@ -158,7 +165,7 @@ def test_holds_expire(node):
     managed = lambda: all(item["managed"] for item in pacemaker.status(node)["resources"])  # noqa: E731
     now = float(node.run(["date", "+%s"]).stdout)
     unchanged = switch.edit(pacemaker.query(node), desired(STOCK))
-    pacemaker.edit(node, lambda root: switch.begin(root, unchanged, now + 15))
+    begin(node, unchanged, now + 15)
     assert not managed()
     node.run(["crm_resource", "-r", "behind", "--meta", "-p", "target-role", "-v", "Stopped"])
     stopped = lambda: node.run(["ls", "/run/behind"], ok=None).stdout  # noqa: E731
@@ -171,7 +178,7 @@ def test_a_hold_cancels_the_monitor_and_its_end_starts_it_again(node):
     deploy(node, desired(AGENT))
     wanted = desired(AGENT, shutdown_timeout=20)
     edited = switch.edit(pacemaker.query(node), wanted)
-    pacemaker.edit(node, lambda root: switch.begin(root, edited, 2**31))
+    begin(node, edited, 2**31)
     pacemaker.settle(node, 120)
     assert not parse(pacemaker.query(node)).xpath(monitors)
     deploy(node, wanted)

@@ -8,12 +8,14 @@ from lxml.builder import E
 from kvmha.backup import system_restore as restore
 from kvmha.backup.system import Here
 from kvmha.core import xml_text
-from kvmha.core.errors import CommandFailed, Refused, StalePlan
+from kvmha.core.errors import CommandFailed, Refused, StalePlan, TimedOut
 from kvmha.core.wait import eventually
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.pacemaker import desired as build
+from kvmha.pacemaker import steering, system_transition
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.election import StartUnderWay
+from kvmha.pacemaker.cib.document import parse
+from kvmha.pacemaker.proposal import Proposal
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
@@ -66,17 +68,31 @@ def run_with_slow_stop(node):
     node.run(["touch", "/run/hold-stop"])
 
 
+class WaitingError(Exception):
+    """Ends a change as soon as it reports a wait."""
+
+
+def give_up(line):
+    raise WaitingError(line)
+
+
 def add(runner, name, owner="nodes/node", tag="instance_attributes"):
     values = E(tag, E.nvpair(id=f"{name}-value", name=name, value="true"), id=name)
-    pacemaker.edit(runner, lambda root: root.find(f"configuration/{owner}").append(values))
+
+    def edit(base):
+        root = parse(base)
+        root.find(f"configuration/{owner}").append(values)
+        return Proposal(xml_text.text_of(root))
+
+    system_transition.transition(runner, edit, tell=give_up)
     assert f'id="{name}"' in pacemaker.require_cib(runner)
 
 
 def refusal(runner):
-    with pytest.raises(StartUnderWay, match="not changed: changing a node now could") as raised:
+    with pytest.raises(WaitingError, match="waiting: ") as raised:
         add(runner, "refused")
     assert 'id="refused"' not in pacemaker.require_cib(runner)
-    return raised.value.message
+    return str(raised.value)
 
 
 def test_a_start_holds_up_a_change_of_a_node_and_no_other(node):
@@ -84,7 +100,7 @@ def test_a_start_holds_up_a_change_of_a_node_and_no_other(node):
     set_role(node, "Started")
     until(node, "starting")
     add(node, "property", "crm_config", "cluster_property_set")
-    assert "vm-db1 is starting on ha-host1 since" in refusal(node)
+    assert "db1 is starting on ha-host1" in refusal(node)
 
 
 def test_a_stop_holds_up_nothing(node):
@@ -98,7 +114,7 @@ def test_a_start_that_has_not_begun_holds_it_up(node):
     run_with_slow_stop(node)
     node.run(["crm_resource", "-r", "vm-db1", "--set-parameter=state", "-v", "/run/db1"])
     until(node, "stopping")
-    assert "vm-db1 is about to" in refusal(node)
+    assert "db1 is about to" in refusal(node)
 
 
 def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
@@ -115,27 +131,17 @@ def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
                 raise CommandFailed(argv, None, "")
             return super().run(argv, **options)
 
-    assert "vm-db1 is starting" in refusal(Busy(node.pid))
+    assert "db1 is starting" in refusal(Busy(node.pid))
 
 
 def test_a_start_that_never_ends_is_given_up(node, monkeypatch):
-    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 3)
+    monkeypatch.setattr(system_transition, "BUSY_SECONDS", 1)
+    monkeypatch.setattr(steering, "seconds", lambda *_: 0)
     node.run(["touch", "/run/hold-start"])
     set_role(node, "Started")
     until(node, "starting")
-    with pytest.raises(StartUnderWay, match="vm-db1 is starting"):
+    with pytest.raises(TimedOut, match=r"not changed.*db1 is starting"):
         pacemaker.apply(node, desired(nodes=[{"name": "ha-host1", "attributes": {"rack": "b"}}]))
-
-
-def test_starts_that_follow_each_other_share_one_deadline(node, monkeypatch):
-    monkeypatch.setattr(pacemaker, "BUSY_SECONDS", 0.5)
-    starts = iter(range(500))
-
-    def meets_the_next_start():
-        raise StartUnderWay(f"start {next(starts)}")
-
-    with pytest.raises(StartUnderWay):
-        pacemaker.between_starts(node, meets_the_next_start, print)
 
 
 def by_pillar(node, spec, on_progress):
@@ -144,7 +150,7 @@ def by_pillar(node, spec, on_progress):
 
 
 def by_maintenance(node, spec, on_progress):
-    standby.apply(node, standby.standby(["ha-host1"], "maintenance"), 60, None, on_progress)
+    standby.apply(node, standby.standby(["ha-host1"], "maintenance"), None, on_progress)
 
 
 def by_restore(node, spec, on_progress):

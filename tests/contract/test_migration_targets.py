@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import runpy
-from contextlib import suppress
+from dataclasses import replace
 
 import pytest
 
 from kvmha.backup import system_restore as restore
 from kvmha.backup.system import Here as Backed
 from kvmha.core import xml_text
-from kvmha.core.errors import Refused, TimedOut
+from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan
-from kvmha.deployment import system_desired_cib, system_targets
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.rolling_restart import system_node as restart
@@ -23,8 +21,6 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pillar import load
-from kvmha.vms import stop_time
-from tests.conftest import ROOT
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 
@@ -33,14 +29,35 @@ DONE = {"call-id": "999"}
 UNDER_WAY = {"call-id": "-1", "rc-code": "193", "op-status": "-1"}  # as Pacemaker 2.1.5 records it
 
 
+class Killed(BaseException):
+    """The command's process has ended."""
+
+
+def kill(line=""):
+    raise Killed(line)
+
+
 class Node(Reading):
-    """A standby stands in for the stop of Pacemaker, at which the run is killed."""
+    """A command is killed after its first patch, unless ``after_patch`` is replaced."""
+
+    after_patch = staticmethod(kill)
 
     def run(self, argv, **options):
-        if argv[0] != "systemctl":
-            return super().run(argv, **options)
-        super().run(["crm_attribute", "-N", "ha-host1", "-n", "standby", "-v", "on"])
-        raise TimedOut("Pacemaker stops")
+        assert argv[0] != "systemctl", "the VMs migrate first"
+        if argv[0] == "attrd_updater":  # no progress is known
+            argv = ["true"]
+        done = super().run(argv, **options)
+        if "--patch" in argv:
+            self.after_patch()
+        return done
+
+    def play(self):
+        self.path.write_text(simulation.played(self, self.path.read_text()))
+
+    def targets(self):
+        path = "//rsc_location[starts-with(@id, 'kvmha-')]"
+        found = cib.parse(self.path.read_text()).xpath(path)
+        return {item.get("rsc"): item.find("rule/expression").get("value") for item in found}
 
 
 @pytest.fixture
@@ -59,11 +76,8 @@ def spec(example, changed, tmp_path):
 
 
 @pytest.fixture
-def running(tmp_path, monkeypatch):
-    """Return a function that gives ha-host1 with all VMs on it; a wait for a move times out."""
-
-    def settle(_runner, seconds, *_):
-        raise TimedOut(f"vm-a still migrates after {seconds:.0f} s")
+def running(tmp_path):
+    """Return a function that gives ha-host1 with all VMs on it."""
 
     def make(cluster):
         simulated = Simulated(cluster, tmp_path)
@@ -73,7 +87,6 @@ def running(tmp_path, monkeypatch):
             (tmp_path / name).mkdir()
         return Here(Node(tmp_path / "cib.xml"), cluster, "ha-host1")
 
-    monkeypatch.setattr(pacemaker, "settle", settle)
     return make
 
 
@@ -108,25 +121,28 @@ def restarted(runner, plan):
 
 def begin_standby(runner):
     plan = standby.plan(runner, LEAVE)
-    with suppress(TimedOut):
-        standby.apply(runner, LEAVE, 60, plan.digest)
+    with pytest.raises(Killed):
+        standby.apply(runner, LEAVE, plan.digest)
     return plan
 
 
-def test_a_standby_even_if_it_is_ended_early(running, spec):
+def begin_deployment(runner, wanted):
+    plan = pacemaker.plan(runner, wanted)
+    with pytest.raises(Killed):
+        pacemaker.apply(runner, wanted)
+    return plan
+
+
+def test_a_standby(running, spec):
     runner = running(spec()).runner
-    plan = begin_standby(runner)
-    assert not restarted(runner, plan)
-    runner.run(["crm_attribute", "-N", "ha-host1", "-n", "standby", "-D"])
-    assert not restarted(runner, plan)
+    assert not restarted(runner, begin_standby(runner))
 
 
 def test_a_deployment_that_changes_placement(running, spec):
     runner, wanted = running(spec()).runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd")
-    done, left = pacemaker.apply(runner, wanted)
-    assert not restarted(runner, done)
-    assert not left
-    assert not pacemaker.plan(runner, wanted)
+    plan = begin_deployment(runner, wanted)
+    assert not restarted(runner, plan)
+    assert "kvmha-" not in pacemaker.plan(runner, wanted).text()
     assert not pacemaker.marks(runner, wanted), "what an interrupted run leaves is no problem"
 
 
@@ -134,7 +150,7 @@ def test_a_restart_of_the_cluster_services(running, spec, monkeypatch):
     here = running(spec())
     plan = standby.plan(here.runner, LEAVE)
     monkeypatch.setattr(restart, "refuse_reset", lambda _: None)
-    with pytest.raises(TimedOut):
+    with pytest.raises(Killed):
         restart.apply(here.runner, here.cluster, Plan(base="ha-host1"), lambda: None)
     assert not restarted(here.runner, plan)
 
@@ -144,7 +160,9 @@ def restoring(running, spec):
     """Return the arguments that restore a CIB which empties ha-host1, and has an old target."""
     here = running(spec())
     before = pacemaker.require_cib(here.runner)
-    pacemaker.apply(here.runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd"))
+    wanted = desired.build(spec(avoid=["ha-host1"]), "external/sbd")
+    begin_deployment(here.runner, wanted)
+    pacemaker.apply(Reading(here.runner.path), wanted, cib_file=str(here.runner.path))
     node = Backed(here.cluster, "ha-host1", "/nowhere")
     saved = xml_text.text_of(node.configuration(pacemaker.require_cib(here.runner)))
     here.runner.path.write_text(before)
@@ -153,26 +171,34 @@ def restoring(running, spec):
 
 def test_a_restore_of_the_cib(restoring):
     plan = restore.plan(*restoring)
-    with pytest.raises(TimedOut):
+    with pytest.raises(Killed):
         restore.apply(*restoring)
     assert "kvmha-target-old" not in pacemaker.require_cib(restoring[0])
     assert not restarted(restoring[0], plan)
-    assert not restore.plan(*restoring), "what an interrupted run leaves is no difference"
+    assert "kvmha-" not in restore.plan(*restoring).text(), "its leftovers are no difference"
 
 
-def test_a_restore_that_ends_leaves_no_target(restoring, monkeypatch):
-    monkeypatch.setattr(pacemaker, "settle", lambda *_: None)
+def test_a_restore_that_ends_leaves_no_target(restoring):
+    restoring[0].after_patch = restoring[0].play
     restore.apply(*restoring)
-    assert "kvmha-target-" not in pacemaker.require_cib(restoring[0])
+    assert not restoring[0].targets()
     assert not restore.plan(*restoring)
 
 
-def test_a_move_that_times_out(running, spec):
-    here = running(spec())
-    plan = move.plan(here, ("a", "b", "c"), "ha-host2")
-    with pytest.raises(TimedOut):
-        move.move(here, ("a", "b", "c"), "ha-host2")
-    assert not restarted(here.runner, plan)
+def test_a_move_that_fails_while_a_vm_migrates(running, spec):
+    here, vms = running(spec()), ("a", "b", "c")
+    plan, path = move.plan(here, vms, "ha-host2"), here.runner.path
+
+    def begin():
+        path.write_text(migrating(path.read_text(), "vm-a", "ha-host1", "ha-host2", UNDER_WAY))
+
+    def fail(_line):
+        raise CommandFailed(["cibadmin"], None, "")
+
+    here.runner.after_patch = begin
+    with pytest.raises(CommandFailed):
+        move.move(replace(here, tell=fail), vms, "ha-host2", plan)
+    assert here.runner.targets() == {f"vm-{vm}": "ha-host2" for vm in vms}
 
 
 def test_a_move_to_a_node_in_standby_is_refused_with_that_cause(running, spec):
@@ -184,69 +210,48 @@ def test_a_move_to_a_node_in_standby_is_refused_with_that_cause(running, spec):
 
 def test_a_move_keeps_the_target_of_a_vm_that_follows_and_waits_for_it(running, spec):
     here = running(spec({"together": [{"vms": ["a", "b"], "strict": True}]}))
-    a = here.vm("a")
-    each = (stop_time.of_vm(a) + a.start_timeout) // 1000
-    with pytest.raises(TimedOut, match=f"after {2 * each} s"):
-        move.move(here, ("a",), "ha-host2")
-    root = cib.parse(pacemaker.require_cib(here.runner))
-    assert root.xpath("//*[@id='kvmha-target-vm-b']//expression/@value") == ["ha-host2"]
+    plan, seen = move.plan(here, ("a",), "ha-host2"), []
+    here.runner.after_patch = lambda: (seen.append(here.runner.targets()), here.runner.play())
+    assert "b runs on ha-host2" in move.move(here, ("a",), "ha-host2", plan).notes
+    assert seen == [{"vm-a": "ha-host2", "vm-b": "ha-host2"}, {}]
 
 
 @pytest.fixture
 def killed(running, spec):
     """Return ha-host1, and where vm-a is migrating to for a deployment that was killed."""
     here = running(spec())
-    done, _ = pacemaker.apply(here.runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd"))
-    (target,) = done.placement["vm-a"][1]
+    plan = begin_deployment(here.runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd"))
+    (target,) = plan.placement["vm-a"][1]
     path = here.runner.path
     path.write_text(migrating(path.read_text(), "vm-a", "ha-host1", target, UNDER_WAY))
     return here, target
 
 
-def test_what_would_divert_a_migrating_vm_is_refused(killed, spec):
+def test_what_would_divert_a_migrating_vm_waits_and_says_so(killed, spec, monkeypatch):
     here, target = killed
     (third,) = {"ha-host2", "ha-host3"} - {target}
-    before, undone = here.runner.path.read_text(), spec(avoid=[target])
+    before, undone = (
+        here.runner.path.read_text(),
+        desired.build(spec(avoid=[target]), "external/sbd"),
+    )
+    monkeypatch.setattr(restart, "refuse_reset", lambda _: None)
     for change in (
-        lambda: move.plan(here, ("a",), third),
-        lambda: pacemaker.apply(here.runner, desired.build(undone, "external/sbd")),
-        lambda: standby.plan(here.runner, standby.standby([target], "maintenance")),
-        lambda: standby.placement_without(here.runner, before, target),
+        lambda: move.move(replace(here, tell=kill), ("a",), third, Plan()),
+        lambda: pacemaker.apply(here.runner, undone, on_progress=kill),
+        lambda: standby.apply(here.runner, standby.standby([target], "maintenance"), None, kill),
+        lambda: restart.apply(here.runner, here.cluster, Plan(base=target), kill, kill),
     ):
-        with pytest.raises(Refused, match=f"a is still migrating to {target}"):
+        with pytest.raises(Killed, match=f"waiting: a is migrating from ha-host1 to {target}"):
             change()
     assert here.runner.path.read_text() == before
 
 
-def test_a_target_that_would_replace_that_of_a_migration_is_refused(running, spec):
-    """The migration would go on by itself, but the plan's target would be written over it."""
-    runner = running(spec()).runner
-    apart = desired.build(spec({"apart": [{"vms": ["a", "b", "c"]}]}), "external/sbd")
-    (other,) = {"ha-host2", "ha-host3"} - {*pacemaker.plan(runner, apart).placement["vm-b"][1]}
-    runner.path.write_text(migrating(runner.path.read_text(), "vm-b", "ha-host1", other, UNDER_WAY))
-    with pytest.raises(Refused, match=f"b is still migrating to {other}"):
-        pacemaker.apply(runner, apart)
-
-
-@pytest.mark.parametrize("settle", [0, 60])
-def test_a_highstate_deletes_its_targets_if_it_has_waited(running, spec, monkeypatch, settle):
+def test_a_deployment_deletes_its_targets_and_reports_no_forecast(running, spec):
     runner, wanted = running(spec()).runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd")
-    module = runpy.run_path(
-        str(ROOT / "_modules/pacemaker.py"), {"__pillar__": {}, "__opts__": {}, "__grains__": {}}
-    )
-    monkeypatch.setenv("CIB_file", str(runner.path))
-    monkeypatch.setattr(system_desired_cib, "startable", lambda *_: (wanted, ()))
-    monkeypatch.setattr(pacemaker, "settle", lambda *_, **__: None)
-    assert module["apply"](allow="reload", settle=settle)["changes"]
-    assert ("kvmha-target-" in runner.path.read_text()) is not bool(settle)
-
-
-def test_a_deployment_deletes_its_targets_only_when_the_cluster_rests(killed, monkeypatch):
-    here, _ = killed
-    for pending, is_kept in (("vm-a migrates", True), ("", False)):
-        monkeypatch.setattr(pacemaker, "pending", lambda _, text=pending: text)
-        system_targets.forget(here)
-        assert ("kvmha-target-" in pacemaker.require_cib(here.runner)) is is_kept
+    runner.after_patch = runner.play
+    done, left = pacemaker.apply(runner, wanted, allow="reload")
+    assert not (left or runner.targets() or pacemaker.plan(runner, wanted))
+    assert "a runs on" in done.text() and "migrat" not in done.text()
 
 
 def test_what_lets_it_arrive_or_stops_it_is_not_refused(killed):
@@ -256,17 +261,20 @@ def test_what_lets_it_arrive_or_stops_it_is_not_refused(killed):
     assert standby.plan(here.runner, standby.stop_all(True))
 
 
-def test_a_migration_from_a_dead_host_holds_up_nothing(killed):
-    here, target = killed
-    text = simulation.with_failed(here.runner.path.read_text(), "ha-host1")
-    assert standby.placement_without(here.runner, text, target)
+def test_a_migration_from_a_dead_host_holds_up_nothing(killed, spec):
+    runner, wanted = killed[0].runner, desired.build(spec(priority=7), "external/sbd")
+    root = cib.parse(simulation.with_failed(runner.path.read_text(), "ha-host1"))
+    root.set("dc-uuid", root.find("status/*[@uname='ha-host2']").get("id"))
+    runner.path.write_text(xml_text.text_of(root))
+    runner.after_patch = runner.play
+    assert pacemaker.apply(runner, wanted, on_progress=pytest.fail)[0]
 
 
-def test_the_next_run_keeps_the_targets_and_then_deletes_them(running, spec, monkeypatch):
+def test_the_next_run_deletes_the_targets_of_a_killed_one(running, spec):
     runner = running(spec()).runner
-    assert begin_standby(runner).placement == begin_standby(runner).placement
-    assert "kvmha-target-vm-a" in pacemaker.require_cib(runner)
-    runner.path.write_text(simulation.played(runner, pacemaker.require_cib(runner)))
-    monkeypatch.setattr(pacemaker, "settle", lambda *_: None)
     begin_standby(runner)
-    assert "kvmha-target-" not in pacemaker.require_cib(runner)
+    assert runner.targets()
+    runner.play()
+    runner.after_patch = runner.play
+    standby.apply(runner, LEAVE)
+    assert not runner.targets()

@@ -73,7 +73,7 @@ def test_a_running_cluster_takes_each_switch_on_and_off():
         node = Inside(pid)
         for reason in ("patch", "maintenance", "", "patch", ""):
             switches = [*standby.standby(["ha-host1"], reason), *standby.stop_all(bool(reason))]
-            standby.apply(node, switches, 60)
+            standby.apply(node, switches)
             status = pacemaker.status(node)
             assert status["nodes"]["ha-host1"]["standby"] is bool(reason)
             assert status["options"]["stop_all_resources"] is bool(reason)

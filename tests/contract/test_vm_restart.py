@@ -30,8 +30,11 @@ def node():
 class Dying(Inside):
     """Dies when the VM has stopped, and cleans nothing up."""
 
+    patches = 0
+
     def run(self, argv, **options):
-        if "--delete" in argv:
+        self.patches += "--patch" in argv
+        if self.patches > 1:
             raise SystemExit
         return super().run(argv, **options)
 
@@ -47,7 +50,8 @@ def kill_half_way(node, seconds):
 
 def test_a_vm_is_stopped_and_started_and_nothing_is_left(node):
     node.run(["sh", "-c", "echo old > /run/web1"])
-    assert restart.apply(node, "web1", restart.plan(node, "web1"), 60) == "ha-host1"
+    done = restart.apply(node, "web1", restart.plan(node, "web1"), 60)
+    assert done.notes[0].startswith("web1 runs on ha-host1")
     assert node.run(["cat", "/run/web1"]).stdout == ""
     assert "rsc_location" not in pacemaker.query(node)
 
@@ -57,7 +61,7 @@ def test_the_next_restart_continues_one_that_died(node):
     assert not hosts(node)
     todo = restart.plan(node, "web1")
     assert not todo.disruption
-    assert restart.apply(node, "web1", todo, 60) == "ha-host1"
+    assert restart.apply(node, "web1", todo, 60).notes[0].startswith("web1 runs on ha-host1")
 
 
 @pytest.mark.slow

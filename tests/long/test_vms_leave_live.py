@@ -52,13 +52,18 @@ def test_they_stop_side_by_side_in_their_own_time_and_are_then_forgotten(example
         allow = Allowance.from_pillar("resource_restart")
         todo = removal.plan_vm(node, spec, spec.former_vms[0], running, allow)
 
+        untold = {f"{name} is stopping on ha-host1" for name in "ab"}
+
         def tell(line: str) -> None:
-            if line == "waiting for the shutdown of a, b":
+            untold.discard(line)
+            if not untold:
                 node.run(["touch", "/run/told"])
 
-        removal.remove_vms(node, todo, tell)
+        done = removal.remove_vms(node, todo, tell)
         stops = node.run(["sort", "/run/stops"]).stdout.splitlines()
         status = pacemaker.status(node)
+    assert (done.impact, done.placement["vm-a"]) == ((), (("ha-host1",), ()))
+    assert all(note.startswith("the disks and the XML") for note in done.notes)
     assert stops == ["vm-a 20 80000", "vm-b 10 70000"]
     assert [(left["id"], left["role"]) for left in status["resources"]] == [("vm-c", "Started")]
     assert not status["failures"]

@@ -13,7 +13,8 @@ from kvmha.corosync import format_conf
 from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import format_crm_mon, format_crm_simulate
 from kvmha.pacemaker import system_simulation as system_simulate
-from kvmha.pacemaker.cib import document, merge
+from kvmha.pacemaker.agents.migration import KEEP
+from kvmha.pacemaker.cib import document, history, merge, settings
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 from tests.simulated import cib_tools
@@ -21,6 +22,7 @@ from tests.simulated.corosync_settings import Settings, conf_of
 
 # Seconds, roughly as in the lab.
 _REACTION, _FENCING, _SHUTDOWN, _BOOT = 5, 60, 5, 90
+REFUSAL = "unable to connect to server: No route to host"
 
 
 class Violation(BaseException):
@@ -58,7 +60,6 @@ class Host:
     needs_reboot: bool = False
     update_fails: bool = False
     migrations_fail: bool = False
-    failed_migrations: dict[str, int] = field(default_factory=dict)
     pauses_backups: bool = False
     nowayout: str = ""
 
@@ -86,8 +87,8 @@ class Cluster:
         for node in spec.nodes:
             root.find("configuration/nodes").append(E.node(id=str(node.id), uname=node.name))
             root.find("status").append(E.node_state(id=str(node.id), uname=node.name))
-        settings = Settings(conf_of(spec), key)
-        hosts = {node.name: Host(node.name, settings) for node in spec.nodes}
+        written = Settings(conf_of(spec), key)
+        hosts = {node.name: Host(node.name, written) for node in spec.nodes}
         files = [path for vm in spec.vms for path in files_of(spec, vm)]
         cluster = cls(hosts, xml_text.text_of(root), files)
         for name in hosts:
@@ -135,11 +136,7 @@ class Cluster:
         if not self.hosts[name].pacemaker:
             return
         if self.active_on(name):
-            root = document.parse(self.cib)
-            standby = E.instance_attributes(E.nvpair(id="a", name="standby", value="on"), id="b")
-            (state,) = root.xpath("status/node_state[@uname=$name]", name=name)
-            state.append(E.transient_attributes(standby, id="c"))
-            self.cib = xml_text.text_of(root)
+            self.set_attribute(name, "standby", "on")
             self.settle()
         self.hosts[name].pacemaker = False
         self._membership_changed(system_simulate.with_down(self.cib, name))
@@ -197,6 +194,29 @@ class Cluster:
             root.replace(root.find("status"), started.find("status"))
             self.cib = cib_tools.canonical(xml_text.text_of(root))
 
+    def set_attribute(self, host: str, name: str, value: str | None) -> None:
+        """Set a transient attribute of ``host``, or delete it."""
+        root = document.parse(self.cib)
+        (state,) = root.xpath("status/node_state[@uname=$host]", host=host)
+        if state.find("transient_attributes") is None:
+            state.append(E.transient_attributes(id=f"status-{host}"))
+        settings.put(state.find("transient_attributes"), "instance_attributes", name, value)
+        self.cib = cib_tools.canonical(xml_text.text_of(root))
+
+    def fail_migration(self, resource: str, source: str, target: str, reason: str) -> None:
+        """Leave what the agent does: the VM runs on, pinned to its source."""
+        self.set_attribute(source, KEEP + resource, f"{int(self.time)} {target} {reason}")
+        self.log.append(f"  {resource.removeprefix('vm-')} fails to migrate to {target}")
+
+    def cancel_migration(self, resource: str, source: str) -> None:
+        """End the migration that the CIB shows as pending."""
+        root = document.parse(self.cib)
+        path = "status/*[@uname=$source]//lrm_resource[@id=$id]/*[@op-status='-1']"
+        (pending,) = root.xpath(path, source=source, id=resource)
+        pending.getparent().remove(pending)
+        self.cib = xml_text.text_of(root)
+        self.fail_migration(resource, source, pending.get("migrate_target"), "cancelled")
+
     def react(self, delay: float = _REACTION) -> None:
         """Let Pacemaker act on a change, after ``delay`` seconds."""
         self.agenda.append((self.time + delay, "settle", ""))
@@ -219,6 +239,9 @@ class Cluster:
             actions = _actions(output.stdout)
             if not actions:
                 break
+            if failing := next(filter(self._fails, actions), None):
+                self.fail_migration(failing.resource, failing.source, failing.target, REFUSAL)
+                continue
             self.cib = output.cib
             for action in actions:
                 self._carry_out(action)
@@ -242,6 +265,13 @@ class Cluster:
         self.cib = cib_tools.canonical(xml_text.text_of(root))
         self.react(delay)
 
+    def _fails(self, action: format_crm_simulate.Action) -> bool:
+        if action.verb != "migrate" or not self.hosts[action.source].migrations_fail:
+            return False
+        if (action.resource, action.source) in history.pins(document.parse(self.cib)):
+            raise Violation(f"{action.resource} can neither migrate nor stay on {action.source}")
+        return True
+
     def _carry_out(self, action: format_crm_simulate.Action) -> None:
         if action.fencing:
             if self.hosts[action.source].is_on:
@@ -250,8 +280,6 @@ class Cluster:
         if not action.resource.startswith("vm-"):
             return
         vm, is_live = action.resource.removeprefix("vm-"), action.verb == "migrate"
-        if is_live and (source := self.hosts[action.source]).migrations_fail:
-            source.failed_migrations[vm], is_live = int(self.time), False
         if action.source and vm in self.hosts[action.source].domains:
             if is_live:
                 self.hosts[action.source].domains.remove(vm)

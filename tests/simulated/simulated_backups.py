@@ -37,10 +37,9 @@ class NodeWithBackups(Node):
         return Plan.joined([conf, system_restore.plan(Runner(), self._here, **order)]).to_dict()
 
     def kvmha_backup__restore_apply(self, sealed: str, expect: str, **_: Any) -> Answer:
-        def restore() -> None:
-            order, name = self.keys.unseal_order(sealed), f"corosync.conf/{self.host.name}"
-            self._write(replace(self._written, text=order["objects"].pop(name, self._written.text)))
-            system_restore.apply(Runner(), self._here, **order)
-
         todo = Plan.from_dict(self.kvmha_backup__restore_plan(sealed))
-        return todo.carry_out(expect, restore).to_dict()
+        todo.refuse_stale(expect)
+        order, name = self.keys.unseal_order(sealed), f"corosync.conf/{self.host.name}"
+        self._write(replace(self._written, text=order["objects"].pop(name, self._written.text)))
+        done = system_restore.apply(Runner(), self._here, **order)
+        return replace(done, changes=todo.changes).to_dict()

@@ -22,7 +22,7 @@ from kvmha.backup.system_seal import Keys
 from kvmha.core import fingerprint, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.core.runner import Result
+from kvmha.core.runner import Result, Runner
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system_node_key
 from kvmha.deployment import cluster_wide, restarts
@@ -31,6 +31,7 @@ from kvmha.deployment.steps import Step
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
 from kvmha.health.system import of_crm_mon
+from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system_archive
 from kvmha.pacemaker.cib import document
 from kvmha.pillar import load_own
@@ -121,7 +122,6 @@ class Node:
             answered=True,
             held=host.held,
             switching=host.switching,
-            failed_migrations=dict(host.failed_migrations),
             domains=dict.fromkeys(sorted(host.domains), "running"),
             processes=tuple(sorted(host.domains)),
             **seen,
@@ -226,7 +226,8 @@ class Node:
             self.cluster.start(self.host.name)
             self.cluster.settle()
 
-        return Plan.from_dict(self.kvmha__restart_plan()).carry_out(expect, restart).to_dict()
+        act = functools.partial(without_node, Runner(), self.host.name, restart, print)
+        return Plan.from_dict(self.kvmha__restart_plan()).carry_out(expect, act).to_dict()
 
     # Packages
 
@@ -343,7 +344,7 @@ class Node:
         return state_result("fencing", self._forget())
 
     def incidents(self) -> Answer:
-        return {"power_cuts": {}, "failed_migrations": dict(self.host.failed_migrations)}
+        return {"power_cuts": {}, "failed_migrations": {}}
 
     # Nodes that leave
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from kvmha.pacemaker.agents.migration import CANCEL, PROGRESS
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, Violation
 
@@ -12,6 +13,7 @@ _NOT_CONNECTED = 102
 
 def output_of(cluster: Cluster, host: Host, argv: tuple[str, ...], stdin: str) -> cib_tools.Output:
     """Run a program of Pacemaker on ``host``, against the simulated CIB."""
+    said = cluster.cib
     match argv:
         case ("crm_simulate", *options):
             output = cib_tools.transition(stdin)
@@ -27,10 +29,25 @@ def output_of(cluster: Cluster, host: Host, argv: tuple[str, ...], stdin: str) -
             return cib_tools.monitor(cluster.cib)
         case ("crm_resource", "--wait", *_):
             cluster.settle()
+        case ("attrd_updater", name, node, *_, verb):
+            said = _attribute(cluster, name.partition("=")[2], node.partition("=")[2], verb)
         case ("cibadmin" | "crm_resource", verb, *_) if verb != "--query":
             output = cib_tools.run(argv, cluster.cib, stdin)
             cluster.cib = output.cib
+            cluster.react()
             return output
         case _ if argv != ("cibadmin", "--query"):
             raise Violation(f"the simulation has no program {' '.join(argv)}")
-    return cib_tools.Output(0, cluster.cib, "", cluster.cib)
+    return cib_tools.Output(0, said, "", cluster.cib)
+
+
+def _attribute(cluster: Cluster, name: str, node: str, verb: str) -> str:
+    if name.startswith(PROGRESS):
+        return f'name="{name}" host="{node}" value="42"'
+    if name.startswith(CANCEL):
+        cluster.cancel_migration(name.removeprefix(CANCEL), node)
+    else:
+        assert verb == "--delete"
+        cluster.set_attribute(node, name, None)
+        cluster.react()
+    return ""

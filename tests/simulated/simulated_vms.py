@@ -34,9 +34,10 @@ class NodeWithVms(Node):
         return Plan(tuple(changes)).to_dict()
 
     def pacemaker__plan(self, **kwargs: Any) -> Answer:
-        """The real plan takes too long for each scenario, so only other VMs make a difference."""
+        """The real plan takes too long for each scenario, so only other VMs and ``avoid`` count."""
         resources = {name for name in self._resources if name.startswith("vm-")}
-        if not self.host.pacemaker or resources == {f"vm-{vm.name}" for vm in self.spec.vms}:
+        usual = {f"vm-{vm.name}" for vm in self.spec.vms if not vm.avoid}
+        if not self.host.pacemaker or resources == usual:
             return NOTHING
         with real_modules.shared_storage(self):
             return real_modules.call(self, "pacemaker.plan", **kwargs)

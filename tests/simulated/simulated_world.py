@@ -6,6 +6,7 @@ import base64
 import inspect
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import count
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -19,6 +20,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
+from kvmha.core.wait import eventually
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
@@ -168,8 +170,10 @@ class SimulatedWorld:
 
 
 def _answer(node: Node, function: str, kwargs: dict[str, Any]) -> dict[str, Any]:
+    """Whenever the node pauses in a wait, Pacemaker does all that is due."""
+    waiting = {"pause": lambda _: node.cluster.settle(), "clock": count(step=60).__next__}
     try:
-        with patch.object(Runner, "run", node.run):
+        with patch.object(Runner, "run", node.run), patch.dict(eventually.__kwdefaults__, waiting):
             return {"ret": _call(node, function, kwargs), "retcode": 0}
     except (KvmhaError, CommandExecutionError) as error:
         return {"ret": f"ERROR: {error}", "retcode": 1}

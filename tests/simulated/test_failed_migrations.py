@@ -1,118 +1,130 @@
-"""Each command that migrates a VM says so when the migration fails, and restarts no others."""
+"""A migration that fails or is cancelled fails its command, and costs no VM anything."""
 
 from __future__ import annotations
 
 import pytest
 
-from kvmha.core.errors import KvmhaError
-from tests.simulated import real_modules, simulated_world
+from kvmha.pacemaker.cib import document
+from kvmha.pacemaker.cib.marks import marks
+from tests.contract.test_migration_targets import UNDER_WAY, migrating
+from tests.simulated import simulated_world
+from tests.simulated.cluster_model import REFUSAL
 from tests.simulated.simulated_node import Node
 
-MAINTENANCE = "maintenance ha-host1 confirm=ha-host1 allow=resource_restart"
-PATCH = "patch confirm=alpha allow=resource_restart"
+
+def host_of(site, vm="db1"):
+    (host,) = (host.name for host in site.cluster.hosts.values() if vm in host.domains)
+    return host
+
+
+def put_on(site, host):
+    assert site.type(f"move_vm db1 to={host}").status == 0
 
 
 @pytest.fixture
 def site(site_with):
-    """Return a cluster with db1 on the host whose turn is first, and where migrations fail."""
+    """Return a cluster with db1 on the host whose turn is first."""
     made = site_with()
-    assert made.type("move_vm db1 to=ha-host1").status == 0
-    for host in made.cluster.hosts.values():
-        host.migrations_fail = True
+    put_on(made, "ha-host1")
     return made
 
 
-def told(site, command, host="ha-host1"):
-    """Return the exit status, and how often the restart of db1 is reported."""
-    text = f"db1 was restarted, because its live migration failed on {host};"
-    outcome = site.type(command)
-    return outcome.status, str(outcome.problems or outcome.answer).count(text)
+def move(site, changed):
+    return "move_vm db1 to=ha-host2"
 
 
-def test_a_move_fails_and_leaves_nothing_to_repeat(site):
-    (problem,) = site.type("move_vm db1 to=ha-host2").problems
-    assert problem.startswith("db1 was restarted") and "repeat" not in problem
-    assert site.type("move_vm db1 to=ha-host2").status == 0
+def maintenance(site, changed):
+    """web1 cannot migrate: it must not be shut down for a maintenance that does not begin."""
+    assert site.type("move_vm web1 to=ha-host1 confirm=web1").status == 0
+    return "maintenance ha-host1 confirm=ha-host1 allow=resource_restart"
+
+
+def patch(site, changed):
+    for host in site.cluster.hosts.values():
+        host.updates.append("openssl")
+    return "patch confirm=alpha allow=resource_restart"
+
+
+def rolling_restart(site, changed):
+    site.document = changed(site.document, {"corosync.system.priority": "max"})
+    return "deploy allow=cluster_stop"
+
+
+def node_removal(site, changed):
+    put_on(site, "ha-host3")
+    site.document = changed(site.document, {"nodes[2]": None})
+    return "deploy allow=cluster_stop"
+
+
+def restore(site, changed):
+    before = site.copy().cluster
+    site.fault("ban", "vm-db1", "ha-host1")
+    assert site.type("backup").status == 0
+    site.cluster.cib, site.cluster.hosts = before.cib, before.hosts
+    return "restore BACKUP confirm=alpha"
+
+
+def deployment(site, changed):
+    site.document = changed(site.document, {"vms[1].avoid": ["ha-host1"]})
+    return "deploy"
 
 
 @pytest.mark.parametrize(
-    ("command", "status"), [("move_vm db1 to=ha-host1", 1), (f"{MAINTENANCE} end=True", 0)]
+    "prepare", [move, maintenance, patch, rolling_restart, node_removal, restore, deployment]
 )
-def test_a_command_with_nothing_left_tells_what_failed_while_it_waited(
-    site, monkeypatch, command, status
-):
-    look, host = Node.kvmha_observe__node, site.cluster.hosts["ha-host1"]
+def test_a_command_fails_with_the_reason_and_succeeds_when_repeated(site, changed, prepare):
+    command, cluster = prepare(site, changed), site.cluster
+    source, before = host_of(site), site.state()
+    cluster.stopped.clear()
+    cluster.log.clear()
+    cluster.hosts[source].migrations_fail = True
+    failed = site.type(command)
+    cluster.pass_time(600)
+    assert failed.status == 1
+    assert str(failed.problems).count(f"db1 did not migrate from {source} to ") == 1
+    assert REFUSAL in str(failed.problems)
+    assert str(cluster.log).count("fails to migrate") == 1
+    assert (host_of(site), cluster.stopped) == (source, [])
+    assert all(host.pacemaker and not host.held for host in cluster.hosts.values())
+    assert not list(marks(document.parse(cluster.cib)))
+    assert site.state()["cib"] == before["cib"]
 
-    def busy(node, **options):
-        return look(node, **options) | {"busy": [] if host.failed_migrations else ["kvmha_job.act"]}
+    cluster.hosts[source].migrations_fail = False
+    repeated = site.type(command)
+    assert repeated.status == 0, repeated.problems
+    assert f"db1 migrates from {source}" in str(cluster.log)
+    assert "db1" not in cluster.stopped
 
-    def activity(_node):
-        host.failed_migrations["db1"] = 60
-        return {"busy": []}
+
+@pytest.mark.parametrize("prepare", [move, maintenance, patch, restore])
+def test_a_result_has_the_observed_places_and_no_forecast(site, changed, prepare):
+    answer = site.type(prepare(site, changed)).answer
+    assert answer["placement"]["vm-db1"] == {"before": ["ha-host1"], "after": [host_of(site)]}
+    assert "migrat" not in str([answer["notes"], answer["impact"]])
+
+
+@pytest.mark.parametrize("prepare", [move, maintenance, restore])
+def test_a_preview_refuses_a_migration_that_would_fail(site, changed, monkeypatch, prepare):
+    command, facts = prepare(site, changed), Node.libvirt_migration__facts
+
+    def unreachable(node, targets, **_):
+        return facts(node, targets) | {"peers": dict.fromkeys(targets, REFUSAL)}
 
     monkeypatch.setattr(simulated_world, "_ANSWERS", {})
-    monkeypatch.setattr(Node, "kvmha_observe__node", busy)
-    monkeypatch.setattr(Node, "kvmha_maintenance__activity", activity)
-    assert told(site, command) == (status, 1)
+    monkeypatch.setattr(Node, "libvirt_migration__facts", unreachable)
+    assert REFUSAL in str(site.type(f"{command} test=True").problems)
 
 
-def test_maintenance_tells_it_and_the_next_command_does_not(site):
-    assert told(site, MAINTENANCE) == (0, 1)
-    assert told(site, f"{MAINTENANCE} end=True") == (0, 0)
-
-
-def test_a_later_error_does_not_hide_it(site, monkeypatch):
-    def hold(*_, **__):
-        raise KvmhaError("corosync does not stop")
-
-    monkeypatch.setattr(Node, "kvmha_maintenance__hold", hold)
-    assert told(site, MAINTENANCE) == (1, 1)
-
-
-def test_an_error_of_the_same_step_does_not_hide_it(site, monkeypatch):
-    call = real_modules.call
-
-    def times_out(node, function, **arguments):
-        answer = call(node, function, **arguments)
-        if function.endswith("standby_apply"):
-            raise KvmhaError("db1 does not start")
-        return answer
-
-    monkeypatch.setattr(real_modules, "call", times_out)
-    assert told(site, MAINTENANCE) == (1, 1)
-
-
-def test_updates_stop_before_the_next_host_and_continue_when_repeated(site):
-    for host in site.cluster.hosts.values():
-        host.updates.append("openssl")
-    assert told(site, PATCH) == (1, 1)
-    assert site.cluster.stopped.count("db1") == 1
-    for host in site.cluster.hosts.values():
-        host.migrations_fail = False
-    assert site.type(PATCH).status == 0
-    assert not any(host.updates for host in site.cluster.hosts.values())
-
-
-def test_a_rolling_restart_stops_before_the_next_host(site, changed):
-    site.document = changed(site.document, {"corosync.system.priority": "max"})
-    assert told(site, "deploy allow=cluster_stop") == (1, 1)
-    assert site.cluster.stopped.count("db1") == 1
-
-
-def test_the_removal_of_a_node_tells_it(site, changed):
-    site.cluster.hosts["ha-host1"].migrations_fail = False
-    assert site.type("move_vm db1 to=ha-host3").status == 0
-    site.document = changed(site.document, {"nodes[2]": None})
-    assert told(site, "deploy allow=cluster_stop", "ha-host3") == (0, 1)
-
-
-def test_a_restore_tells_it(site):
-    site.cluster.hosts["ha-host1"].migrations_fail = False
-    site.fault("ban", "vm-db1", "ha-host1")
-    assert site.type("backup").status == 0
-    site.cluster.cib = site.cluster.cib.replace("-INFINITY", "-1")
-    for host in site.cluster.hosts.values():
-        host.migrations_fail = False
-    assert site.type("move_vm db1 to=ha-host1").status == 0
-    site.cluster.hosts["ha-host1"].migrations_fail = True
-    assert told(site, "restore BACKUP confirm=alpha") == (0, 1)
+def test_cancel_shows_the_progress_and_leaves_the_vm_on_its_source(site_with):
+    site = site_with()
+    source, cluster = host_of(site), site.cluster
+    target = next(name for name in cluster.hosts if name != source)
+    cluster.cib = migrating(cluster.cib, "vm-db1", source, target, UNDER_WAY)
+    (progress,) = site.type("cancel db1 test=True").answer["notes"]
+    assert progress.startswith(f"db1 is migrating from {source} to {target}: 40 %")
+    notes = site.type("cancel db1,web1").answer["notes"]
+    assert notes == [f"db1 stays on {source}", "web1 is not migrating"]
+    assert (host_of(site), cluster.stopped) == (source, [])
+    assert site.type("cancel db1").answer["notes"] == ["db1 is not migrating"]
+    assert "db11" in str(site.type("cancel db11").problems)
+    put_on(site, target)

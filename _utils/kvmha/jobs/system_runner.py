@@ -137,7 +137,14 @@ def perform(job: Job, steps: Iterable[Step]) -> Plan:
                 raise
             raise KvmhaError(f"{error}\n{step.if_failed}") from None
         done.append(Plan(step.plan.changes) if result is None else result)
-    return Plan.joined(done)
+    return in_sequence(done)
+
+
+def in_sequence(results: Sequence[Plan]) -> Plan:
+    """Join ``results``; a VM that has moved several times gets its first and its last place."""
+    whole, first = Plan.joined(results), Plan.joined(reversed(results)).placement
+    placement = {name: (first[name][0], after) for name, (_, after) in whole.placement.items()}
+    return replace(whole, placement=placement)
 
 
 def command_line(function: str, *arguments: str) -> str:

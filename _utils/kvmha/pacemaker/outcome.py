@@ -8,9 +8,12 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.pacemaker import consequences
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.history import FailedMigration
 from kvmha.pacemaker.proposal import Places, Proposal
+
+_FEW = 3  # more services in one place share a line
 
 
 class MigrationFailed(KvmhaError):
@@ -27,10 +30,7 @@ def of(
     """
     names = sorted(proposal.resources & proposal.services.keys())
     placement = {name: (proposal.before.get(name, ()), places.get(name, ())) for name in names}
-    notes = [
-        f"{proposal.services[name].name} " + (f"runs on {', '.join(now)}" if now else "is stopped")
-        for name, (_, now) in placement.items()
-    ]
+    notes = list(_whereabouts(proposal, names, places))
     harm = dict(_harm(proposal, first, last, places))
     if failures:
         lines = [*sorted(item.text() for item in failures), *harm.values(), *notes]
@@ -41,7 +41,26 @@ def of(
     if harm:
         hint = f"salt-run kvmha.explain {next(iter(harm)).removeprefix('vm-')}"
         raise KvmhaError("\n".join([*harm.values(), *notes]), hint=hint)
-    return replace(proposal.plan, placement=placement).noted(*notes)
+    return replace(without_forecast(proposal), placement=placement).noted(*notes)
+
+
+def without_forecast(proposal: Proposal) -> Plan:
+    """Return the plan of ``proposal`` without the scheduler's predictions."""
+    forecast = set(consequences.lines(proposal.expected))
+    notes = tuple(note for note in proposal.plan.notes if note not in forecast)
+    return replace(proposal.plan, notes=notes, placement={}, impact=())
+
+
+def _whereabouts(proposal: Proposal, resources: Collection[str], places: Places) -> Iterator[str]:
+    by_place: dict[str, list[str]] = {}
+    for resource in resources:
+        place = ", ".join(places.get(resource, ()))
+        by_place.setdefault(place, []).append(proposal.services[resource].name)
+    for place, names in by_place.items():
+        if len(names) > _FEW:
+            yield ", ".join(names) + (f" run on {place}" if place else " are stopped")
+        else:
+            yield from (name + (f" runs on {place}" if place else " is stopped") for name in names)
 
 
 def _harm(proposal: Proposal, first: Any, last: Any, places: Places) -> Iterator[tuple[str, str]]:

@@ -13,9 +13,10 @@ from lxml.builder import E
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import utc
 from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.cib.marks import TARGET
+from kvmha.pacemaker.cib.marks import TARGETS
 
-_STOP, _START = "kvmha-stop-", "kvmha-start-"
+_STOP = "kvmha-stop-"
+_TARGET, _START = TARGETS
 _STRONG = "100000"  # below INFINITY, so that the pin of a failed migration wins
 
 
@@ -42,7 +43,7 @@ def keep_targets(root: Any, targets: Mapping[str, str], until: float) -> None:
     The score only decides between equal nodes.
     """
     for resource, node in targets.items():
-        _put(root, TARGET, resource, "1", until, operation="eq", value=node)
+        _put(root, _TARGET, resource, "1", until, operation="eq", value=node)
 
 
 def leftovers(root: Any, resource: str) -> list[Any]:
@@ -55,7 +56,7 @@ def forget(root: Any) -> None:
     """Delete all targets, those of killed jobs too, except that of a VM that is kept stopped."""
     ids = {item.get("id") for item in root.iter("rsc_location")}
     needed = {_START + name.removeprefix(_STOP) for name in ids if name.startswith(_STOP)}
-    _remove(root, {name for name in ids if name.startswith((TARGET, _START))} - needed)
+    _remove(root, {name for name in ids if name.startswith(TARGETS)} - needed)
 
 
 def seconds(root: Any, resources: Collection[str]) -> float:

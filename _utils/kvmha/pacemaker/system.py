@@ -11,7 +11,7 @@ from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import desired_xml, retries, system_archive, system_cib
+from kvmha.pacemaker import desired_xml, outcome, retries, system_archive, system_cib
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
@@ -19,14 +19,14 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pacemaker.cib import nodes as cib_nodes
 from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.proposal import Proposal, allowing
+from kvmha.pacemaker.proposal import Approval, Proposal, allowing
 from kvmha.pacemaker.system_cib import NOT_CONNECTED as NOT_CONNECTED  # noqa: PLC0414
 from kvmha.pacemaker.system_cib import NOT_RUNNING_HERE as NOT_RUNNING_HERE  # noqa: PLC0414
 from kvmha.pacemaker.system_cib import query as query  # noqa: PLC0414
 from kvmha.pacemaker.system_cib import require_cib as require_cib  # noqa: PLC0414
 from kvmha.pacemaker.system_domains import refuse_second
 from kvmha.pacemaker.system_impact import with_impact
-from kvmha.pacemaker.system_transition import transition
+from kvmha.pacemaker.system_transition import TRIES, transition
 from kvmha.pacemaker.system_verify import find_faults
 
 # Exit code of Pacemaker's tools (crm_exit_t, results.h).
@@ -113,10 +113,7 @@ def apply(
     """
     edit, approved = _Edit(runner, desired), allowing(allow, expect)
     if cib_file:
-        base = require_cib(runner, cib_file)
-        approved(done := edit(base).plan)
-        if done and not system_cib.send(runner, base, edit.proposal.new, _env(cib_file)):
-            raise KvmhaError(f"{cib_file} was changed meanwhile", hint="repeat the command")
+        done = _apply_to_file(edit, approved, cib_file)
     else:
         edit.can_switch = bool(switch_agents)
         done = transition(runner, edit, approved, on_progress, only_moves=True)
@@ -125,9 +122,19 @@ def apply(
         rest, left = apply(
             runner, desired, allow=allow, switch_agents=switch_agents, on_progress=on_progress
         )
-        return replace(done, placement=rest.placement), left
+        notes = dict.fromkeys([*outcome.without_forecast(edit.proposal).notes, *rest.notes])
+        return replace(rest, changes=done.changes, notes=tuple(notes)), left
     left = Plan(cib_merge.edit(edit.proposal.new, desired)[1], "cib") if done else done
     return done.noted(*edit.marks(live=not cib_file)), left
+
+
+def _apply_to_file(edit: _Edit, approved: Approval, path: str) -> Plan:
+    for _ in range(TRIES):
+        base = require_cib(edit.runner, path)
+        approved(done := edit(base).plan)
+        if not done or system_cib.send(edit.runner, base, edit.proposal.new, _env(path)):
+            return done
+    raise KvmhaError(f"{path} was changed by others {TRIES} times", hint="repeat the command")
 
 
 def settle(

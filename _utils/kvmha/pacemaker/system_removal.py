@@ -40,11 +40,13 @@ class Removal:
     """The ``plan`` to take ``vms`` out of the cluster.
 
     ``timeouts`` has the ``stop_timeout`` of those that run with another one than the pillar's.
+    ``kept`` says what stays of them.
     """
 
     plan: Plan
     vms: Sequence[Vm] = ()
     timeouts: DesiredCib | None = None
+    kept: tuple[str, ...] = ()
 
 
 def stop(runner: Runner, resource: str) -> None:
@@ -110,11 +112,12 @@ def _plan(
     if timeouts:
         edited = switch.edit(text, timeouts)
         plan, text = replace(plan, changes=(*edited.changes, *plan.changes)), edited.text
-    return Removal(plan.noted(*(_kept(spec, vm) for vm in vms)), vms, timeouts)
+    kept = tuple(_kept(spec, vm) for vm in vms)
+    return Removal(plan.noted(*kept), vms, timeouts, kept)
 
 
-def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> None:
-    """Have the cluster stop the VMs side by side, and forget them.
+def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Plan:
+    """Have the cluster stop the VMs side by side, and forget them; return what happened.
 
     Raises KvmhaError for those that do not stop: they stay in the cluster.
     """
@@ -122,18 +125,17 @@ def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Non
         change_live = partial(system_switch.apply, runner, removal.timeouts, on_progress)
         pacemaker.apply(runner, removal.timeouts, switch_agents=change_live)
     # One change: Pacemaker begins nothing new until the stop that it has begun has ended.
-    resources, mark = (
-        [f"vm-{vm.name}" for vm in removal.vms],
-        partial(leaving.stop, vms=removal.vms),
-    )
+    resources = [f"vm-{vm.name}" for vm in removal.vms]
+    mark = partial(leaving.stop, vms=removal.vms)
     edit = plain(runner, "stop the absent VMs", mark, *resources)
-    transition(runner, edit, no_worse_than(removal.plan), on_progress)
+    stopped = transition(runner, edit, no_worse_than(removal.plan), on_progress)
     running = _running(runner, removal.vms)
     pacemaker.apply(runner, _gone([vm for vm in removal.vms if vm.name not in running]))
     if running:
         hint = "check whether the VM or the cluster is in maintenance: salt NODE pacemaker.marks"
         lines = (f"{name} still runs on {', '.join(hosts)}" for name, hosts in running.items())
         raise KvmhaError("; ".join(lines), hint=hint)
+    return replace(removal.plan, notes=removal.kept, placement=stopped.placement, impact=())
 
 
 def _running(runner: Runner, vms: Sequence[Vm]) -> dict[str, list[str]]:

@@ -225,6 +225,8 @@ class _Run:
 
     def tidy_up(self) -> None:
         """Delete the targets, and the pins of reported failures unless they prevent a new try."""
+        if self.is_steering and self._begun(lambda it: it.target and it.resource in self.resources):
+            return  # after an error: another target would restart the VM, and ours expire
         self._end_steering()
         if failed := {item.resource for item in self.failures}:
             free = propose(self.runner, self.text, partial(history.unpin, resources=failed))
@@ -249,7 +251,7 @@ class _Run:
         self.text = system_cib.require_cib(self.runner)
         self.last = parse(self.text)
 
-    def _begun(self, counts: Callable[[history.Activity], bool]) -> list[str]:
+    def _begun(self, counts: Callable[[history.Activity], object]) -> list[str]:
         begun = filter(counts, history.under_way(self.last, time.time()))
         return [describe(self.runner, item) for item in begun]
 

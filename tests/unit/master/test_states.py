@@ -119,13 +119,13 @@ def test_a_deployment_waits_for_a_stop_and_tells_that_the_power_was_cut(states, 
     assert note.startswith("web1 did not shut down: its power was cut on ha-host1 at 1970-01-01")
 
 
-def test_a_gate_that_stays_closed_still_tells_of_a_failed_migration(states, nodes):
+def test_a_gate_that_stays_closed_still_tells_of_a_power_cut(states, nodes):
     assert states.gate("it", "vms")["result"] is True
-    nodes.healthy["ha-host1"]["failed_migrations"] = {"web1": 60}
+    nodes.healthy["ha-host1"]["power_cuts"] = {"web1": 60}
     nodes.deaf.add("ha-host3")
     ret = states.validated("it")
     (note,) = ret["plan"]["notes"]
-    assert ret["result"] is False and note.startswith("web1 was restarted")
+    assert ret["result"] is False and note.startswith("web1 ") and "power" in note
 
 
 def test_a_filesystem_that_is_not_shared_is_no_validated_cluster(states, nodes):

@@ -97,7 +97,9 @@ def apply(
         raise MigrationFailed(text, hint=error.hint) from None
 
 
-def without_node(runner: Runner, node: str, restart: Callable[[], None]) -> None:
+def without_node(
+    runner: Runner, node: str, restart: Callable[[], None], tell: Callable[[str], None]
+) -> Plan:
     """Migrate the VMs of ``node``, and keep them away while ``restart`` stops its Pacemaker.
 
     A migration that failed during that stop would cost a restart of the VM.
@@ -112,7 +114,7 @@ def without_node(runner: Runner, node: str, restart: Callable[[], None]) -> None
         steer = partial(steering.send, targets=targets, until=until)
         return plain(runner, f"migrate the VMs of {node}", steer)(base)
 
-    transition(runner, edit, allowing(), afterwards=restart)
+    return transition(runner, edit, allowing(), tell, afterwards=restart)
 
 
 def _propose(runner: Runner, switches: Sequence[Switch], base: str) -> Proposal:

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from datetime import datetime
 from functools import partial
 from typing import Any
 
 from kvmha.core.allowance import AllowanceLike
-from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.plan import Action, Change, Placement, Plan
 from kvmha.core.values import age
 from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job, plan_of, refuse
-from kvmha.jobs.system_runner import Step, Work, perform, run
+from kvmha.jobs.system_runner import Step, Work, in_sequence, perform, run
 from kvmha.jobs.window import next_time
 from kvmha.operations.maintenance import system_master as maintenance
 from kvmha.operations.patch.system_node import REBOOT
@@ -47,10 +48,10 @@ def _work(job: Job, until: str, end: datetime | None) -> Work:
         began = now()
         if end and began + longest > end.timestamp():
             return Plan().noted(f"{node}: skipped for lack of time; repeat the command to continue")
-        done = _patch(job, node)
+        done, placement = _patch(job, node)
         longest = max(longest, now() - began)
         note = f"{node}: {done}, in service again after {age(now() - began)}"
-        return Plan(turns[node].changes).noted(note)
+        return Plan(turns[node].changes, placement=placement).noted(note)
 
     stopped = "stopped at {}; the hosts after it were not touched"
     return Work(
@@ -118,18 +119,20 @@ def _needs_reboot(updates: Plan) -> bool:
     return any(change.address == REBOOT for change in updates.changes)
 
 
-def _patch(job: Job, node: str) -> str:
-    """Take ``node`` out, update it and bring it back; return what was done, for the summary."""
+def _patch(job: Job, node: str) -> tuple[str, Mapping[str, Placement]]:
+    """Take ``node`` out, update it and bring it back; return a summary, and what has moved."""
     _wait_for_replicas(job, node)
-    perform(job, maintenance.leave_steps(job, node, _REASON))  # refuses what has gone wrong since
+    out = perform(job, maintenance.leave_steps(job, node, _REASON))  # refuses new problems
     job.master.progress(f"{node}: installing updates")
     answer = job.order([node], "update")[node]
     if answer.get("reboot"):
         job.master.progress(f"{node}: rebooting")
         _wait_for_boot(job, node, job.order([node], "reboot")[node].get("boot"))
-    perform(job, maintenance.return_steps(job, node, Plan(), Plan()))
+    back = perform(job, maintenance.return_steps(job, node, Plan(), Plan()))
     reboot = "rebooted" if answer.get("reboot") else "no reboot needed"
-    return f"packages updated: {answer.get('updated')}, {reboot}"
+    return f"packages updated: {answer.get('updated')}, {reboot}", in_sequence(
+        [out, back]
+    ).placement
 
 
 def _wait_for_replicas(job: Job, node: str) -> None:

@@ -15,6 +15,7 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.operations.cluster_key import system_master as cluster_key
+from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.salt_adapter.system_salt_master import Master
 
 _NOUN = "kvmha_backup.restore"
@@ -55,6 +56,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
     if not any(plans.values()):
         of_nodes = Plan.joined(plans.values()).notes
         return Work(notes=[*of_nodes, *notes, f"nothing to restore from {name}"])
+    refuse(failing_moves(job, Plan.joined(plans.values())))
     cluster = job.cluster.cluster.name
     command = ("restore", name, f"only={only}") if only else ("restore", name)
     return Work(

@@ -54,7 +54,7 @@ def apply(
         shorter["allow"] = allowance(master.pillar).to_dict()
         leader = leader_of_run(master, pillar, cluster)
         call_all_minions(master.cmd, cluster, "pacemaker.apply", shorter, nodes={leader})
-    return todo.to_dict()
+    return replace(todo, impact=()).to_dict()
 
 
 def _plans(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict[str, Plan]]:

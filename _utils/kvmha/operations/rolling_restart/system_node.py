@@ -55,7 +55,13 @@ def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tu
     )
 
 
-def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], None]) -> None:
+def apply(
+    runner: Runner,
+    spec: ClusterSpec,
+    todo: Plan,
+    start: Callable[[], None],
+    tell: Callable[[str], None] = lambda _: None,
+) -> Plan:
     """Stop Pacemaker, corosync and with it sbd; ``start`` them; wait until all is settled.
 
     Pacemaker moves what runs here to other nodes before it stops. Raises KvmhaError, with nothing
@@ -70,11 +76,13 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
         start()
         wait_online(runner, spec, todo.base)
 
+    moved = Plan()
     if pacemaker.query(runner):
-        without_node(runner, todo.base, restart)
+        moved = without_node(runner, todo.base, restart, tell)
     else:
         restart()
     pacemaker.settle(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
+    return Plan(todo.changes, todo.base, placement=moved.placement)
 
 
 def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:

@@ -73,8 +73,9 @@ def stop_resources(job: Job) -> Step:
     """Return the step that stops all resources."""
     todo = job.plan(job.leader(), "stop_all")
 
-    def act() -> None:
-        job.apply(job.leader(), "stop_all", todo)
+    def act() -> Plan:
+        done = job.apply(job.leader(), "stop_all", todo)
+        return Plan(done.changes, placement=done.placement)
 
     return Step(todo, act, "shutting down the VMs, and unmounting the shared storage")
 
@@ -109,9 +110,11 @@ def start_services(job: Job) -> Step:
 def start_resources(job: Job, gate: str = "") -> Step:
     """Return the step that lets all resources start, and waits until Pacemaker is idle."""
 
-    def act() -> None:
+    def act() -> Plan:
         leader = job.leader()
-        job.apply(leader, "stop_all", job.plan(leader, "stop_all", stopped=False), stopped=False)
+        todo = job.plan(leader, "stop_all", stopped=False)
+        done = job.apply(leader, "stop_all", todo, stopped=False)
+        return Plan((change,), placement=done.placement)
 
     change = Change(Action.RUN, "cluster:start", None, "start storage and VMs")
     return Step(Plan((change,)), act, "mounting the shared storage, and starting the VMs", gate)

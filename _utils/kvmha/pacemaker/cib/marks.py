@@ -19,7 +19,7 @@ from kvmha.pacemaker.cib.spelling import same_attribute
 
 STOPPED = "STOPPED"
 HOLD = "kvmha-switch-hold-"  # ids of what keeps resources unmanaged, see ``agents.switch``
-TARGET = "kvmha-target-"  # ids of what ``steering.keep_targets`` writes: no mark, and no drift
+TARGETS = "kvmha-target-", "kvmha-start-"  # ids of ``steering``'s targets: no mark, and no drift
 # Why kvmha took a node out of service (its attribute kvmha-REASON), and the code of that mark.
 REASONS = {"maintenance": "OUT_OF_SERVICE", "patch": "PATCHING"}
 # The codes of marks, with the verbs for people.
@@ -141,7 +141,7 @@ def marks(root: Any, desired: Any = None, now: float = 0.0) -> tuple[Mark, ...]:
     named = {location.get("id") for location in locations}
     for location in configuration.iterfind("constraints/rsc_location"):
         identity = location.get("id", "")
-        if identity not in named and not identity.startswith(TARGET) and is_operators(location):
+        if identity not in named and not identity.startswith(TARGETS) and is_operators(location):
             operator_marks.append(_location_mark(location, now))
     return (*operator_marks, *_hold_marks(configuration, now), *_transient_marks(root))
 

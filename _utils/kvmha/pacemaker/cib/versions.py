@@ -13,7 +13,7 @@ from kvmha.core.plan import Change
 from kvmha.core.secrets import HIDDEN
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address, shown_pair, summary
-from kvmha.pacemaker.cib.marks import TARGET
+from kvmha.pacemaker.cib.marks import TARGETS
 
 # What Pacemaker writes by itself, and what belongs to the work of the day: never taken back.
 _CURRENT = {
@@ -44,7 +44,7 @@ def _objects(configuration: Any) -> dict[str, Any]:
         address(element): element
         for section in configuration.iterfind("*")
         for element in section.iterfind("*/*" if section.tag in _OPTIONS else "*")
-        if not element.get("id", "").startswith(TARGET)
+        if not element.get("id", "").startswith(TARGETS)
     }
 
 

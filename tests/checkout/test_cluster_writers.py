@@ -1,0 +1,89 @@
+"""A running cluster is changed by ``system_transition.transition`` alone."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+
+import pytest
+
+from tests.checkout.test_layers import SALT_FOLDERS
+from tests.conftest import ROOT
+
+FUNCTIONS = ("send", "unpin", "clear_failures")  # of system_cib
+TOOL = "cibadmin|crm_(?:resource|attribute|standby|node|failcount|shadow)|attrd_updater|crm|pcs"
+READING = {"--query", "--wait", "--list", "--show-metadata"}  # any other use counts as writing
+ADVICE = re.compile(r"\(hint: .*")
+
+# file, or file and function: why it may write
+EXCEPTIONS = {
+    "pacemaker/system_transition.py": "the one way",
+    "pacemaker/system_cib.py": "the programs of the one way",
+    "pacemaker/system.py:_apply_to_file": "a CIB in a file",
+    "pacemaker/system_migrations.py:_attribute": "private attributes, which are not in the CIB",
+    "pacemaker/agents/migration.py": "an agent, which Pacemaker runs",
+    "pacemaker/agents/storage_watch.py": "an agent, which Pacemaker runs",
+    "pacemaker/agents/system_switch.py": "detached, so that its holds end if the minion dies",
+    "pacemaker/agents/system.py:apply": "repeats the probes that found no agent",
+    "backup/system_restore.py:_clean_up": "clears the failures of orphans in an erased CIB",
+    "operations/cluster_wide/system_node.py:_add_slots": "runs DLM's agent without Pacemaker",
+    "operations/node_removal/system_node.py:forget": "only crm_node clears the daemons' caches",
+    "drills/system.py": "drills act as an administrator would",
+    "health/explain_nodes.py": "advice for people; it runs no program",
+}
+
+
+def writes(node: ast.AST) -> Iterator[str]:
+    """Yield the writing calls, argument lists and lines of shell; not docstrings and hints."""
+    match node:
+        case ast.Expr(ast.Constant()) | ast.keyword("hint") | ast.Assign([ast.Name("hint")]):
+            return
+        case ast.Attribute(ast.Name("system_cib"), name) if name in FUNCTIONS:
+            yield name
+        case ast.ImportFrom(str(module), names) if module.endswith("system_cib"):
+            yield from (item.name for item in names if item.name in FUNCTIONS)
+        case ast.alias(name, str()) if name.endswith("system_cib"):
+            yield "system_cib under another name"
+        case ast.List(items) | ast.Tuple(items):
+            words = {str(item.value) for item in items if isinstance(item, ast.Constant)}
+            if not words & READING:
+                yield from (word for word in words if re.fullmatch(rf"(/.*/)?({TOOL})", word))
+        case ast.Constant(str(text)):
+            yield from shell_writes(text)
+    for child in ast.iter_child_nodes(node):
+        yield from writes(child)
+
+
+def shell_writes(text: str) -> list[str]:
+    verbs = "resource|node|configure|property|constraint|cluster|stonith"
+    commands = re.findall(rf"\b(?:{TOOL}) (?:[-$\"]|{verbs})[^|&;\n]*", ADVICE.sub("", text))
+    return [command for command in commands if READING.isdisjoint(command.split())]
+
+
+def test_nothing_else_writes_and_each_exception_is_needed():
+    found = {}
+    for path in (path for top in ("_utils", *SALT_FOLDERS) for path in (ROOT / top).rglob("*.py")):
+        name, text = str(path.relative_to(ROOT)).removeprefix("_utils/kvmha/"), path.read_text()
+        for node in ast.parse(text).body if re.search(f"{TOOL}|system_cib", text) else ():
+            place = name if name in EXCEPTIONS else f"{name}:{getattr(node, 'name', node.lineno)}"
+            if calls := list(writes(node)):
+                found[place] = calls
+    assert {place: calls for place, calls in found.items() if place not in EXCEPTIONS} == {}
+    assert EXCEPTIONS.keys() - found.keys() == set()
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "system_cib.send(runner, old, new)",
+        "from kvmha.pacemaker.system_cib import unpin",
+        "from kvmha.pacemaker import system_cib as other",
+        "runner.run(['crm_resource', *options])",
+        "argv = ('timeout', '5', '/usr/sbin/crm_standby', '-v', 'on')",
+        "SCRIPT = 'cibadmin --query | cibadmin --replace --xml-pipe'",
+        "run(f'pcs resource disable {name}')",
+    ],
+)
+def test_a_writer_is_noticed(source):
+    assert list(writes(ast.parse(source)))
