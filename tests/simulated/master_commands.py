@@ -74,7 +74,7 @@ def _deploy(
         if result["result"] is False:
             return Outcome(
                 1,
-                report.failures({"__id__": name} | result)
+                list(report.failures({"__id__": name} | result))
                 if result["changes"]
                 else [result["comment"]],
                 {},

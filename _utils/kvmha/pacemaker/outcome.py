@@ -28,7 +28,7 @@ def of(
     ``first`` and ``last`` are the CIB before and after. Raises KvmhaError if a VM has fared worse
     than expected, and MigrationFailed for ``failures``.
     """
-    names = sorted(proposal.resources & proposal.services.keys())
+    names = sorted(it for it in proposal.resources if it in proposal.services or it[:3] == "vm-")
     placement = {name: (proposal.before.get(name, ()), places.get(name, ())) for name in names}
     notes = list(_whereabouts(proposal, names, places))
     harm = dict(_harm(proposal, first, last, places))
@@ -37,7 +37,7 @@ def of(
         raise MigrationFailed("\n".join(lines), hint="salt-run kvmha.migration_matrix")
     for name in names:
         if places.get(name) and not proposal.after.get(name) and proposal.before.get(name):
-            harm[name] = f"{proposal.services[name].name} has not stopped"
+            harm[name] = f"{_name(proposal, name)} has not stopped"
     if harm:
         hint = f"salt-run kvmha.explain {next(iter(harm)).removeprefix('vm-')}"
         raise KvmhaError("\n".join([*harm.values(), *notes]), hint=hint)
@@ -51,11 +51,16 @@ def without_forecast(proposal: Proposal) -> Plan:
     return replace(proposal.plan, notes=notes, placement={}, impact=())
 
 
+def _name(proposal: Proposal, resource: str) -> str:
+    service = proposal.services.get(resource)
+    return service.name if service else resource.removeprefix("vm-")
+
+
 def _whereabouts(proposal: Proposal, resources: Collection[str], places: Places) -> Iterator[str]:
     by_place: dict[str, list[str]] = {}
     for resource in resources:
         place = ", ".join(places.get(resource, ()))
-        by_place.setdefault(place, []).append(proposal.services[resource].name)
+        by_place.setdefault(place, []).append(_name(proposal, resource))
     for place, names in by_place.items():
         if len(names) > _FEW:
             yield ", ".join(names) + (f" run on {place}" if place else " are stopped")
