@@ -156,9 +156,13 @@ def by_maintenance(node, spec, on_progress):
 def by_restore(node, spec, on_progress):
     here = Here(spec, "ha-host1", "/none")
     saved = here.configuration(pacemaker.require_cib(node))
-    for owner, name, value in [("node", "rack", "a"), ("primitive[@id='vm-db1']", "op_sleep", "0")]:
+    for owner, name, value in [
+        ("node", "rack", "a"),
+        ("primitive[@id='vm-db1']", "state", "/run/b"),
+    ]:
         values = E.instance_attributes(E.nvpair(id=f"{name}-1", name=name, value=value), id=name)
-        saved.find(f"*/{owner}").append(values)
+        values.set("score", "1")
+        saved.find(f"*/{owner}").insert(0, values)
     restore.apply(node, here, {"cib": xml_text.text_of(saved)}, on_progress=on_progress)
 
 

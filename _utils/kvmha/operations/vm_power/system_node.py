@@ -69,7 +69,8 @@ def _propose_stop(here: Here, vms: tuple[str, ...], force: bool, base: str) -> P
             changes.append(
                 Change(Action.RUN, f"vm:{vm}", None, text, Disruption.RESOURCE_RESTART, (vm,))
             )
-            known[f"vm-{vm}"] = replace(known[f"vm-{vm}"], is_forced=force)
+            if f"vm-{vm}" in known:
+                known[f"vm-{vm}"] = replace(known[f"vm-{vm}"], is_forced=force)
         elif vm in marked:
             changes.append(Change(Action.RUN, f"vm:{vm}", None, "keep it stopped"))
     todo = Plan(tuple(changes), impact=consequences.impact(proposal.expected, known))
