@@ -103,7 +103,7 @@ class Nodes:
             "forget_plan": Plan((former,)).to_dict(),
             "restart_vm_plan": Plan((Change(Action.RUN, "vm:web1", None, "restart"),)).to_dict(),
             "libvirt_disk.delete_plan": Plan((file,) if vm in self.files else ()).to_dict(),
-        }.get(function, Plan().to_dict())
+        }.get(function.replace("_apply", "_plan"), Plan().to_dict())
 
 
 @pytest.fixture

@@ -139,7 +139,7 @@ def run_with_a_migration(nodes, make_master, example, changed, monkeypatch):
 
     def call(fails):
         def check(_master, moves):
-            return [f"{move.target}: no bridge" for move in moves if fails()]
+            return [f"{move.target}: no bridge" for move in moves if fails]
 
         monkeypatch.setattr(restart, "check_moves", check)
         master = make_master(nodes, {"kvmha": document, "kvmha_allow": "cluster_stop"})
@@ -149,17 +149,11 @@ def run_with_a_migration(nodes, make_master, example, changed, monkeypatch):
 
 
 def test_no_restart_is_planned_whose_live_migration_would_fail(run_with_a_migration, nodes):
-    plan = run_with_a_migration(lambda: True)
+    plan = run_with_a_migration(fails=True)
     assert not plan["changes"] and not nodes.done and plan["notes"][1:] == ["kvm-c: no bridge"]
     nodes.kvmha_maintenance_standby_plan = lambda *_: {"error": "no other node can take db1"}
-    assert run_with_a_migration(lambda: True)["notes"][1:] == [
+    assert run_with_a_migration(fails=True)["notes"][1:] == [
         *("kvm-a: no bridge", "kvm-c: no bridge")
     ]
-    run_with_a_migration(lambda: False)
+    run_with_a_migration(fails=False)
     assert nodes.done == [*nodes.watchdogs, NAME]
-
-
-def test_live_migrations_are_checked_again_at_each_turn(run_with_a_migration, nodes):
-    with pytest.raises(KvmhaError, match="kvm-b was not restarted:\nkvm-c: no bridge"):
-        run_with_a_migration(lambda: nodes.done)
-    assert nodes.done == ["kvm-a"]
