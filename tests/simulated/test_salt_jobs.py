@@ -17,7 +17,7 @@ CHECK = ["libvirt_migration.running", "libvirt_migration.facts"]
         ("stop_vm db1 confirm=db1", [LOOK, PLAN, ACT]),
         ("stop_vm web1,db1 confirm=web1,db1", [LOOK, PLAN, ACT, LOOK]),  # two hosts
         ("restart_vm db1 confirm=db1", [LOOK, *RESTART]),
-        ("move_vm db1 to=ha-host2", [LOOK, PLAN, *CHECK, ACT, LOOK]),  # it may have failed
+        ("move_vm db1 to=ha-host2", [LOOK, PLAN, *CHECK, ACT]),
     ],
 )
 def test_the_jobs_of_a_command(site_with, monkeypatch, command, expected) -> None:
