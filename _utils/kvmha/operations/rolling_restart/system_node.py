@@ -20,12 +20,10 @@ from kvmha.fencing.desired_sbd import WATCHDOG
 from kvmha.operations.maintenance.system_services import refuse_reset
 from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 from kvmha.vms.libvirt.system_client import Libvirt
-
-# Pacemaker's unit stops for half an hour at most: its virtual machines leave first.
-_STOP_SECONDS = 1900
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
@@ -55,7 +53,13 @@ def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tu
     )
 
 
-def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], None]) -> None:
+def apply(
+    runner: Runner,
+    spec: ClusterSpec,
+    todo: Plan,
+    start: Callable[[], None],
+    tell: Callable[[str], None] = lambda _: None,
+) -> Plan:
     """Stop Pacemaker, corosync and with it sbd; ``start`` them; wait until all is settled.
 
     Pacemaker moves what runs here to other nodes before it stops. Raises KvmhaError, with nothing
@@ -65,16 +69,20 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan, start: Callable[[], Non
         raise KvmhaError(f"{todo.base} would be unable to rejoin the cluster", hint=restarts.ALL)
     refuse_reset(todo.base)
 
+    seconds = (migration_time.shutdown_minutes(spec) + 12) * 60  # longer than systemd waits
+
     def restart() -> None:
-        runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=_STOP_SECONDS)
+        runner.run(["systemctl", "stop", "pacemaker", "corosync"], timeout=seconds)
         start()
         wait_online(runner, spec, todo.base)
 
+    moved = Plan()
     if pacemaker.query(runner):
-        without_node(runner, todo.base, restart)
+        moved = without_node(runner, todo.base, restart, tell)
     else:
         restart()
     pacemaker.settle(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
+    return Plan(todo.changes, todo.base, placement=moved.placement)
 
 
 def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:
