@@ -119,7 +119,7 @@ def test_patch_and_maintenance_move_them_and_check_those_moves(nodes, master, mo
 
 
 def test_a_host_stays_in_standby_if_a_vm_could_not_return_to_it(nodes, master, monkeypatch):
-    _, text = standby._plan(nodes.runner, nodes.text, standby.standby(["ha-host1"], "patch"))
+    text = standby._propose(nodes.runner, standby.standby(["ha-host1"], "patch"), nodes.text).new
     text = simulation.played(nodes.runner, text)
     nodes.runner.path.write_text(text.replace('score="100"', 'score="INFINITY"'))
     monkeypatch.setattr(migration, "check_moves", lambda _, moves: [repr(moves)])
