@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.pacemaker.agents.migration import ARRIVING, KEEP
 
-_MEMBERS = "status/node_state[@join='member']"
+_MEMBERS = "status/node_state[@join='member'][@crmd='online' or @crmd > 0]"
 _PINS = f"{_MEMBERS}/transient_attributes/*/nvpair[starts-with(@name, '{KEEP}')]"
 _PENDING = "-1"
 _STATES = {"start": "starting", "stop": "stopping", "promote": "starting", "demote": "stopping"}
@@ -157,7 +157,7 @@ def _last_actions(root: Any) -> Iterator[tuple[str, str, Any]]:
     def order(entry: Any) -> tuple[bool, int]:
         return entry.get("op-status") == _PENDING, int(entry.get("call-id", "0"))
 
-    for node in root.iterfind(_MEMBERS):
+    for node in root.xpath(_MEMBERS):
         for history in node.iterfind("lrm/*/lrm_resource"):
             if entries := history.findall("*[@interval='0']"):
                 resource = history.get("id").partition(":")[0]
