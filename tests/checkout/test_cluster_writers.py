@@ -29,6 +29,7 @@ EXCEPTIONS = {
     "backup/system_restore.py:_clean_up": "clears the failures of orphans in an erased CIB",
     "operations/cluster_wide/system_node.py:_add_slots": "runs DLM's agent without Pacemaker",
     "operations/node_removal/system_node.py:forget": "only crm_node clears the daemons' caches",
+    "drills/faults/system_migration.py": "a drill begins a migration, and cleans up after it",
     "drills/system.py": "drills act as an administrator would",
     "health/explain_nodes.py": "advice for people; it runs no program",
 }

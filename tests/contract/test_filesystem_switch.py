@@ -9,7 +9,9 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Disruption
+from kvmha.core.xml_text import text_of
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_cib
 from kvmha.pacemaker.agents import switch, system_switch
 from kvmha.pacemaker.agents.filesystem import AGENT, SCRIPT, STOCK
 from kvmha.pacemaker.agents.system import FOLDER
@@ -134,8 +136,9 @@ def test_mounts_switch_once_all_hosts_have_the_agent_and_then_outlast_their_disk
 def test_the_next_deployment_finishes_an_interrupted_switch(three):
     for host in HOSTS:
         install(three, host)
-    edited = switch.edit(pacemaker.require_cib(three.on()), desired(AGENT))
-    pacemaker.edit(three.on(), lambda root: switch.begin(root, edited, 2**31))
+    base = pacemaker.require_cib(three.on())
+    switch.begin(root := parse(base), switch.edit(base, desired(AGENT)), 2**31)
+    assert system_cib.send(three.on(), base, text_of(root))
     assert "interrupted" in deploy(three, AGENT).text()
     assert_switched_and_undisturbed(three)
 

@@ -97,6 +97,7 @@ class _Run:
     places: Places = field(default_factory=dict)
     failures: set[history.FailedMigration] = field(default_factory=set)
     migrations: set[history.Activity] = field(default_factory=set)  # seen, and not seen to end
+    told: list[str] = field(default_factory=list)
     is_steering: bool = False
 
     def write(self, edit: Edit, approved: Approval) -> None:
@@ -141,7 +142,7 @@ class _Run:
             return self._starts() if changes_node else starting
 
         try:
-            self._wait(obstacles, (), "waiting: ")
+            self._wait(lambda: self._told([f"waiting: {line}" for line in obstacles()]))
         except TimedOut as error:
             hint = "repeat the command when that has ended; see salt-run kvmha.status"
             raise TimedOut(f"the CIB was not changed; {error.message}", hint=hint) from None
@@ -213,7 +214,7 @@ class _Run:
             if self.failures:
                 self._end_steering()  # of the migrations that have not begun
             if lines := self._begun(lambda item: item.resource in resources):
-                return lines
+                return self._told(lines)
             if history.is_electing(self.last):
                 return [_ELECTION]
             if unknown := history.unprobed(self.last, self.first).intersection(resources):
@@ -265,22 +266,20 @@ class _Run:
         self.migrations |= {item for item in gone if progress(self.runner, item) is not None}
         return [describe(self.runner, item) for item in (*begun, *gone) if counts(item)]
 
-    def _wait(
-        self, left: Callable[[], list[str]], resources: Collection[str], prefix: str = ""
-    ) -> None:
-        """Read the CIB until nothing is ``left``, and tell each new line of that."""
-        told: list[str] = []
+    def _told(self, lines: list[str]) -> list[str]:
+        """Tell those of ``lines`` that say something new; return all."""
+        for line in lines:
+            if not any(earlier.startswith(line) for earlier in self.told):
+                self.tell(line)
+        self.told = lines
+        return lines
+
+    def _wait(self, left: Callable[[], list[str]], resources: Collection[str] = ()) -> None:
+        """Read the CIB until nothing is ``left``."""
 
         def missing() -> str:
-            nonlocal told
             self._look()
-            lines = left()
-            for line in lines:
-                is_new = not any(earlier.startswith(line) for earlier in told)
-                if is_new and (prefix or " is about to " not in line):
-                    self.tell(prefix + line)
-            told = lines
-            return "; ".join(lines)
+            return "; ".join(left())
 
         if missing():
             busy = {item.resource for item in history.under_way(self.last, time.time())}

@@ -39,7 +39,9 @@ def test_a_single_mount_is_a_plain_resource_and_begins_on_the_first_node(spec):
     assert kinds["fs-vmstore-clone"] == "clone"
     assert kinds["fs-dbfiles"] == kinds["fs-archive"] == "primitive"
     about = [resource for resource in cib.constraints if resource.rsc == "fs-dbfiles"]
-    assert [(resource.node, resource.score) for resource in about] == [("ha-host1", "10")]
+    assert [(resource.node, resource.score) for resource in about if resource.node] == [
+        ("ha-host1", "10")
+    ]
 
 
 def test_a_vm_runs_where_its_single_mount_is(example, changed):

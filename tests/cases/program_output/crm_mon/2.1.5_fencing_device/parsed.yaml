@@ -24,6 +24,7 @@ resources:
   orphaned: false
 transitions: {}
 failures: []
+failed_migrations: []
 given_up: {}
 fencing_history: []
 options:
