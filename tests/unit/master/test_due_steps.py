@@ -121,9 +121,8 @@ def test_everything_runs_after_a_change_whose_effects_no_plan_knows(run):
 
 
 def test_a_gate_runs_while_the_cluster_has_its_problem_and_no_cure_waits_for_it(run):
-    run.nodes.facts["ha-host1"]["node"] = run.nodes.healthy["ha-host1"] | {
-        "domains": {"web1": "paused"}
-    }
+    twice = {"domains": {"web1": "running"}}
+    run.nodes.facts["ha-host2"]["node"] = run.nodes.healthy["ha-host2"] | twice
     results = list(run([("corosync.plan", TOKEN)]))
     gate = results.index("Each virtual machine runs on one node")
     assert results.index("All nodes are configured") < gate
