@@ -18,7 +18,7 @@ host=/run/shared/$HOSTNAME
 find_qemu() { [[ -e $host/active/$name ]]; }
 ask() {
     find_qemu && case $1 in
-        domstate) echo 'running (booted)' ;;
+        domstate) grep . "$host/active/$name" || echo 'running (booted)' ;;
         domjobabort) : > "$host/$name.aborted" ;;
         domjobinfo) printf 'data_total: 200\ndata_processed: %s\ndata_remaining: 116\n' "$now" ;;
         *) false ;;

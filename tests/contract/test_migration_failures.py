@@ -198,6 +198,7 @@ def test_a_vm_that_cannot_leave_a_standby_by_hand_runs_on(site, then):
     until_pinned(site)
     assert not site.deploy()  # waits until the agent has decided
     assert (site.db1.log(), site.db1.hosts()) == (TRIED_ONCE, ["ha-host1"])
+    site.three.run("crm_resource -r vm-db1 --force-check", "ha-host1")
     site.three.release_all()
     if then == "online":
         site.maintenance("ha-host1", end=True)
@@ -213,6 +214,7 @@ def test_a_vm_that_cannot_leave_a_standby_by_hand_runs_on(site, then):
         return
     site.until_protected("db1", "ha-host1" if then == "online" else "ha-host2")
     assert bool(site.db1.starts()) is (then in ("crash", "host dies"))
+    assert then == "online" or not site.leftovers()
 
 
 @pytest.mark.slow
@@ -263,6 +265,46 @@ def test_a_vm_that_belongs_with_it_is_not_restarted_either(site, first, arrives)
     site.until_protected("db1", "ha-host1")
     site.until_protected("ap1", "ha-host1")
     assert site.db1.starts() == site.ap1.starts() == []
+
+
+@pytest.mark.slow
+def test_a_vm_that_keeps_apart_does_not_flee_to_the_host_that_is_emptied(site):
+    site.start_ap1()
+    apart = {"kind": "colocation", "id": "apart", "rsc": "vm-ap1", "with_rsc": "vm-db1"}
+    site.maintenance("ha-host3")
+    site.move("ap1", "ha-host2")
+    site.deploy(constraints=[apart | {"score": "-1000"}])
+    before = site.ap1.log()
+    site.maintenance("ha-host1")
+    assert (site.ap1.log(), site.db1.hosts(), site.leftovers()) == (before, ["ha-host2"], [])
+
+
+@pytest.mark.slow
+def test_a_qemu_that_lingers_on_the_target_is_waited_for(site):
+    move = held_move(site)
+    (lingering := site.three.shared / "ha-host2/active/db1").touch()
+    (site.three.shared / "ha-host1/active/db1").write_text("running (migration canceled)")
+    site.db1.fail("migrate_to")
+    site.db1.release("migrate_to")
+    found = "//node_state[@uname='ha-host2']//*[@id='vm-db1']/*[@operation='monitor'][@rc-code=0]"
+    until(lambda: site.cib().xpath(found + "[@interval=0]"), "the target is not probed")
+    lingering.unlink()
+    stayed(site, move, "the test has made")
+
+
+@pytest.mark.slow
+def test_a_block_that_nobody_ends_holds_up_no_other_vm(site):
+    site.db1.hold("migrate_to")
+    site.run(BY_HAND)
+    site.db1.until_begun("migrate_to")
+    site.three.run("echo 0 > /run/kvmha/vms/db1.migrating", "ha-host1")  # disowns its process
+    site.db1.fail("migrate_to")
+    site.db1.release("migrate_to")
+    site.until_shown("blocked")
+    assert vm_power.start(site.here, ("ap1",)).notes == ("ap1 runs on ha-host1",)
+    site.run("crm_resource -r vm-db1 --clear; crm_resource --refresh --resource vm-db1")
+    site.until_protected("db1", "ha-host1")
+    assert site.db1.log() == TRIED_ONCE
 
 
 @pytest.mark.slow

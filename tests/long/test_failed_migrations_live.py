@@ -115,14 +115,14 @@ def test_the_link_is_cut(migration):
     assert "no memory was sent for 60 s" in output.result()
 
 
-def test_it_times_out(migration):
+def test_it_times_out(story, migration):
     operation = migration.source.run(f'cibadmin --query --xpath "{OPERATION}"').stdout
-    shorter = """sed 's/timeout="[^"]*"/timeout="70s"/' | """
+    shorter = """sed 's/timeout="[^"]*"/timeout="90s"/' | """
     migration.source.run(f"{shorter}cibadmin --modify --xml-pipe", text=operation)
     try:
-        output = migration.begin()
+        output = run(story, f"move_vm web1 to={migration.target.name}", 1)
         migration.cost_nothing()
-        assert "it did not finish in 40 s" in output.result()
+        assert "it did not finish in 60 s" in output
     finally:
         migration.source.run("cibadmin --modify --xml-pipe", text=operation)
 

@@ -33,6 +33,11 @@ def let_start(root: Any, resource: str) -> None:
 def send(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:
     """Draw each resource to its node ``until`` an epoch time; it stays if that node fails."""
     history.unpin(root, targets)
+    hold(root, targets, until, score)
+
+
+def hold(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:
+    """Do the same, but leave the pins of failed migrations."""
     for resource, node in targets.items():
         _put(root, _START, resource, score, until, operation="eq", value=node)
 
@@ -52,10 +57,11 @@ def leftovers(root: Any, resource: str) -> list[Any]:
     return [item for item in root.iter("rsc_location") if item.get("id") in ours]
 
 
-def forget(root: Any) -> None:
-    """Delete all targets, those of killed jobs too, except that of a VM that is kept stopped."""
+def forget(root: Any, moving: Collection[str] = ()) -> None:
+    """Delete all targets, also of killed jobs, except for VMs ``moving`` or kept stopped."""
     ids = {item.get("id") for item in root.iter("rsc_location")}
     needed = {_START + name.removeprefix(_STOP) for name in ids if name.startswith(_STOP)}
+    needed |= {prefix + resource for prefix in TARGETS for resource in moving}
     _remove(root, {name for name in ids if name.startswith(TARGETS)} - needed)
 
 

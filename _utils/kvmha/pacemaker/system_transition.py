@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, TimedOut
-from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.core.xml_text import text_of
@@ -20,7 +20,7 @@ from kvmha.pacemaker import outcome, steering, system_cib, transitions
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.document import parse
 from kvmha.pacemaker.proposal import HARMLESS, Approval, Edit, Places, Proposal, no_worse_than
-from kvmha.pacemaker.system_migrations import describe, progress
+from kvmha.pacemaker.system_migrations import ahead_of, describe, progress
 from kvmha.pacemaker.system_simulation import propose, simulate
 
 # Each lost try means that another's change went in, so somebody always gets on, and a pause
@@ -98,7 +98,6 @@ class _Run:
     failures: set[history.FailedMigration] = field(default_factory=set)
     migrations: set[history.Activity] = field(default_factory=set)  # seen, and not seen to end
     told: list[str] = field(default_factory=list)
-    is_steering: bool = False
 
     def write(self, edit: Edit, approved: Approval) -> None:
         """Write ``edit``, unless a migration that must come first fails."""
@@ -108,7 +107,7 @@ class _Run:
             approved(proposal.plan)
             if not has_migrated:
                 self.proposal, self.first = proposal, self.last
-            ahead = None if has_migrated else self._migrations_ahead(proposal)
+            ahead = None if has_migrated else ahead_of(self.runner, self.text, proposal)
             if not self._send(ahead or proposal):
                 continue
             if not ahead:
@@ -161,32 +160,6 @@ class _Run:
         by_now = history.under_way(parse(system_cib.require_cib(self.runner)), time.time())
         return self._begun(_is_start) or lines or [it.text() for it in by_now if _is_start(it)]
 
-    def _migrations_ahead(self, proposal: Proposal) -> Proposal | None:
-        """Return the live migrations of VMs that could not stay once ``proposal`` is written."""
-        live = [move for move in proposal.moves if move.verb == "migrate"]
-        if not live:
-            return None
-        new = parse(proposal.new)
-        until = time.time() + steering.seconds(new, proposal.resources)
-        steering.send(new, {move.resource: move.source for move in live}, until, "INFINITY")
-        pinned = crm_simulate.expected(simulate(self.runner, text_of(new)))
-        targets = {it.resource: it.target for it in live if pinned.get(it.resource) != (it.source,)}
-        if not targets:
-            return None
-
-        def steer(root: Any) -> None:
-            steering.send(root, targets, until)
-            path = "//primitive[@id=$id]/operations/op[@name='migrate_to']"
-            for name in targets:  # the edit may bring the timeout that the migration needs
-                for old, wanted in zip(
-                    root.xpath(path, id=name), new.xpath(path, id=name), strict=False
-                ):
-                    old.attrib.update({**wanted.attrib, "id": old.get("id")})
-
-        ahead = replace(propose(self.runner, self.text, steer), subjects=tuple(targets))
-        is_approved = _interrupted(ahead) <= _interrupted(proposal)
-        return ahead if ahead.moves and is_approved else None
-
     def _send(self, proposal: Proposal) -> bool:
         """Write ``proposal``; return False if the CIB has changed since it was made."""
         root = parse(proposal.new)
@@ -199,7 +172,6 @@ class _Run:
         if not self._patch(root):
             return False
         self.resources |= proposal.resources
-        self.is_steering = bool(self.resources)
         system_cib.unpin(self.runner, self.last, proposal.resources)
         for resource in proposal.retries:
             system_cib.clear_failures(self.runner, resource)
@@ -209,10 +181,10 @@ class _Run:
         """Wait until nothing is left to do for ``resources``, and note where they are."""
 
         def left() -> list[str]:
+            if self.failures:
+                self._end_steering()  # no further migration begins
             new = history.failed_migrations(self.last) - history.failed_migrations(self.first)
             self.failures |= {item for item in new if item.resource in resources}
-            if self.failures:
-                self._end_steering()  # of the migrations that have not begun
             if lines := self._begun(lambda item: item.resource in resources):
                 return self._told(lines)
             if history.is_electing(self.last):
@@ -232,8 +204,6 @@ class _Run:
 
     def tidy_up(self) -> None:
         """Delete the targets, and the pins of reported failures unless they prevent a new try."""
-        if self.is_steering and self._begun(lambda it: it.target and it.resource in self.resources):
-            return  # after an error: another target would restart the VM, and ours expire
         self._end_steering()
         if failed := {item.resource for item in self.failures}:
             free = propose(self.runner, self.text, partial(history.unpin, resources=failed))
@@ -241,14 +211,15 @@ class _Run:
                 system_cib.unpin(self.runner, self.last, failed)
 
     def _end_steering(self) -> None:
-        for _ in range(TRIES if self.is_steering else 0):
+        """Delete the targets; that of a VM on its way stays, and expires."""
+        for _ in range(TRIES if self.resources else 0):
             self._look()
             root = copy.deepcopy(self.last)
-            steering.forget(root)
+            begun = history.under_way(root, time.time())
+            steering.forget(root, [item.resource for item in begun if item.state == "migrating"])
             if not _differ(self.last, root, "configuration"):
                 break
             self._patch(root)
-        self.is_steering = False
 
     def _patch(self, root: Any) -> bool:
         is_same = not _differ(self.last, root, "configuration")
@@ -290,11 +261,7 @@ class _Run:
 
 
 def _is_start(activity: history.Activity) -> bool:
-    return activity.state != "stopping"
-
-
-def _interrupted(proposal: Proposal) -> set[str]:
-    return {item.action.resource for item in proposal.expected if item.cost > Disruption.RELOAD}
+    return activity.state == "starting" or bool(activity.target)
 
 
 def _differ(old: Any, new: Any, path: str) -> bool:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -12,7 +11,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import consequences, steering
+from kvmha.pacemaker import consequences
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
@@ -20,7 +19,8 @@ from kvmha.pacemaker.cib import settings
 from kvmha.pacemaker.cib.marks import REASONS
 from kvmha.pacemaker.outcome import MigrationFailed
 from kvmha.pacemaker.proposal import Proposal, allowing
-from kvmha.pacemaker.system_transition import plain, transition
+from kvmha.pacemaker.system_migrations import ahead_of
+from kvmha.pacemaker.system_transition import transition
 
 
 @dataclass(frozen=True)
@@ -109,12 +109,9 @@ def without_node(
         empty = simulation.propose(
             runner, base, partial(_set, switch=Switch("standby", True, node))
         )
-        targets = {move.resource: move.target for move in empty.moves if move.verb == "migrate"}
-        until = time.time() + steering.seconds(cib.parse(base), targets)
-        steer = partial(steering.send, targets=targets, until=until)
-        return plain(runner, f"migrate the VMs of {node}", steer)(base)
+        return ahead_of(runner, base, empty) or Proposal(base)
 
-    return transition(runner, edit, allowing(), tell, afterwards=restart)
+    return transition(runner, edit, tell=tell, afterwards=restart)
 
 
 def _propose(runner: Runner, switches: Sequence[Switch], base: str) -> Proposal:

@@ -95,7 +95,8 @@ find_reason_to_end() {
     local sick="$members/${values}[@name='terminate'][$is_true]" leaves
     leaves="${away}[@uname='$target'] | $(shuts_down "$target") | $(in_standby "$target")"
     local failed="$members/${values}[starts-with(@name, '$KEEP')]" at="substring-before(@value,' ')"
-    failed+="[$at >= $epoch][$at < $((epoch + now - began - 20))]" # another migration, since then
+    local is_probed="substring-after(@name, '$KEEP') = ../../../lrm/*/lrm_resource/@id"
+    failed+="[$at >= $epoch or not($is_probed)][$at < $((epoch + now - began - 20))]"
     if ((now - began >= patience)); then
         reason="it did not finish in $patience s; see migrate_to_timeout"
     elif ((sent && now - advanced >= STALL)); then
@@ -242,7 +243,7 @@ migrate_from() {
 # `recover` outlives the action, and ends the block by having Pacemaker probe the VM.
 
 close_migration() { # at a probe, a start or a stop
-    [[ -e $migrating ]] || return 0
+    [[ -e $migrating && $here ]] || return 0 # an action by hand names no node
     rm -f "$migrating"
     end_progress
 }
@@ -255,12 +256,16 @@ is_ours() { # the migration of the process $1; sets `reason`
 
 # Succeeds if Pacemaker would try again although the VM is pinned, as after a standby or a ban.
 would_leave() {
-    local copy=$run/vms/$name.cib node="${members}[@uname='$here']" actions
+    local copy=$run/vms/$name.cib node="${members}[@uname='$here']" first actions
     local counts="$node/${values}[starts-with(@name, 'fail-count-$resource#')]"
     (umask 077 && cibadmin --query > "$copy") &&
         CIB_file=$copy cibadmin --delete-all --force --xpath "$node/$history | $counts" &&
+        first=$(crm_simulate --xml-file "$copy" --run | tr -s ' ') &&
         actions=$(crm_simulate --xml-file "$copy" --op-inject "${resource}_monitor_0@$here=0" --run)
     rm -f "$copy"
+    # Until the probe, the pin can lose a tie, and other VMs would follow this one.
+    [[ $first == *" Start $resource ("* && $first != *" Start $resource ( $here )"* ]] &&
+        [[ $first =~ \ (Migrate|Move)\ vm- ]] && return
     [[ ! $actions || $actions =~ \ (Migrate|Move)\ +"$resource " ]] ||
         { [[ $actions =~ \ Stop\ +"$resource " ]] && cib_has "$(in_standby "$here")"; }
 }
@@ -286,12 +291,13 @@ runs_elsewhere() {
 }
 
 runs_nowhere_else() {
-    local others="status/node_state[@uname!='$here'][@expected='member']"
-    cib_has "/cib[not(${others}[@join!='member' or not($history/*[@rc-code='7'])])]"
+    local there="status/node_state[@uname='$target'][@expected='member']"
+    cib_has "/cib[not(${there}[@join!='member' or not($history/*[@rc-code='7'])])]" &&
+        ! runs_elsewhere
 }
 
 recover() { # the process of migrate_to, and the domain's state before it
-    local before=$2 reason is_doubtful pause=1
+    local before=$2 reason is_doubtful doubts=0 pause=1
     while [[ -d /proc/$1 ]]; do sleep 0.5; done
     is_ours "$1" || return 0
     if [[ ! $reason ]]; then
@@ -313,7 +319,11 @@ recover() { # the process of migrate_to, and the domain's state before it
             must_wait && continue
         elif ! runs_elsewhere; then
             continue # for a probe, or for a fencing
+        elif find_qemu && ((doubts++ < 7)); then
+            probe_others # libvirt on the target needs half a minute to end a QEMU that was cut off
+            continue
         fi
+        find_qemu || unpin "$here"
         is_ours "$1" && probe "$here"
     done
 }

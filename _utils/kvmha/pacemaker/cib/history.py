@@ -96,15 +96,17 @@ def under_way(root: Any, now: float) -> list[Activity]:
     for resource, node, last in _last_actions(root):
         action, is_pending = last.get("operation"), last.get("op-status") == _PENDING
         route = last.get("migrate_source", ""), last.get("migrate_target", "")
+        ended = int(last.get("last-rc-change", "0")) + int(last.get("exec-time", "0")) / 1000
         failure = failures.pop((resource, node), None) if action != "monitor" else None
         if action == "monitor" and not is_pending:
             failures.pop((resource, node), None)
         elif _has_failed_to_migrate(last):
-            if not failure or now - failure.time < _RECOVERY_SECONDS:
+            if now - (failure.time if failure else ended) < _RECOVERY_SECONDS:
                 found.append(Activity(resource, "failing to migrate", *route))
+            elif not failure:
+                found.append(Activity(resource, "blocked", node))
         elif action == "migrate_to" or (action == "migrate_from" and is_pending):
             # It ends with a stop on the source, unless somebody has made the VM unmanaged.
-            ended = int(last.get("last-rc-change", "0")) + int(last.get("exec-time", "0")) / 1000
             is_arriving = pinned.get((resource, route[1])) == ARRIVING
             if is_pending or is_arriving or now - ended < _RECOVERY_SECONDS:
                 found.append(Activity(resource, "migrating", *route))
