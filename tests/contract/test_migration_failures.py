@@ -250,16 +250,24 @@ def test_a_deployment_writes_no_ban_that_the_vm_cannot_obey(site, rule, is_writt
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first", ["db1", "ap1"])
-@pytest.mark.parametrize("arrives", ["before", "after"])
+@pytest.mark.parametrize("arrives", ["before", "replanned", "after"])
 def test_a_vm_that_belongs_with_it_is_not_restarted_either(site, first, arrives):
     site.start_ap1()
     pair = {"with_rsc": f"vm-{first}", "rsc": "vm-ap1" if first == "db1" else "vm-db1"}
     site.deploy(constraints=[{"kind": "colocation", "id": "together", "score": "INFINITY", **pair}])
     site.db1.fail("migrate_to")
-    later = site.db1 if arrives == "before" else site.ap1
+    early, later = (site.db1, site.ap1) if arrives == "after" else (site.ap1, site.db1)
+    early.hold("migrate_to")
     later.hold("migrate_to")
     command = site.background(site.maintenance, "ha-host1")
-    site.ap1.until_begun("stop") if arrives == "before" else until_pinned(site)
+    early.until_begun("migrate_to")
+    if arrives == "replanned":
+        site.run(f"attrd_updater --name weather --update {first}")
+        until(lambda: site.cib().xpath(f"//*[@name='weather'][@value='{first}']"), "no attribute")
+    early.release("migrate_to")
+    if arrives == "before":
+        site.ap1.until_begun("stop")
+    until(lambda: site.cib().xpath("//*[@operation='migrate_to'][@call-id > 0]"), "it goes on")
     later.release("migrate_to")
     assert FAILED in str(command.exception())
     site.until_protected("db1", "ha-host1")

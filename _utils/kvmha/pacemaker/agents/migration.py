@@ -165,7 +165,7 @@ forget_old_migrations() {
 
 scheduler_inputs() { # a change of any of these makes Pacemaker plan again
     local pattern=' (epoch|dc-uuid|in_ccm|join)="[^"]*"|id="status-.*|_last_failure_0"'
-    within 10 cibadmin --query | grep -oE "$pattern|id=\"${resource}_migrate_to_0\""
+    within 10 cibadmin --query | grep -oE "$pattern"
 }
 
 would_complete() { # if Pacemaker planned again after a success of migrate_to
@@ -175,11 +175,19 @@ would_complete() { # if Pacemaker planned again after a success of migrate_to
         tr -s ' ' | grep -qF "Migrate $resource ( $here -> $target )"
 }
 
+# If that one failed, the rule between the two VMs would outweigh the pin.
+depends_on_a_migration() {
+    local rules="/cib/configuration/constraints/rsc_colocation[contains(@score, 'INF')]"
+    local partners="${rules}[@rsc='$resource']/@with-rsc | ${rules}[@with-rsc='$resource']/@rsc"
+    cib_has "$members/lrm/*/*[@id = ($partners)]/*[@operation='migrate_to'][@op-status='-1']"
+}
+
 # If Pacemaker plans again before migrate_from and chooses another host, it restarts the VM. The pin
 # is set only where that may happen, since it interrupts Pacemaker's other work.
 secure_arrival() {
-    would_complete && [[ $(scheduler_inputs) == "$inputs" ]] && return
     ! cib_has "$forgotten" || return
+    would_complete && [[ $(scheduler_inputs) == "$inputs" ]] && return
+    ! depends_on_a_migration || return
     forget_old_migrations
     pin "$target" $ARRIVING && would_complete
 }
