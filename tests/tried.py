@@ -49,6 +49,7 @@ LOOKS = (
     r"(modinfo|lsmod|lsblk|blkid|udevadm info|wipefs (--json )?--no-act|sysctl -n) ?.*",
     r"\S+ --version",  # Salt's own modules ask before they load
     r"virsh .*(list|dumpxml|domstats|version|capabilities|domcapabilities|cpu-baseline).*",
+    r"virsh .* (--help|hostname)",
     r"(ssh-keygen -l|uname|hostname|getenforce|rpm -q|systemd-detect-virt).*",
 )
 _CHANGES_A_FILE = (

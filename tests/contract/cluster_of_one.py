@@ -15,7 +15,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import storage_watch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, storage_watch, virtual_domain
 from kvmha.pacemaker.cib.document import EMPTY
 
 CONF = """\
@@ -56,6 +56,7 @@ for place in /run /dev/shm /var/lib/pacemaker /var/lib/corosync /etc/corosync /v
 done
 printf '%s' "$VIRTUAL_DOMAIN" > $AGENTS/VirtualDomain
 printf '%s' "$STORAGE_WATCH" > $AGENTS/StorageWatch
+[ -z "$FILESYSTEM" ] || printf '%s' "$FILESYSTEM" > $AGENTS/Filesystem
 chmod 755 $AGENTS/*
 hostname "$NAME"
 eval "$PREPARE"
@@ -69,7 +70,7 @@ cat > /etc/corosync/corosync.conf
 corosync -f > /var/log/corosync.log 2>&1 &
 until corosync-cmapctl -g totem.version; do sleep 0.2; done > /dev/null 2>&1
 eval "$FIRST"
-unset VIRTUAL_DOMAIN STORAGE_WATCH
+unset VIRTUAL_DOMAIN STORAGE_WATCH FILESYSTEM
 pacemakerd > /var/log/pacemakerd.log 2>&1 &
 wait $!  # and for whatever else loses its parent
 """
@@ -111,7 +112,7 @@ def started(conf: str = CONF, cib: str = CIB, first: str = "") -> Iterator[int]:
     ``conf`` is its corosync.conf, ``cib`` what Pacemaker starts with; the shell does ``first``
     right before that.
     """
-    with booting(conf, cib, first) as (process, pid):
+    with booting(conf, cib, first, FILESYSTEM=filesystem.SCRIPT) as (process, pid):
         _wait_for_dc(process, pid)
         yield pid
 

@@ -266,5 +266,5 @@ def test_what_is_confirmed_is_tried(tried):
     assert {
         "pacemaker.fence",
         "kvmha_drill_cluster.stop_all",
-        "kvmha_adopt.manage_resource",
+        "kvmha_adopt.undefine",
     } <= trying.keys()

@@ -73,7 +73,7 @@ def _harm(proposal: Proposal, first: Any, last: Any, places: Places) -> Iterator
         resource, service = move.resource, proposal.services[move.resource]
         has_started = history.starts(last, resource) - history.starts(first, resource)
         if service.is_machine and not places.get(resource):
-            yield resource, f"{service.name} has left {move.source}, and has not started again"
+            yield resource, f"{service.name} is not running since it left {move.source}"
         elif move.verb == "migrate" and has_started:
             yield (
                 resource,

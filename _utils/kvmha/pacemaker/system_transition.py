@@ -30,6 +30,7 @@ from kvmha.pacemaker.system_simulation import propose, simulate
 # in 30 000.
 TRIES = 100
 BUSY_SECONDS = 600.0  # that a wait may last beyond the timeouts of the actions that it is for
+_CLEANUP_SECONDS = 120
 _ELECTION = "Pacemaker is electing a DC"
 
 
@@ -169,13 +170,22 @@ class _Run:
             )
             until = time.time() + steering.seconds(root, proposal.resources)
             steering.keep_targets(root, {item.resource: item.target for item in placed}, until)
+        # A cleanup deletes the fail count first, and its second half would make the start fail.
+        waiting = set(proposal.retries).difference(self._active()) if proposal.retries else ()
+        for resource in waiting:
+            steering.keep_stopped(root, resource, time.time() + _CLEANUP_SECONDS)
         if not self._patch(root):
             return False
         self.resources |= proposal.resources
         system_cib.unpin(self.runner, self.last, proposal.resources)
         for resource in proposal.retries:
             system_cib.clear_failures(self.runner, resource)
+        for resource in waiting:
+            self._amend(partial(steering.let_start, resource=resource))
         return True
+
+    def _active(self) -> Places:
+        return crm_simulate.running(simulate(self.runner, self.text).find("cluster_status"))
 
     def follow(self, resources: Collection[str]) -> None:
         """Wait until nothing is left to do for ``resources``, and note where they are."""
@@ -212,11 +222,19 @@ class _Run:
 
     def _end_steering(self) -> None:
         """Delete the targets; that of a VM on its way stays, and expires."""
-        for _ in range(TRIES if self.resources else 0):
-            self._look()
-            root = copy.deepcopy(self.last)
+
+        def forget(root: Any) -> None:
             begun = history.under_way(root, time.time())
             steering.forget(root, [item.resource for item in begun if item.state == "migrating"])
+
+        if self.resources:
+            self._amend(forget)
+
+    def _amend(self, change: Callable[[Any], None]) -> None:
+        """Change our own constraints."""
+        for _ in range(TRIES):
+            self._look()
+            change(root := copy.deepcopy(self.last))
             if not _differ(self.last, root, "configuration"):
                 break
             self._patch(root)
