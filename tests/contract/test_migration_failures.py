@@ -352,6 +352,11 @@ def test_a_long_migration_gives_way_to_the_recovery_from_a_failed_one(site):
     command = site.background(site.maintenance, "ha-host1")
     site.ap1.until_begun("migrate_to")
     site.db1.release("migrate_to")
+
+    def shown():
+        return pacemaker.status(site.runner)["transitions"].get("vm-db1", {}).get("state")
+
+    until(lambda: shown() == "being checked after a failed migration", "db1 seems to be stopped")
     stayed(site, command, "the test has made")
     assert "it gave way" in str(command.exception())
     assert site.ap1.log() == TRIED_ONCE

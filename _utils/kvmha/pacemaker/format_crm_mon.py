@@ -32,6 +32,7 @@ _NODE_FLAGS = ("online", "standby", "maintenance", "unclean", "pending")
 _RESOURCE_FLAGS = ("active", "failed", "managed", "blocked", "orphaned")
 _QUOTES = {"&apos;": "'", "&quot;": '"'}
 RUNS = ("Started", "Promoted", "Unpromoted", "Master", "Slave")
+_UNPROBED = "being checked after a failed migration"
 _CHANGING = ("Starting", "Stopping", "Migrating")
 
 
@@ -56,18 +57,25 @@ def parse(xml: str) -> dict[str, Any]:
     present = dc is not None and dc.get("present") == "true"
     options = root.find("summary/cluster_options")
     resources = [_resource(item) for item in root.iterfind("resources//resource")]
-    given_up = _given_up(root)
+    given_up, failed = _given_up(root), list(_failed_migrations(root))
+    # Until Pacemaker has probed such a VM again, it calls it stopped.
+    inactive = {item["id"] for item in resources if not item["active"]}
+    unprobed = {
+        item["resource"]: {"state": _UNPROBED, "node": item["source"], "since": float(item["time"])}
+        for item in failed
+        if item["resource"] in inactive
+    }
     return {
         "running": True,
         "dc": dc.get("name") if present else None,
         "quorate": present and dc.get("with_quorum") == "true",
         "nodes": {node.get("name"): _node(node) for node in root.iterfind("nodes/node")},
         "resources": resources,
-        "transitions": transitions(root),
+        "transitions": unprobed | transitions(root),
         "failures": [
             _failure(item, resources, given_up) for item in root.iterfind("failures/failure")
         ],
-        "failed_migrations": list(_failed_migrations(root)),
+        "failed_migrations": failed,
         "given_up": given_up,
         "fencing_history": [
             dict(item.attrib) for item in root.iterfind("fence_history/fence_event")

@@ -75,7 +75,8 @@ def describe(runner: Runner, activity: Activity) -> str:
     if activity.state != "migrating" or (percent := progress(runner, activity)) is None:
         return activity.text()
     cancel = f"salt-run kvmha.cancel {activity.resource.removeprefix('vm-')}"
-    return f"{activity.text()}: {percent // _STEP * _STEP} % (to cancel: {cancel})"
+    done = f"{max(percent // _STEP * _STEP, 1)} %" if percent else "the target prepares"
+    return f"{activity.text()}: {done} (to cancel: {cancel})"
 
 
 def cancel(runner: Runner, migration: Activity) -> None:

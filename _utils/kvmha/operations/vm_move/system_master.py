@@ -27,6 +27,8 @@ def apply(
 def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
     """End the migrations of ``vms``; without the lock, which the job that began them holds."""
     vms_named(master.cluster(None)[1], vms)
+    if not test:
+        master.progress(f"cancelling the migration of {', '.join(vms)}")
     job = Job.begin(master, "a cancellation", test=True, light=True)
     function = system_node.plan_cancel if test else system_node.cancel
     return job.ask(job.leader(), function, tuple(vms)).to_dict()

@@ -118,7 +118,7 @@ def cancel(here: Here, vms: tuple[str, ...]) -> Plan:
     todo, first = plan_cancel(here, vms), _migrations(here, vms)
 
     def going_on() -> str:
-        migrations = _migrations(here, vms).values()
+        migrations = [it for it in _migrations(here, vms).values() if it.state == "migrating"]
         for migration in migrations:  # again, since the agent deletes an older request
             system_migrations.cancel(here.runner, migration)
         return "; ".join(migration.text() for migration in migrations)

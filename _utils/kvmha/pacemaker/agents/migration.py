@@ -7,7 +7,7 @@ from __future__ import annotations
 
 # Node attributes, each followed by the VM's resource. The last two are private: not in the CIB.
 KEEP = "kvmha-keep-"  # pins the VM to the node: ARRIVING, or "TIME TARGET REASON" after a failure
-PROGRESS = "kvmha-progress-"  # on the source, until the outcome is in the CIB: percent
+PROGRESS = "kvmha-progress-"  # on the source, until the outcome is in the CIB: percent, from 1
 CANCEL = "kvmha-cancel-"  # on the source: "yes" ends the migration
 ARRIVING = "arriving"
 
@@ -85,7 +85,7 @@ publish_progress() { # sets `sent`, and `advanced` to the time at which that las
             data_processed) ((number <= sent)) || sent=$number advanced=$now ;;
         esac
     done <<< "$(ask domjobinfo --rawstats "$name" 2> /dev/null)"
-    ((!total)) || attribute $PROGRESS "$here" --private --update $(((total - left) * 100 / total))
+    ((!total)) || attribute $PROGRESS "$here" --private --update $((100 - left * 99 / total))
 }
 
 # Sets `reason` if the migration should end. Pacemaker begins nothing new while it lasts, not even
