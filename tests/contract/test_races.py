@@ -232,6 +232,7 @@ def test_a_vm_without_another_host_forbids_the_maintenance(site):
 
 @SLOW
 def test_a_restart_by_a_fencing_during_the_migration_is_reported(site):
+    site.three.elect("ha-host3")  # a DC that is fenced itself does not get as far as the restart
     site.db1.fail("stop", "ha-host1")
     with pytest.raises(KvmhaError, match="db1 was restarted"):
         site.maintenance("ha-host1")
