@@ -16,6 +16,7 @@ from kvmha.pacemaker.agents.system import FOLDER
 from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, steps
 from tests.cluster.storage_loss import recover
 from tests.contract.watching_hosts import released
+from tests.long.day_two import edited
 
 pytestmark = pytest.mark.lab
 
@@ -80,12 +81,17 @@ def test_the_released_agent_restarts_the_vm(story):
     node = story.nodes[0]
     node.run(f'cibadmin --query --xpath "{MIGRATE_TO}" > /run/migrate_to.xml')
     replace = "cibadmin --replace --scope resources --xml-pipe"
-    node.run(f"""sed 's/ on-fail="[a-z]*"//' /run/migrate_to.xml | {replace}""")
+    node.run(f"""sed 's/ on-fail="[a-z]*"/ on-fail="restart"/' /run/migrate_to.xml | {replace}""")
+    with edited(story) as pillar:  # Pacemaker's default, as in the release; a drill refuses drift
+        restarts = {"name": "migrate_to", "on_fail": "restart"}
+        pillar["cib"] = {"resources": [{"id": "vm-db1", "ops": [restarts]}]}
     try:
         with released_agent(story, virtual_domain):
             said = failure(run(story, "abort_migration"))
     finally:
         node.run(f"{replace} < /run/migrate_to.xml")
+        with edited(story) as pillar:
+            del pillar["cib"]
     assert any(f"db1 {words}" in said for words in ("was stopped", "was restarted", "moved from"))
 
 
