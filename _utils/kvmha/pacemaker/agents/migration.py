@@ -175,11 +175,12 @@ would_complete() { # if Pacemaker planned again after a success of migrate_to
         tr -s ' ' | grep -qF "Migrate $resource ( $here -> $target )"
 }
 
-# If that one failed, the rule between the two VMs would outweigh the pin.
+# If that one fails or has failed, the rule between the two VMs can outweigh the pin.
 depends_on_a_migration() {
     local rules="/cib/configuration/constraints/rsc_colocation[contains(@score, 'INF')]"
     local partners="${rules}[@rsc='$resource']/@with-rsc | ${rules}[@with-rsc='$resource']/@rsc"
-    cib_has "$members/lrm/*/*[@id = ($partners)]/*[@operation='migrate_to'][@op-status='-1']"
+    cib_has "$members/lrm/*/*[@id = ($partners)]/*[@operation='migrate_to'][@rc-code != 0] |
+        $members/${values}[substring-after(@name, '$KEEP') = ($partners)][@value != '$ARRIVING']"
 }
 
 # If Pacemaker plans again before migrate_from and chooses another host, it restarts the VM. The pin
