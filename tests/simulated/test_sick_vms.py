@@ -13,7 +13,7 @@ NOTE = "not caused by this job: web1 is"
 MAINTENANCE = "maintenance ha-host3 confirm=ha-host3"
 PATCH = "patch confirm=alpha allow=resource_restart"
 DEPLOY = "deploy allow=cluster_stop"
-NEW_VM = {"name": "app1", "type": "qemu", "memory": "32MiB"}
+NEW_VM = {"name": "app1", "type": "qemu", "memory": "32MiB", "migrate": False}
 NEW_VM["disks"] = [{"file": "disk0.raw", "size": "1MiB"}]
 ROLLING, CLUSTER_WIDE = {"corosync.system.priority": "max"}, {"corosync.crypto_cipher": "aes128"}
 # Changes of the pillar, and commands.

@@ -44,7 +44,7 @@
         <meta_attributes id="fs-vmstore-clone-meta_attributes">
           <nvpair id="fs-vmstore-clone-meta_attributes-interleave" name="interleave" value="true"/>
         </meta_attributes>
-        <primitive id="fs-vmstore" class="ocf" provider="heartbeat" type="Filesystem">
+        <primitive id="fs-vmstore" class="ocf" provider="kvmha" type="Filesystem">
           <instance_attributes id="fs-vmstore-instance_attributes">
             <nvpair id="fs-vmstore-instance_attributes-device" name="device" value="/dev/disk/by-id/scsi-lab-vmstore"/>
             <nvpair id="fs-vmstore-instance_attributes-directory" name="directory" value="/srv/vmstore"/>
