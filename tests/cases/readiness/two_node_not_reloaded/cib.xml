@@ -6,6 +6,7 @@
         <nvpair id="cib-bootstrap-options-stonith-timeout" name="stonith-timeout" value="83s"/>
         <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="freeze"/>
         <nvpair id="cib-bootstrap-options-priority-fencing-delay" name="priority-fencing-delay" value="60s"/>
+        <nvpair id="cib-bootstrap-options-migration-limit" name="migration-limit" value="2"/>
       </cluster_property_set>
     </crm_config>
     <nodes><node id="1" uname="kvm-a"/><node id="2" uname="kvm-b"/></nodes>
@@ -95,7 +96,7 @@
           <op id="vm-web1-start-0s" name="start" interval="0s" timeout="120s"/>
           <op id="vm-web1-stop-0s" name="stop" interval="0s" timeout="240s" on-fail="fence"/>
           <op id="vm-web1-monitor-20s" name="monitor" interval="20s" timeout="60s"/>
-          <op id="vm-web1-migrate_to-0s" name="migrate_to" interval="0s" timeout="180s"/>
+          <op id="vm-web1-migrate_to-0s" name="migrate_to" interval="0s" timeout="330s" on-fail="block"/>
           <op id="vm-web1-migrate_from-0s" name="migrate_from" interval="0s" timeout="120s"/>
         </operations>
       </primitive>
@@ -106,6 +107,11 @@
       <rsc_order id="order-storage-vm-web1" first="fs-vmstore-clone" then="vm-web1"/>
       <rsc_colocation id="colocation-storage-vm-web1" rsc="vm-web1" with-rsc="fs-vmstore-clone" score="INFINITY"/>
       <rsc_location id="location-vm-web1-prefer-kvm-a" rsc="vm-web1" node="kvm-a" score="100"/>
+      <rsc_location id="location-keep-vms" rsc-pattern="^vm-.*">
+        <rule id="location-keep-vms-rule" score="INFINITY">
+          <expression id="location-keep-vms-rule-expression" attribute="kvmha-keep-%0" operation="defined"/>
+        </rule>
+      </rsc_location>
     </constraints>
     <rsc_defaults>
       <meta_attributes id="rsc-options">
