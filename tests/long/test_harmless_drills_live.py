@@ -99,4 +99,5 @@ def test_the_released_agent_restarts_the_vm(story):
 def test_the_released_agent_has_hosts_fenced(story):
     with released_agent(story, storage_watch):
         said = failure(run(story, "uneven_array"))
+    story.nodes[0].run("stonith_admin --cleanup --history '*'")  # a reset host was fencing another
     assert "is being fenced" in said or "was fenced or reset" in said
