@@ -37,7 +37,7 @@ def test_the_guest_ends_in_the_new_qemu_with_every_write_and_without_a_restart(s
     new = story.nodes[0].run(_INSTALLED).stdout
     oldest_in_the_archive(story.lab.spec.release, tmp_path)
     for node in story.nodes:
-        node.run(f"mount -t hostfs -o ro,{tmp_path} none /mnt")
+        node.run(f"LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o ro,{tmp_path} none /mnt")
         node.run("dpkg --install /mnt/*.deb && umount /mnt && sync")
     if (old := story.nodes[0].run(_INSTALLED).stdout) == new:
         pytest.skip(f"Debian's archive has only QEMU {new} at present")

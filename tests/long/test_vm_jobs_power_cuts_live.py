@@ -20,7 +20,8 @@ pytestmark = pytest.mark.lab
 
 VMS = ("web1", "web2")
 _ON_NODE = f"""set -e; mkdir -p /run/checkout; cd /run
-mountpoint -q checkout || mount -t hostfs -o ro,{CHECKOUT} none checkout
+mountpoint -q checkout ||
+    LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o ro,{CHECKOUT} none checkout
 PYTHONPATH=checkout:checkout/_utils /opt/salt-3008/bin/python -m tests.long.job_steps"""
 
 
