@@ -198,7 +198,7 @@ def test_a_move_that_fails_while_a_vm_migrates(running, spec):
     here.runner.after_patch = begin
     with pytest.raises(CommandFailed):
         move.move(replace(here, tell=fail), vms, "ha-host2", plan)
-    assert here.runner.targets() == {f"vm-{vm}": "ha-host2" for vm in vms}
+    assert here.runner.targets() == {"vm-a": "ha-host2"}  # the others do not begin
 
 
 def test_a_move_to_a_node_in_standby_is_refused_with_that_cause(running, spec):
