@@ -19,6 +19,7 @@ find_qemu() { [[ -e $host/active/$name ]]; }
 ask() {
     find_qemu && case $1 in
         domstate) grep . "$host/active/$name" || echo 'running (booted)' ;;
+        resume) echo 'running (unpaused)' > "$host/active/$name" ;;
         domjobabort) : > "$host/$name.aborted" ;;
         domjobinfo) printf 'data_total: 200\ndata_processed: %s\ndata_remaining: 116\n' "$now" ;;
         *) false ;;

@@ -7,11 +7,13 @@ import time
 
 import pytest
 
+from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.notifications.events import Memory
 from kvmha.notifications.look import Look
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_power import system_node as vm_power
+from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.outcome import MigrationFailed
@@ -266,7 +268,9 @@ def test_a_vm_that_belongs_with_it_is_not_restarted_either(site, first, arrives)
         until(lambda: site.cib().xpath(f"//*[@name='weather'][@value='{first}']"), "no attribute")
     early.release("migrate_to")
     if arrives == "before":
-        site.ap1.until_begun("stop")
+        # If Pacemaker has planned again meanwhile, the agent has it probe in place of a stop.
+        probed = "//*[@id='vm-ap1']/*[@operation='migrate_to'][@rc-code=1]"
+        until(lambda: "stop ha-host1" in early.log() or site.cib().xpath(probed), "ap1 migrates")
     until(lambda: site.cib().xpath("//*[@operation='migrate_to'][@call-id > 0]"), "it goes on")
     later.release("migrate_to")
     assert FAILED in str(command.exception())
@@ -360,3 +364,38 @@ def test_a_long_migration_gives_way_to_the_recovery_from_a_failed_one(site):
     stayed(site, command, "the test has made")
     assert "it gave way" in str(command.exception())
     assert site.ap1.log() == TRIED_ONCE
+
+
+@pytest.mark.slow
+def test_the_target_of_a_killed_job_draws_no_vm_back_after_a_failure(site):
+    steering.send(root := site.cib(), {"vm-db1": "ha-host1"}, time.time() + 3600)
+    (rule,) = steering.leftovers(root, "vm-db1")
+    site.run(f"cibadmin --create --scope constraints -X '{xml_text.text_of(rule)}'")
+    site.db1.fail("start", "ha-host1")
+    site.db1.crash()
+    site.run("crm_resource --fail --resource vm-db1 --node ha-host1")
+    site.until_protected("db1", "ha-host2")
+    assert not steering.leftovers(site.cib(), "vm-db1")
+
+
+@pytest.mark.slow
+def test_a_host_without_its_storage_falls_back_to_a_restart(site):
+    storage = site.cib().xpath("string(//*[@id='vm-db1']//*[@name='storage']/@value)").split()[0]
+    lose = f"mkdir -p /run/kvmha/storage; echo lost {storage} > /run/kvmha/storage/unreachable"
+    site.three.run(lose, "ha-host1")
+    try:
+        site.run("crm_resource -r vm-db1 --ban --node ha-host1")
+        site.until_protected("db1", "ha-host2")
+    finally:
+        site.three.run("rm /run/kvmha/storage/unreachable", "ha-host1")
+    assert site.db1.starts() == ["ha-host2"]
+
+
+@pytest.mark.slow
+def test_a_guest_that_was_paused_for_the_hand_over_is_resumed(site):
+    move = held_move(site)
+    (state := site.three.shared / "ha-host1/active/db1").write_text("paused (migrating)")
+    site.db1.fail("migrate_to")
+    site.db1.release("migrate_to")
+    stayed(site, move, "the test has made")
+    assert state.read_text() == "running (unpaused)\n"

@@ -278,3 +278,16 @@ def test_the_next_run_deletes_the_targets_of_a_killed_one(running, spec):
     runner.after_patch = runner.play
     standby.apply(runner, LEAVE)
     assert not runner.targets()
+
+
+def test_the_targets_of_a_killed_run_hide_no_move_from_a_preview(running, spec):
+    runner = running(spec()).runner
+    begin_standby(runner)
+    runner.play()
+
+    def wish(root):
+        back = {"id": "back", "rsc": "vm-a", "node": "ha-host1", "score": "9999"}
+        root.find("configuration/constraints").append(root.makeelement("rsc_location", back))
+
+    proposal = simulation.propose(runner, runner.path.read_text(), wish)
+    assert [(move.resource, move.target) for move in proposal.moves] == [("vm-a", "ha-host1")]

@@ -1,6 +1,7 @@
 """Location constraints with which a job stops a resource, or takes it to a node.
 
-They expire, so the cluster recovers by itself when the job or its node dies half-way.
+They expire, so the cluster recovers by itself when the job or its node dies half-way. A
+target also goes at the next change after its VM has arrived, or when the VM starts elsewhere.
 """
 
 from __future__ import annotations
@@ -63,6 +64,21 @@ def forget(root: Any, moving: Collection[str] = ()) -> None:
     needed = {_START + name.removeprefix(_STOP) for name in ids if name.startswith(_STOP)}
     needed |= {prefix + resource for prefix in TARGETS for resource in moving}
     _remove(root, {name for name in ids if name.startswith(TARGETS)} - needed)
+
+
+def drop_reached(root: Any, base: Any, places: Mapping[str, tuple[str, ...]]) -> bool:
+    """Delete the targets that ``root`` has from ``base`` and that are reached; True if any was."""
+    rules = "//rsc_location[starts-with(@id, $id)]"
+    earlier = {tuple(item.xpath(".//@*")) for item in base.xpath(rules, id=_START)}
+    stopping = {item.get("rsc") for item in root.xpath(rules, id=_STOP)}
+    reached = {
+        item.get("id")
+        for item in root.xpath(rules, id=_START)
+        if tuple(item.xpath(".//@*")) in earlier and item.get("rsc") not in stopping
+        if places.get(item.get("rsc")) == tuple(item.xpath("rule/expression/@value"))
+    }
+    _remove(root, reached)
+    return bool(reached)
 
 
 def seconds(root: Any, resources: Collection[str]) -> float:

@@ -9,10 +9,11 @@ from typing import Any
 from kvmha.core import files, limits, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Result, Runner
-from kvmha.pacemaker import consequences, services
+from kvmha.pacemaker import consequences, services, steering
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
+from kvmha.pacemaker.cib.marks import TARGETS
 from kvmha.pacemaker.proposal import Proposal
 
 # Prints the same actions as --simulate, which carries them out in memory beside: that takes longer,
@@ -126,7 +127,12 @@ def preview(runner: Runner, base: str, new: str) -> Proposal:
     One program, two where there are actions. Raises KvmhaError as ``simulate`` does; where only
     ``base`` cannot be simulated, every action counts as caused by the change.
     """
-    result = simulate(runner, _unblocked(new))
+    result, old = simulate(runner, _unblocked(new)), cib.parse(base)
+    before = crm_simulate.running(result.find("cluster_status"))
+    # The targets of a killed job would hide moves until they are deleted.
+    if TARGETS[1] in base and steering.drop_reached(root := cib.parse(new), old, before):
+        new = xml_text.text_of(root)
+        result = simulate(runner, _unblocked(new))
     actions = crm_simulate.actions(result)
     try:
         anyway = crm_simulate.actions(simulate(runner, _unblocked(base))) if actions else ()
@@ -135,9 +141,9 @@ def preview(runner: Runner, base: str, new: str) -> Proposal:
     return Proposal(
         new,
         expected=consequences.compare(actions, anyway),
-        before=crm_simulate.running(result.find("cluster_status")),
+        before=before,
         after=crm_simulate.expected(result),
-        services=services.of_cib(cib.parse(base)),
+        services=services.of_cib(old),
     )
 
 

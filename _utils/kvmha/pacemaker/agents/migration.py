@@ -54,6 +54,12 @@ pin() { # node, value; fails unless the scheduler can see it
 
 pin_here() { pin "$here" "$(date +%s) $target $reason"; }
 
+# The target of a killed job would draw the VM back after its failover.
+forget_target() {
+    local rule="//rsc_location[@id='kvmha-start-$resource'][rule/expression/@value != '$here']"
+    [[ $here ]] && cib_has "$rule" && within 10 cibadmin --delete --xpath "$rule"
+}
+
 shuts_down() { echo "${members}[@uname='$1']/${values}[@name='shutdown'][@value > 0]"; }
 
 in_standby() { echo "/cib//*[@uname='$1']//nvpair[@name='standby'][$is_true]"; }

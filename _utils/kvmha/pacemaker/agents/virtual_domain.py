@@ -270,7 +270,7 @@ stop() {
 pids=()
 case $1 in
     meta-data) meta_data ;;
-    start) close_migration; start ;;
+    start) close_migration; forget_target; start ;;
     stop) close_migration; unpin "$here"; stop ;;
     monitor)
         ((OCF_RESKEY_CRM_meta_interval)) || close_migration
