@@ -76,7 +76,16 @@ class Master:
 
     def kill(self) -> None:
         """Crash the master and start it again; :meth:`Lab.wait_minions` waits for its minions."""
-        self.lab.ask("kill_master")
+        self.off()
+        self.on()
+
+    def off(self) -> None:
+        """Crash the master, and keep it off; :meth:`run` still works."""
+        self.lab.ask("master_power", on=False)
+
+    def on(self) -> None:
+        """Start the master, unless it runs."""
+        self.lab.ask("master_power", on=True)
 
 
 class Lab:

@@ -86,12 +86,14 @@ class Daemon:
         }[to]()
         return supervisor.state()
 
-    def kill_master(self) -> None:
-        """End the Salt master with SIGKILL and start it again, as its init system would."""
+    def master_power(self, on: bool) -> None:
+        """Start the Salt master, or end it with SIGKILL."""
         with self._lock:
-            os.killpg(self._master.pid, signal.SIGKILL)
-            self._master.wait()
-            self._master = saltmaster.start(self._spec)
+            if on and self._master.poll() is not None:
+                self._master = saltmaster.start(self._spec)
+            elif not on and self._master.poll() is None:
+                os.killpg(self._master.pid, signal.SIGKILL)
+                self._master.wait()
 
     def cut(self, node: str, peer: str) -> None:
         """Drop all traffic between two nodes."""
