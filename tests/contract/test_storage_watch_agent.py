@@ -289,3 +289,16 @@ def test_an_upgrade_while_the_array_returns_remembers_its_stall(cluster):
     hosts.install("a")
     hosts.wait(60)
     assert not hosts.asking
+
+
+@pytest.mark.parametrize("has_returned", [True, False])
+def test_a_host_that_mounts_a_late_disk_is_fenced_only_if_that_still_fails(hosts, has_returned):
+    hosts.params["holds"] = "lun-db=/srv/db"
+    hosts.fail("a", "db")
+    hosts.wait(40)
+    assert hosts.lost == ["a"]
+    if has_returned:
+        hosts.heal("a")
+    hosts.mount("a", "ocfs2 rw")
+    hosts.wait(25)
+    assert hosts.asking == ([] if has_returned else ["a"])

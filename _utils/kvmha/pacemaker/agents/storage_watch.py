@@ -36,6 +36,7 @@ readonly timeout=${OCF_RESKEY_timeout:-0}
 # another one, and when and why it last could not be given up.
 declare -A state since alone confirmed stalls shared refused reasons
 declare -A silent # by disk or filesystem: since when it has given no good answer
+declare -A unused # by storage: when it last failed while this host held nothing of it
 declare -A reports # by host
 previous=0 published='' turn_ends=0 format=1
 
@@ -202,7 +203,7 @@ reached() {
     [[ ${state[$1]} ]] || return
     [[ ${state[$1]} != lost ]] || attrd_updater --name "$LOST$1" --delete || return
     log "$1 responds again after $((now - ${since[$1]})) s"
-    unset "state[$1]" "refused[$1]" "reasons[$1]"
+    unset "state[$1]" "refused[$1]" "reasons[$1]" "unused[$1]"
 }
 
 not_reached() {
@@ -211,6 +212,11 @@ not_reached() {
     if [[ ! ${state[$1]} ]]; then
         log "$1 fails or does not respond"
         state[$1]=stalled since[$1]=$previous alone[$1]=$previous confirmed[$1]=$previous
+    fi
+    if [[ ! ${held[$1]} ]]; then
+        unused[$1]=$now
+    elif [[ ${unused[$1]} ]] && ((now - ${unused[$1]} < SILENCE)); then
+        return # it has just been mounted or activated: the read that failed may be older
     fi
     if [[ ${state[$1]} == lost ]]; then
         [[ ${held[$1]} ]] && may_give_up "$1" && request_fencing "$1"
@@ -312,7 +318,7 @@ monitor() {
     write_stalls
     publish
     previous=$now format=2 # format 1 has neither `shared` nor `silent`
-    declare -p state since alone confirmed stalls shared refused reasons silent reports \
+    declare -p state since alone confirmed stalls shared refused reasons silent unused reports \
         previous published turn_ends format > "$dir/state"
     return 0
 }
