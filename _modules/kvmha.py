@@ -20,6 +20,7 @@ from kvmha.health import system as health
 from kvmha.health.snapshot import Snapshot
 from kvmha.host import platforms, system_firewall
 from kvmha.host import system as host
+from kvmha.host import system_boot as boot
 from kvmha.host import system_installation as installation
 from kvmha.host import system_services as services
 from kvmha.host.desired_packages import modules, packages_for, refuse_unavailable
@@ -268,6 +269,7 @@ def services_apply(spec: dict[str, Any] | None = None, expect: str | None = None
     Includes sbd and corosync-qdevice if the pillar uses them. Never stops the cluster. Keeps
     systemd from starting ``dlm``, ``libvirt-guests`` and, with volume groups, lvmlockd, because
     Pacemaker takes over. Creates a link if DLM would not find Pacemaker's library (Debian 13).
+    Installs the services that wait for network and SAN after a boot, and fails while they wait.
 
     CLI Example:
 
@@ -276,10 +278,13 @@ def services_apply(spec: dict[str, Any] | None = None, expect: str | None = None
         salt '*' kvmha.services_apply
     """
     runner = Runner()
-    links, units = _services(runner, load_own(__pillar__, spec))
-    plan = Plan.joined([links, units])
+    links, at_boot, units = _services(runner, load_own(__pillar__, spec))
+    plan = Plan.joined([links, at_boot, units])
     plan.refuse_stale(expect)
     dlm.apply(links)
+    if at_boot:
+        boot.install(runner)
+    boot.require_startable()
     is_new = bool(units and __pillar__.get(PLANNED, {}).get("new")) and not host.was_node()
     with start_delay(runner, skip=is_new):  # a cluster that has never run fences nobody
         services.apply(runner, units)
@@ -362,10 +367,11 @@ def _time(cluster: ClusterSpec, runner: Runner) -> Plan:
     return Plan.joined([block, services.plan(runner, units)])
 
 
-def _services(runner: Runner, cluster: ClusterSpec) -> tuple[Plan, Plan]:
-    """Return what DLM needs to work with Pacemaker, and what the services need."""
+def _services(runner: Runner, cluster: ClusterSpec) -> tuple[Plan, Plan, Plan]:
+    """Return the plans for DLM's link to Pacemaker, the start at boot, and the services."""
     links = dlm.plan() if cluster.storage.uses_dlm else Plan()
-    return links, services.plan(runner, _units(runner, cluster))
+    at_boot = Plan() if "services" in cluster.as_found else boot.plan()
+    return links, at_boot, services.plan(runner, _units(runner, cluster))
 
 
 def _units(runner: Runner, cluster: ClusterSpec) -> list[Unit]:

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.runner import Runner
+from kvmha.host import desired_boot
 from kvmha.pacemaker.agents import system as agents
 from kvmha.pillar import load
 from kvmha.vms import desired_monitor
@@ -58,3 +59,8 @@ def test_the_guest_monitor(example, changed, tmp_path, checks):
     spec = load(changed(example("lab"), keys))
     (tmp_path / "monitor").write_text(desired_monitor.script(spec, spec.vms[0]))
     assert findings(tmp_path / "monitor") == []
+
+
+def test_the_boot_script(tmp_path):
+    (tmp_path / "boot").write_text(desired_boot.SCRIPT)
+    assert findings(tmp_path / "boot") == []

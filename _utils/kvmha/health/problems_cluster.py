@@ -10,6 +10,7 @@ from kvmha.core.errors import Problem
 from kvmha.corosync.quorum import Partition
 from kvmha.fencing.schema import LOST
 from kvmha.health.snapshot import ObservedNode, slots_of
+from kvmha.host.desired_boot import HINT as WAITING_HINT
 from kvmha.pacemaker.cib.marks import REASONS
 from kvmha.spec.cluster import ClusterSpec
 
@@ -28,7 +29,10 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield why not all nodes are members that have quorum."""
     nodes = status.snapshot.nodes
     for node in nodes:
-        if node.answered and not (node.corosync or node.held or node.is_unobserved("corosync")):
+        if node.boot_wait and not (node.corosync or node.held):
+            text = f"the cluster services {node.boot_wait}"
+            yield Problem(node.name, text, WAITING_HINT, "COROSYNC_STOPPED")
+        elif node.answered and not (node.corosync or node.held or node.is_unobserved("corosync")):
             hint = "run journalctl -b -u corosync -u sbd on the node"
             yield Problem(node.name, "corosync is not running", hint, "COROSYNC_STOPPED")
     if len(status.partitions) > 1:

@@ -130,6 +130,7 @@ class ObservedNode:
     vm_snapshots: Mapping[str, Usage] = field(default_factory=dict)
     sbd: bool | None = None
     held: bool = False
+    boot_wait: str = ""  # why its cluster services have not started since it booted
     busy: tuple[str, ...] | None = None
     switching: bool = False
     disks: Mapping[str, Disk] = field(default_factory=dict)

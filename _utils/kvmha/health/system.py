@@ -47,6 +47,7 @@ from kvmha.health.system_incidents import failed_migrations, power_cuts
 from kvmha.health.system_scheduled import scheduled
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
+from kvmha.host import system_boot as boot
 from kvmha.host import system_services as services
 from kvmha.pacemaker import retries, transitions
 from kvmha.pacemaker import system as pacemaker
@@ -170,6 +171,7 @@ def observe(
         sbd=results.get("sbd"),
         nowayout=results.get("watchdog", ""),
         held=services.is_masked("pacemaker"),
+        boot_wait=boot.reason(),
         switching=results.get("key", False),
         monitored=tuple(vm for vm in results.get("monitors", ()) if vm in domains),
         power_cuts=results.get(POWER_CUTS, {}),

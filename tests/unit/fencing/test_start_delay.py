@@ -38,7 +38,7 @@ def start(example, tmp_path, monkeypatch):
         pillar = {"kvmha": example("lab")}
         pillar[PLANNED] = {"pillar": digest(own_document(pillar)), "new": new}
         kvmha, maintenance = module("kvmha", pillar), module("kvmha_maintenance", pillar)
-        kvmha._services = lambda *_: (Plan(), START)
+        kvmha._services = lambda *_: (Plan(), Plan(), START)
         monkeypatch.setattr(kvmha.host, "was_node", lambda: was_node)
         monkeypatch.setattr(maintenance.restart, "wait_online", lambda *_: None)
         maintenance.__salt__ = {"kvmha.services_apply": lambda _: kvmha.services_apply(expect="x")}

@@ -155,3 +155,10 @@ def test_a_wrong_label_is_a_problem_that_closes_no_gate_before_its_cure(spec, he
     assert result.problem_codes == ("LABEL_WRONG",)
     assert text in result.problems[0] and "salt-run kvmha.deploy" in result.problems[0]
     assert lines(spec, healthy) == []
+
+
+def test_the_status_names_the_disk_that_a_booting_host_waits_for(spec, healthy):
+    healthy["ha-host3"] = {"answered": True, "boot_wait": f"wait for {SBD}"}
+    problems = "\n".join(judged(spec, healthy).problems)
+    assert f"ha-host3: the cluster services wait for {SBD}" in problems
+    assert "corosync is not running" not in problems

@@ -16,6 +16,7 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.fencing import system_sbd as sbd
 from kvmha.health.snapshot import HALTED
+from kvmha.host import system_boot as boot
 from kvmha.host import system_services as services
 from kvmha.monitoring.desired import UNIT as METRICS
 from kvmha.notifications import system as notifications
@@ -67,6 +68,7 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     system_services.refuse_reset(name)  # before the expected votes change
     _keep_quorum(runner, name)
     system_services.stop(runner, name)
+    boot.remove(runner)
     system_services.release(runner)
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
