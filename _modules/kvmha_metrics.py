@@ -8,6 +8,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.host import platforms
 from kvmha.monitoring import system as monitoring
+from kvmha.monitoring.desired import Here
 from kvmha.pillar import load
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.loading import virtual
@@ -66,8 +67,8 @@ def show(spec: dict[str, Any] | None = None) -> str:
     return monitoring.render(here.spec, monitoring.observe(Runner(), here.spec, here.settings))
 
 
-def _here(spec: dict[str, Any] | None) -> Any:
+def _here(spec: dict[str, Any] | None) -> Here:
     document = own_document(__pillar__, spec)
     cluster = load(document)
     node = cluster.name_of_minion(__opts__["id"])
-    return monitoring.here(cluster, document, platforms.for_grains(__grains__), node)
+    return Here(cluster, document, platforms.for_grains(__grains__), node)

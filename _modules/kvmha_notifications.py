@@ -23,7 +23,7 @@ __virtual__ = virtual(globals())
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return the changes needed for this node to match ``notifications``. Changes nothing.
 
-    Without ``notifications`` in the pillar, the plan removes any earlier setup.
+    Without ``notifications`` in the pillar, the service only keeps the history.
 
     CLI Example:
 

@@ -14,7 +14,7 @@ __virtual__ = virtual(globals())
 def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
     """Ensure that this node sends mail and webhooks as set in ``notifications``.
 
-    Safe at any time. Without ``notifications`` in the pillar, any earlier setup is removed.
+    Safe at any time. Without ``notifications`` in the pillar, the service only keeps the history.
 
     .. code-block:: yaml
 

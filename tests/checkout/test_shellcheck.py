@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.runner import Runner
+from kvmha.host import desired_runtime
 from kvmha.pacemaker.agents import system as agents
 from kvmha.pillar import load
 from kvmha.vms import desired_monitor
@@ -49,6 +50,12 @@ def test_the_resource_agents(tmp_path):
     scripts = sorted(tmp_path.iterdir())
     assert scripts
     assert [line for script in scripts for line in findings(script)] == []
+
+
+def test_the_launcher_and_the_command(tmp_path):
+    for text in desired_runtime.scripts("/opt/my salt/bin/python", ["/opt/extras"]).values():
+        (tmp_path / "script").write_text(text)
+        assert findings(tmp_path / "script") == []
 
 
 @pytest.mark.parametrize("checks", [*([name] for name in CHECKS), list(CHECKS)], ids="+".join)

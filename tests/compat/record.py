@@ -24,7 +24,7 @@ HERE = Path(__file__).resolve().parent
 _DATA = {
     *("errors", "devices", "mounts", "files", "drift", "old", "new", "allow", "disks", "used"),
     *("clusters", "states", "paths", "mislabelled", "properties", "settings", "huge_pages"),
-    *("cmap", "params", "meta", "slots", "hidden", "linked", "maps", "regions"),
+    *("cmap", "params", "meta", "slots", "hidden", "linked", "maps", "regions", "failed_units"),
 }
 _TYPES = {Mapping: "mapping", list | tuple: "list", str: "text", bool: "boolean"}
 _TYPES |= {int | float: "number", type(None): "null"}

@@ -127,7 +127,7 @@ def test_the_program_of_the_timer_writes_the_file(example, changed, tmp_path, ex
     folder, scraped = exporter
     ours = "/srv/kvmha.prom"  # the pillar takes no folder for temporary files
     document = changed(example("lab"), {"monitoring": {"metrics": True, "path": ours}})
-    here = monitoring.here(load(document), document, platforms.DEBIAN, "ha-host1")
+    here = build.Here(load(document), document, platforms.DEBIAN, "ha-host1")
     for path, text in build.files(here).items():
         target = tmp_path / path.lstrip("/")
         target.parent.mkdir(parents=True, exist_ok=True)
@@ -148,7 +148,7 @@ def test_the_program_of_the_timer_writes_the_file(example, changed, tmp_path, ex
 
 def test_systemd_understands_the_units(example, tmp_path):
     document = example("monitoring")
-    here = monitoring.here(load(document), document, platforms.DEBIAN, "ha-host1")
+    here = build.Here(load(document), document, platforms.DEBIAN, "ha-host1")
     units = []
     for path, text in build.files(here).items():
         if path.startswith("/etc/systemd"):

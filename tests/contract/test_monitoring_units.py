@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.runner import Result, Runner
-from kvmha.host import platforms
+from kvmha.host import platforms, system_runtime
 from kvmha.monitoring import desired as build
 from kvmha.monitoring import system as monitoring
 from kvmha.pillar import load
@@ -20,16 +20,19 @@ FIGURES = "var/lib/prometheus/node-exporter/kvmha.prom"
 
 
 class Node(Runner):
-    """Runs systemctl on the root ``root``."""
+    """Runs systemctl on the root ``root``, and the launcher if it ``launches``."""
 
-    def __init__(self, root: Path) -> None:
+    def __init__(self, root: Path, *, launches: bool = False) -> None:
         super().__init__()
-        self.root = root
+        self.root, self.launches = root, launches
+        self.failures: dict[str, str] = {}  # by unit: its properties until reset-failed
         self.active: set[str] = set()
         self.ran: list[list[str]] = []
 
-    def run(self, argv, **_):
+    def run(self, argv, **options):
         self.ran.append(list(argv))
+        if argv[0] == "env":
+            return super().run(argv if self.launches else ["true"], **options)
         assert argv[0] == "systemctl"
         verb, units = argv[1], [argument for argument in argv[2:] if not argument.startswith("-")]
         out = ""
@@ -41,13 +44,16 @@ class Node(Runner):
                 self.active -= set(units)
         elif verb == "start":
             self.active |= set(units)
+        elif verb == "reset-failed":
+            self.failures.pop(units[0], None)
         return Result(tuple(argv), 0, out, "", 0.0)
 
     def _shown(self, unit: str) -> str:
         state = self._offline("is-enabled", unit, check=False).strip()
         active = "active" if unit in self.active else "inactive"
         load_state = "loaded" if state else "not-found"
-        return f"Id={unit}\nLoadState={load_state}\nActiveState={active}\nUnitFileState={state}"
+        text = f"Id={unit}\nLoadState={load_state}\nActiveState={active}\nUnitFileState={state}"
+        return f"{text}\n{self.failures.get(unit, '')}".strip()
 
     def _offline(self, verb: str, *units: str, check: bool = True) -> str:
         argv = ["systemctl", f"--root={self.root}", verb, *units]
@@ -65,7 +71,7 @@ def node(tmp_path):
 def here(example, changed):
     def make(**said):
         document = changed(example("lab"), {"monitoring": said} if said else {})
-        return monitoring.here(load(document), document, platforms.DEBIAN, "ha-host1")
+        return build.Here(load(document), document, platforms.DEBIAN, "ha-host1")
 
     return make
 
@@ -82,7 +88,7 @@ def applied(node, here):
 
 def test_a_plan_changes_nothing(node, here):
     todo = monitoring.plan(node, here(metrics=True), node.root)
-    assert len(todo.changes) == 5  # three files; the timer is enabled and started
+    assert len(todo.changes) == 9  # six files; the check; the timer is enabled and started
     assert list(node.root.iterdir()) == [] and node.active == set()
 
 
@@ -102,6 +108,7 @@ def test_figures_are_set_up_once_and_taken_out_whole(node, here):
 
     assert f"file:/{FIGURES}" in applied(node, here())
     assert node.active == set() and not link.is_symlink()
+    system_runtime.remove(node.root)  # the watcher shares it
     assert [path for path in node.root.rglob("*") if path.is_file()] == []
 
 

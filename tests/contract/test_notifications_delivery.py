@@ -158,9 +158,9 @@ def test_the_service_delivers_a_test_and_each_result_is_reported(servers, deploy
     assert sentences(servers) == [["This is a test from ha-host1."]] * 2 and not errors(tmp_path)
 
 
-def test_the_setup_converges_hides_its_secrets_and_goes_whole(deploy, tmp_path):
+def test_the_setup_converges_hides_its_secrets_and_forgets_them(deploy, tmp_path):
     settings, node = deploy(), Node(tmp_path)
-    assert [change.new for change in system.plan(node, settings, tmp_path).changes] == ["start"]
+    assert system.plan(node, settings, tmp_path).changes[-1].new == "start"
     system.apply(node, settings, tmp_path)
     assert not system.plan(node, settings, tmp_path)
     assert not files.is_open(files.below(tmp_path, desired.SETTINGS))
@@ -168,13 +168,12 @@ def test_the_setup_converges_hides_its_secrets_and_goes_whole(deploy, tmp_path):
     one, other = (system.plan(node, it, tmp_path) for it in others)
     assert one and one.to_dict() == other.to_dict()
     outbox.post("test", "One.", root=tmp_path)
-    nobody = replace(settings, notifications=Notifications(), secrets={})
+    nobody = replace(settings, notifications=Notifications())
     assert len(system.plan(node, nobody, tmp_path).changes) == 2
     system.apply(node, nobody, tmp_path)
-    node.ran.clear()
     outbox.post("test", "Two.", root=tmp_path)
-    assert not system.plan(node, nobody, tmp_path) and not node.ran and not node.active
-    assert not [path for path in tmp_path.rglob("*") if not path.is_dir()]
+    assert not system.plan(node, nobody, tmp_path) and node.active == {desired.UNIT}
+    assert not errors(tmp_path) and outbox.read_settings(tmp_path).secrets == {}
 
 
 @pytest.mark.parametrize(

@@ -52,7 +52,7 @@ class Watched(Three):
         )
         notifications = Notifications(mail=mail, webhook="secret:hook")
         settings = desired.Settings("alpha", name, notifications, {"secret:hook": self.servers.url})
-        text = desired.files(settings, "", "")[desired.SETTINGS]
+        text = desired.files(settings)[desired.SETTINGS]
         files.write(files.below(root, desired.SETTINGS), text)
         files.remove(files.below(root, system_watcher.MEMORY))
         super().boot(

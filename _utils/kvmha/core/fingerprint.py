@@ -12,10 +12,18 @@ import kvmha
 @functools.cache
 def fingerprint() -> str:
     """Return a name for the library's files as they are on disk."""
-    folder = Path(kvmha.__file__).parent
     total = hashlib.sha256()
-    for path in sorted(folder.rglob("*.py"), key=lambda path: path.parts):
-        if "_salt" not in (parts := path.parts[len(folder.parts) :]):
-            total.update("/".join(parts).encode())
-            total.update(path.read_bytes())
+    for name, path in sources().items():
+        total.update(name.encode())
+        total.update(path.read_bytes())
     return total.hexdigest()[:16]
+
+
+def sources() -> dict[str, Path]:
+    """Return the library's files by their paths in it, sorted."""
+    folder = Path(kvmha.__file__).parent
+    return {
+        "/".join(parts): path
+        for path in sorted(folder.rglob("*.py"), key=lambda path: path.parts)
+        if "_salt" not in (parts := path.parts[len(folder.parts) :])
+    }

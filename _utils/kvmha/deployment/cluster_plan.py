@@ -13,6 +13,7 @@ from kvmha.deployment.node_steps import DOMAIN, PACEMAKER
 from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import Answers
 from kvmha.health.snapshot import ObservedNode
+from kvmha.host.desired_runtime import UPKEEP
 from kvmha.pacemaker import desired as pacemaker
 from kvmha.spec.cluster import ClusterSpec
 
@@ -114,8 +115,10 @@ class ClusterPlan:
         That is nothing if the others lack all the same changes, which cost less on a stopped node.
         Raises Refused if catching up would also give ``node`` values that the others do not have.
         A pending key is left out: it cannot be undone in the pillar, but the node can keep its own.
+        So is the upkeep of kvmha's own services, which the cluster does not need.
         """
         own = {line.change.address: line.change for line in self.lines if node in line.who}
+        own = {address: own[address] for address in own if not address.startswith(UPKEEP)}
         others = [line for line in self.lines if set(line.who) - {node, *away}]
         shared = [(line.change.address, line.change.old, line.change.new) for line in others]
         pending = {

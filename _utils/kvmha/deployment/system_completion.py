@@ -14,6 +14,7 @@ from kvmha.deployment.survey import Survey
 from kvmha.deployment.system_plan import EXPECTED
 from kvmha.health import gates, sickness
 from kvmha.health.answers import grouped
+from kvmha.host.desired_runtime import RESET
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_health import keep_as_latest, latest
@@ -40,7 +41,12 @@ def left(master: Master) -> list[str]:
     master.context[_IS_PARTIAL] = seen.failures or any(cluster_plan.unplanned(listed, seen.answers))
     # A restart without permission is a note of its own step.
     parts = cluster_plan.parts([step for step in listed if step.function != RESTART], seen.answers)
-    lines = [line.text(names) for line in cluster_plan.joined(parts.values(), Allowance()).lines]
+    lines = [
+        line.text(names)
+        for line in cluster_plan.joined(parts.values(), Allowance()).lines
+        # A timer's run may fail at any time; the status reports that.
+        if not line.change.address.endswith(RESET)
+    ]
     if lines:
         lines.insert(0, "These changes were not made, or were undone meanwhile:")
     if reasons := grouped(_unconfirmed(master, seen), names):

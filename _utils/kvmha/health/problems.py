@@ -16,6 +16,7 @@ from kvmha.health import guests, queueing
 from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
+from kvmha.health import problems_units as units
 from kvmha.health import problems_vms as vms
 from kvmha.health.snapshot import ADOPTED, EVERYTHING, SCHEDULED, slots_of, storage_at
 from kvmha.spec.cluster import ClusterSpec
@@ -52,6 +53,7 @@ ASPECTS = {
     "vms": Aspect((vms.places,), ("libvirt", "addresses", SCHEDULED, ADOPTED)),
     "adopted": Aspect((vms.adopted_down,)),
     "resources": Aspect((vms.resources,)),
+    "units": Aspect((units.failed,)),
     "backups": Aspect((backups.failed, backups.overdue)),
     "examination": Aspect(
         (storage.test_files, cluster.files, cluster.faults),

@@ -145,6 +145,7 @@ class ObservedNode:
     paths: Mapping[str, Paths] = field(default_factory=dict)
     used: Mapping[str, float] = field(default_factory=dict)
     adopted: Mapping[str, str] = field(default_factory=dict)
+    failed_units: Mapping[str, str] = field(default_factory=dict)  # kvmha's own: unit -> fault
     is_behind: bool = False
     mislabelled: Mapping[str, str] = field(default_factory=dict)
     backups: Mapping[str, History] = field(default_factory=dict)

@@ -45,6 +45,7 @@ from kvmha.health.snapshot import (
 )
 from kvmha.health.system_incidents import failed_migrations, power_cuts
 from kvmha.health.system_scheduled import scheduled
+from kvmha.health.system_units import failed_units
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_services as services
@@ -130,6 +131,7 @@ def observe(
         readers[ADOPTED] = lambda: adopted(host.cib())
         readers["DRBD"] = lambda: drbd.is_behind(runner, seconds)
         readers["key"] = lambda: corosync.is_switching(runner)
+        readers["services"] = lambda: failed_units(runner)
         readers["proofs"] = lambda: marks.read_proofs(spec)
         readers["restarts"] = lambda: domain_system.pending(runner, spec, planned=planned)
         readers["moves"] = lambda: tuple(vm.name for vm in spec.vms if moves.begun(spec, vm))
@@ -178,6 +180,7 @@ def observe(
         paths=results.get("multipath", {}),
         used={mount: share for mount, share in used.items() if share is not None},
         adopted=results.get(ADOPTED, {}),
+        failed_units=results.get("services", {}),
         is_behind=results.get("DRBD", False),
         mislabelled=results.get("labels", {}),
         backups={

@@ -10,6 +10,7 @@ from kvmha.core import records
 from kvmha.core.plan import Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import duration
+from kvmha.host.desired_runtime import LAUNCH, Service
 
 _OURS = "# Managed by kvmha.\n"
 
@@ -55,15 +56,20 @@ class Timer:
         """Return path -> text of ``config``."""
         return {self.config: records.text_of(settings, sort_keys=True)}
 
-    def units(self, python: str, library: str, interval: int, more: str = "") -> dict[str, str]:
+    def units(self, interval: int, more: str = "") -> dict[str, str]:
         """Return path -> text of the units; ``more`` are lines for the service."""
         head = f"{_OURS}[Unit]\nDescription={self.description}\n"
         return {
             self.service_path: f"{head}[Service]\nType=oneshot\nNice=10\n{more}"
-            f"Environment=PYTHONPATH={library}\nExecStart={python} -m {self.module}\n",
+            f"SyslogIdentifier={self.name}\nExecStart={LAUNCH} {self.module}\n",
             self.timer_path: f"{head}[Timer]\nOnActiveSec=1s\n"
             f"OnUnitActiveSec={duration(interval)}\nAccuracySec=1s\n[Install]\nWantedBy=timers.target\n",
         }
+
+    def service(self, documents: Mapping[str, str]) -> Service:
+        """Return its service, with the units among ``documents``."""
+        units = {path: documents[path] for path in (self.service_path, self.timer_path)}
+        return Service(self.name, self.unit, (self.module,), units)
 
     def plan(self, desired: Mapping[str, str], existing: Mapping[str, str | None]) -> Plan:
         """Return which of its files differ; both map paths to texts."""

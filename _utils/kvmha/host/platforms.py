@@ -286,11 +286,18 @@ def for_grains(grains: Mapping[str, Any]) -> Platform:
     minor = _number(str(grains.get("osrelease")).partition(".")[2])
     known = [row for row in RELEASES if row.system == system and row.first <= (major, minor)]
     if known and (known[-1].first[0] == major or system in ("Debian", "Ubuntu")):
-        return known[-1].platform
+        return _with_spare_python(known[-1].platform, str(grains.get("pythonexecutable")))
     name = f"{grains.get('osfullname') or grains.get('os', '?')} {grains.get('osrelease', '?')}"
     family = grains.get("os_family") or "?"
     hint = "; ".join(release.name for release in RELEASES)
     raise KvmhaError(f"{name} ({family}) is not a supported platform", hint=hint)
+
+
+def _with_spare_python(platform: Platform, python: str) -> Platform:
+    """Salt's own packages lose lxml with a new Python; our services then use the distribution's."""
+    if platform.family != "Debian" or not python.startswith("/opt/saltstack/"):
+        return platform
+    return replace(platform, packages=(*platform.packages, "python3-lxml", "python3-yaml"))
 
 
 def _system(grains: Mapping[str, Any]) -> str:

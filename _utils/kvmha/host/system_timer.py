@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 from typing import TypeVar
 
-import kvmha
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Plan
+from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
+from kvmha.host import system_runtime as runtime
 from kvmha.host import system_services as services
 from kvmha.host.desired_timer import Settings, Timer
 from kvmha.schema.form_yaml import merge
@@ -19,34 +18,47 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.reader import read_cluster, without_former
 
 S = TypeVar("S", bound=Settings)
-# Those that run now.
-PYTHON, LIBRARY = sys.executable, str(Path(kvmha.__file__).parent.parent)
+
+
+def plan(runner: Runner, timer: Timer, documents: Mapping[str, str], root: Path) -> Plan:
+    """Return the changes that make ``timer`` run, if it is among ``documents``; not its files."""
+    if timer.timer_path not in documents:
+        return Plan()
+    running = services.plan(runner, [services.Unit(timer.unit, running=True)])
+    return Plan.joined([runtime.plan(runner, timer.service(documents), root), running])
 
 
 def apply(
     runner: Runner, timer: Timer, documents: Mapping[str, str], todo: Plan, root: Path
 ) -> None:
     """Write or remove the files that ``todo`` names, and start or stop its units."""
-    changed = {
-        change.address.removeprefix("file:"): change.new
-        for change in todo.changes
-        if change.address.startswith("file:")
-    }
-    if timer.timer_path in changed and timer.timer_path not in documents:
-        runner.run(["systemctl", "disable", "--now", timer.unit])
-    for path, new in changed.items():
-        if new is None:
+    changed = {change.at.name: change.action for change in todo.changes if change.at.kind == "file"}
+    if timer.timer_path not in documents:
+        _remove_units(runner, timer, root)
+    for path, action in changed.items():
+        if action is Action.DELETE:
             files.remove(files.below(root, path))
-        else:
+        elif path == timer.config:
             # The pillar's names and addresses are nobody else's business.
-            mode = 0o600 if path == timer.config else 0o644
-            files.write(files.below(root, path), documents[path], mode=mode)
-    if {timer.service_path, timer.timer_path} & changed.keys():
-        runner.run(["systemctl", "daemon-reload"])
-        if timer.timer_path in documents:
-            # A timer that runs goes on with the interval that it was started with.
-            runner.run(["systemctl", "try-restart", timer.unit])
+            files.write(files.below(root, path), documents[path], mode=0o600)
+    if timer.timer_path in documents:
+        runtime.apply(runner, timer.service(documents), root)
     services.apply(runner, todo)
+
+
+def remove(runner: Runner, timer: Timer, root: Path) -> None:
+    """Stop ``timer``, and delete its files."""
+    _remove_units(runner, timer, root)
+    files.remove(files.below(root, timer.config))
+
+
+def _remove_units(runner: Runner, timer: Timer, root: Path) -> None:
+    if files.below(root, timer.timer_path).exists():
+        runner.run(["systemctl", "disable", "--now", timer.unit])
+        runtime.forget(timer.name, root)
+        for path in (timer.service_path, timer.timer_path):
+            files.remove(files.below(root, path))
+        runner.run(["systemctl", "daemon-reload"])
 
 
 def saved(kind: type[S], config: Path, state: str) -> tuple[ClusterSpec, S]:

@@ -32,18 +32,12 @@ class MetricsSettings(Settings):
 
 @dataclass(frozen=True)
 class Here:
-    """A node: the cluster, the pillar's document (which holds no secrets), and its own name.
-
-    ``python`` and ``library`` are what the writer is started with. Salt itself would do too, at
-    ten times the processor's time each minute.
-    """
+    """A node: the cluster, the pillar's document (which holds no secrets), and its own name."""
 
     spec: ClusterSpec
     document: Mapping[str, Any]
     platform: Platform
     node: str
-    python: str
-    library: str
 
     @property
     def textfile(self) -> str:
@@ -80,7 +74,7 @@ def files(here: Here) -> dict[str, str]:
     interval = here.spec.monitoring.interval
     # A look that hangs ends before the next: figures that are late tell that by their age.
     limits = f"IOSchedulingClass=idle\nTimeoutStartSec={duration(max(interval, 30_000))}\n"
-    return config | METRICS.units(here.python, here.library, interval, limits)
+    return config | METRICS.units(interval, limits)
 
 
 def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -25,7 +25,6 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.health import system_backups as backups
 from kvmha.host import system_services as services
 from kvmha.host import system_timer as timer
-from kvmha.host.platforms import Platform
 from kvmha.host.system_services import Unit
 from kvmha.monitoring import desired, format_prometheus, metrics
 from kvmha.operations.rolling_restart import system_node as restart
@@ -41,13 +40,6 @@ _ROOT = Path("/")
 DISK_SECONDS = 15.0  # half of the shortest time that systemd gives the service
 
 
-def here(
-    spec: ClusterSpec, document: Mapping[str, Any], platform: Platform, node: str
-) -> desired.Here:
-    """Return this node, with the Python and the library that run now."""
-    return desired.Here(spec, document, platform, node, timer.PYTHON, timer.LIBRARY)
-
-
 def plan(runner: Runner, node: desired.Here, root: Path = _ROOT) -> Plan:
     """Return what makes this node write its figures, or leave that, as the pillar says.
 
@@ -57,9 +49,12 @@ def plan(runner: Runner, node: desired.Here, root: Path = _ROOT) -> Plan:
     old = desired.previous_settings(config)
     paths = [*desired.METRICS.paths, *filter(None, [old["path"]])]
     existing = {path: files.read(files.below(root, path)) for path in paths}
-    file_plan = desired.plan(node, existing)
-    units = _units(node, old["exporter"])
-    return Plan.joined([file_plan, services.plan(runner, units)]) if units else file_plan
+    plans = [
+        desired.plan(node, existing),
+        timer.plan(runner, desired.METRICS, desired.files(node), root),
+    ]
+    units = _exporter(node, old["exporter"])
+    return Plan.joined([*plans, services.plan(runner, units)] if units else plans)
 
 
 def apply(runner: Runner, node: desired.Here, todo: Plan, root: Path = _ROOT) -> None:
@@ -67,14 +62,11 @@ def apply(runner: Runner, node: desired.Here, todo: Plan, root: Path = _ROOT) ->
     timer.apply(runner, desired.METRICS, desired.files(node), todo, root)
 
 
-def _units(node: desired.Here, exporter: str) -> list[Unit]:
+def _exporter(node: desired.Here, exporter: str) -> list[Unit]:
     """An exporter that we had started ends with our word; one of somebody else stays."""
-    units = [Unit(desired.UNIT, running=True)] if node.textfile else []
     if node.exporter:
-        units.append(Unit(node.exporter, running=True))
-    elif exporter:
-        units.append(Unit(exporter, enabled=False))
-    return units
+        return [Unit(node.exporter, running=True)]
+    return [Unit(exporter, enabled=False)] if exporter else []
 
 
 # --- looking and writing -----------------------------------------------------------------------

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-import kvmha
 from kvmha.core import records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
+from kvmha.host.desired_runtime import LAUNCH, Service
 from kvmha.notifications.schema import Notifications
 
 SETTINGS = "/etc/kvmha/notifications.json"
@@ -18,6 +18,27 @@ UNIT = f"{NAME}.service"
 SERVICE = f"/etc/systemd/system/{UNIT}"
 VERSION = 1
 _URL = re.compile(r"https?://([\w.-]+|\[[\da-fA-F:.]+\])(:\d{1,5})?([/?][!-~]*)?", re.ASCII)
+_MODULE = "kvmha.notifications.system_watcher"
+# It waits for no cluster service at boot. At shutdown it stops after them, and before the network.
+_SERVICE = f"""\
+# Managed by kvmha.
+[Unit]
+Description=History and notifications of failures in the cluster
+After=network.target
+Before=corosync.service pacemaker.service
+StartLimitIntervalSec=0
+[Service]
+SyslogIdentifier={NAME}
+ExecStart={LAUNCH} --serve {_MODULE}
+Restart=always
+RestartSec=5s
+TimeoutStopSec=15s
+RuntimeDirectory={NAME}
+RuntimeDirectoryPreserve=restart
+[Install]
+WantedBy=multi-user.target
+"""
+WATCHER = Service(NAME, UNIT, (_MODULE,), {SERVICE: _SERVICE})
 
 
 @dataclass(frozen=True, repr=False)
@@ -42,40 +63,24 @@ def check(settings: Settings) -> None:
         raise KvmhaError("notifications.mail: user and password must be ASCII", hint=hint)
 
 
-def files(settings: Settings, python: str, library: str) -> dict[str, str]:
-    """Return path -> text; nothing if nobody is notified.
-
-    The service names kvmha's version, so that an update restarts it.
-    """
+def files(settings: Settings) -> dict[str, str]:
+    """Return path -> text. Without recipients, the watcher gets no secret."""
     if not settings.notifications.recipients:
-        return {}
-    service = (
-        f"# Managed by kvmha {kvmha.__version__}.\n"
-        "[Unit]\nDescription=Notifications about failures in the cluster\n"
-        f"[Service]\nEnvironment=PYTHONPATH={library}\n"
-        f"ExecStart={python} -m kvmha.notifications.system_watcher\n"
-        f"Restart=always\nRestartSec=5s\nRuntimeDirectory={NAME}\nRuntimeDirectoryPreserve=restart\n"
-        "[Install]\nWantedBy=multi-user.target\n"
-    )
-    return {SETTINGS: records.text_of(settings, sort_keys=True), SERVICE: service}
+        settings = replace(settings, notifications=Notifications(), secrets={})
+    return {SETTINGS: records.text_of(settings, sort_keys=True), **WATCHER.files}
 
 
-def plan(
-    settings: Settings, desired: Mapping[str, str], existing: Mapping[str, str | None]
-) -> Plan:
+def plan(settings: Settings, existing: Mapping[str, str | None]) -> Plan:
     """Return the files that differ. No fingerprint is shown: a password can be guessed by one."""
+    recipients = ", ".join(settings.notifications.recipients) or "nobody"
     labels = {
-        SETTINGS: ("other settings", f"notify {', '.join(settings.notifications.recipients)}"),
-        SERVICE: ("another version", "service"),
+        SETTINGS: ("other settings", f"notify {recipients}"),
+        SERVICE: ("another version", "the watcher, which records and reports failures"),
     }
     return Plan(
         tuple(
-            Change.between(
-                f"file:{path}",
-                None if existing[path] is None else old,
-                new if path in desired else None,
-            )
+            Change.between(f"file:{path}", None if existing[path] is None else old, new)
             for path, (old, new) in labels.items()
-            if existing[path] != desired.get(path)
+            if existing[path] != files(settings)[path]
         )
     )

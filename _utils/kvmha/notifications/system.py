@@ -1,42 +1,40 @@
-"""Setting up notifications on this node, and removing them."""
+"""Setting up the watcher on this node, and removing it."""
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 
-import kvmha
 from kvmha.core import files
-from kvmha.core.plan import Plan
+from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
+from kvmha.host import system_runtime as runtime
 from kvmha.host import system_services as services
 from kvmha.host.system_services import Unit
 from kvmha.notifications import desired
-from kvmha.notifications.desired import SERVICE, SETTINGS, UNIT, Settings
-from kvmha.notifications.system_outbox import FOLDER, ROOT
+from kvmha.notifications.desired import SERVICE, SETTINGS, UNIT, WATCHER, Settings
+from kvmha.notifications.system_outbox import FOLDER, OUTBOX, ROOT
 
 
 def plan(runner: Runner, settings: Settings, root: Path = ROOT) -> Plan:
-    """Return what makes this node match ``settings``. Without recipients, no program is run."""
+    """Return what makes this node match ``settings``."""
     desired.check(settings)
-    wanted = _files(settings)
     existing = {path: files.read(files.below(root, path)) for path in (SETTINGS, SERVICE)}
-    todo = desired.plan(settings, wanted, existing)
-    return (
-        Plan.joined([todo, services.plan(runner, [Unit(UNIT, running=True)])]) if wanted else todo
-    )
+    plans = [
+        desired.plan(settings, existing),
+        runtime.plan(runner, WATCHER, root),
+        services.plan(runner, [Unit(UNIT, running=True)]),
+    ]
+    if not settings.notifications.recipients and any(files.below(root, OUTBOX).glob("*")):
+        plans.append(Plan((Change.between(f"file:{OUTBOX}", "undelivered messages", None),)))
+    return Plan.joined(plans)
 
 
 def apply(runner: Runner, settings: Settings, root: Path = ROOT) -> None:
     """Do what ``plan`` returns. The watcher reads new settings by itself."""
-    if not (wanted := _files(settings)):
-        remove(runner, root)
-        return
-    files.write(files.below(root, SETTINGS), wanted[SETTINGS], mode=0o600)
-    if files.read(service := files.below(root, SERVICE)) != wanted[SERVICE]:
-        files.write(service, wanted[SERVICE], mode=0o644)
-        runner.run(["systemctl", "daemon-reload"])
-        runner.run(["systemctl", "try-restart", UNIT], ok=None)
+    files.write(files.below(root, SETTINGS), desired.files(settings)[SETTINGS], mode=0o600)
+    if not settings.notifications.recipients:
+        files.remove_folder(files.below(root, OUTBOX))
+    runtime.apply(runner, WATCHER, root)
     services.started(runner, [UNIT])
 
 
@@ -48,7 +46,3 @@ def remove(runner: Runner, root: Path = ROOT) -> None:
         runner.run(["systemctl", "daemon-reload"])
     files.remove_folder(files.below(root, FOLDER))
     files.remove(files.below(root, SETTINGS))
-
-
-def _files(settings: Settings) -> dict[str, str]:
-    return desired.files(settings, sys.executable, str(Path(kvmha.__file__).parent.parent))

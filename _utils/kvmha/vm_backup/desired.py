@@ -16,7 +16,7 @@ TIMER = Timer(
 _INTERVAL = 300_000
 
 
-def files(document: Mapping[str, Any], node: str, python: str, library: str) -> dict[str, str]:
+def files(document: Mapping[str, Any], node: str) -> dict[str, str]:
     """Return path -> text of the timer's files; ``document`` is the pillar's."""
     settings = TIMER.settings(Settings(node, document))
-    return settings | TIMER.units(python, library, _INTERVAL)
+    return settings | TIMER.units(_INTERVAL)

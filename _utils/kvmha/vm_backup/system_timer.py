@@ -17,10 +17,8 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.health.leader import leader
 from kvmha.health.system import of_crm_mon
-from kvmha.host import system_services as services
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
-from kvmha.host.system_services import Unit
 from kvmha.jobs.system_node_calls import Here
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup import desired, schedule
@@ -42,9 +40,7 @@ def plan(here: Here, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
     """Return what sets the timer up, or removes it. Without backups it starts no program."""
     wanted = _files(here, document)
     todo = TIMER.plan(wanted, {path: files.read(files.below(root, path)) for path in TIMER.paths})
-    if not wanted:
-        return todo
-    return Plan.joined([todo, services.plan(here.runner, [Unit(TIMER.unit, running=True)])])
+    return Plan.joined([todo, timer.plan(here.runner, TIMER, wanted, root)])
 
 
 def apply(here: Here, document: Mapping[str, Any], todo: Plan, root: Path = _ROOT) -> None:
@@ -56,7 +52,7 @@ def _files(here: Here, document: Mapping[str, Any]) -> dict[str, str]:
     """Without a schedule, the timer still cleans up after a backup that was killed."""
     if not here.cluster.vm_backups.directory:
         return {}
-    return desired.files(document, here.node, timer.PYTHON, timer.LIBRARY)
+    return desired.files(document, here.node)
 
 
 def run(here: Here) -> None:

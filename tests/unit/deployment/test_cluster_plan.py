@@ -172,6 +172,13 @@ def test_shared_storage_is_not_read_while_dlm_waits(example, quorate, flag, is_f
     assert list(cluster_plan.frozen(load(example("lab")), node)) == ["/srv/vmstore"] * is_frozen
 
 
+def test_dead_services_keep_no_host_from_coming_back():
+    start = Change(Action.RUN, "service:kvmha-notifications.service.start", "failed", "start")
+    part = Part({"ha-host1": Plan((start,)), "ha-host3": Plan((start, TOKEN))})
+    whole = cluster_plan.joined([part], Allowance())
+    assert whole.missed_by("ha-host3", ["ha-host3"]).changes == (TOKEN,)
+
+
 def test_a_host_comes_back_with_the_old_key_while_a_new_one_waits_for_a_stop():
     key = Change(Action.UPDATE, "corosync:authkey", "0badf00d", "c0ffee00")
     running = Plan((replace(key, disruption=Disruption.CLUSTER_STOP),))

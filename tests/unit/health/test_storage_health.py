@@ -148,6 +148,14 @@ def test_metrics_are_written_while_a_disk_hangs(host, spec, monkeypatch):
     } <= set(text.splitlines())
 
 
+def test_a_dead_service_is_a_problem_that_closes_no_gate(spec, healthy):
+    healthy["ha-host2"]["failed_units"] = {"kvmha-backups.timer": "is not running"}
+    result = judged(spec, healthy)
+    assert result.problem_codes == ("SERVICE_FAILED",)
+    assert "ha-host2: kvmha-backups.timer is not running (hint: salt-run" in result.problems[0]
+    assert lines(spec, healthy) == []
+
+
 def test_a_wrong_label_is_a_problem_that_closes_no_gate_before_its_cure(spec, healthy):
     text = "/srv/vmstore is unlabeled_t instead of virt_image_t"
     healthy["ha-host2"]["mislabelled"] = {"/srv/vmstore": text}

@@ -35,6 +35,12 @@ def test_known_platform_is_chosen(grains, name):
     assert platforms.for_grains(grains).name == name
 
 
+def test_only_the_salt_projects_python_needs_a_spare():
+    for python, is_needed in (("/opt/saltstack/salt/bin/python3.10", True), ("/bin/python", False)):
+        platform = platforms.for_grains(KNOWN[0][0] | {"pythonexecutable": python})
+        assert ("python3-lxml" in platform.packages) is is_needed
+
+
 @check_all(
     "grains",
     [

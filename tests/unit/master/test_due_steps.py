@@ -136,6 +136,12 @@ def test_a_planned_change_that_was_not_made_fails_the_run(run):
     assert f"all nodes: {TOKEN.text()}" in result["comment"]
 
 
+def test_a_timer_that_fails_again_does_not(run):
+    run.is_effective = False
+    reset = Change(Action.RUN, "service:kvmha-metrics.service.reset", None, "clear its failed run")
+    assert run([("kvmha_metrics.plan", reset)])["Nothing is left to do"]["result"]
+
+
 def test_a_problem_that_a_change_has_caused_makes_the_validation_due(run):
     apply = run.apply
 

@@ -150,7 +150,7 @@ def node(example, changed):
         document = changed(
             example("lab"), {"monitoring": monitoring_said} if monitoring_said else {}
         )
-        return tool.here(load(document), document, platform, "ha-host1")
+        return monitoring.Here(load(document), document, platform, "ha-host1")
 
     return make
 
@@ -160,11 +160,11 @@ def test_off_is_nothing_at_all(node, tmp_path):
     assert not todo and todo.notes == ()
 
 
-def test_the_unit_starts_this_python_with_this_library(node):
+def test_the_unit_starts_the_launcher(node):
     made = monitoring.files(node({"metrics": True, "interval": "90s"}))
     assert list(made) == [monitoring.CONFIG, monitoring.SERVICE, monitoring.TIMER]
     assert "OnUnitActiveSec=90s\n" in made[monitoring.TIMER]
-    assert "-m kvmha.monitoring.system\n" in made[monitoring.SERVICE]
+    assert "/launch kvmha.monitoring.system\n" in made[monitoring.SERVICE]
     config = json.loads(made[monitoring.CONFIG])
     assert config["path"] == PROM and config["node"] == "ha-host1"
     assert load(config["spec"]).cluster.name == "alpha"

@@ -16,8 +16,10 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.fencing import system_sbd as sbd
 from kvmha.health.snapshot import HALTED
+from kvmha.host import system_runtime as runtime
 from kvmha.host import system_services as services
-from kvmha.monitoring.desired import UNIT as METRICS
+from kvmha.host import system_timer
+from kvmha.monitoring.desired import METRICS
 from kvmha.notifications import system as notifications
 from kvmha.operations.maintenance import system_services
 from kvmha.pacemaker import system as pacemaker
@@ -31,7 +33,7 @@ from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.libvirt.system_openssh import Ssh
 
 NODE = "cib:node/"
-_UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", "o2cb", METRICS, BACKUPS.unit)
+_UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", "o2cb")
 # Copies of the CIB have the passwords of fence devices.
 _COPIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
 
@@ -70,13 +72,21 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     system_services.release(runner)
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
-    runner.run(["systemctl", "stop", "o2cb", METRICS, BACKUPS.unit], ok=None)
-    notifications.remove(runner)
+    runner.run(["systemctl", "stop", "o2cb"], ok=None)
+    remove_own_services(runner)
     _end_trust(runner, migration_user)
     copies = [path for folder in _COPIES for path in Path(folder).glob("*") if path.is_file()]
     for path in (*copies, corosync.AUTHKEY, corosync.CONF):
         files.remove(path)
     runner.run(["sync", "--file-system", str(corosync.CONF.parent)])
+
+
+def remove_own_services(runner: Runner, root: Path = Path("/")) -> None:
+    """Stop and delete the timers and the watcher, and then the code that they run."""
+    for timer in (METRICS, BACKUPS):
+        system_timer.remove(runner, timer, root)
+    notifications.remove(runner, root)
+    runtime.remove(root)
 
 
 def _end_trust(runner: Runner, user: str) -> None:
