@@ -70,6 +70,11 @@ class Release:
         return module.Master(opts, {"kvmha": self.document})
 
 
+def unit_arguments(release) -> tuple[str, ...]:
+    """Return the Python and the library, for a release whose units name them."""
+    return () if any(release.tree.rglob("desired_runtime.py")) else ("python3", "lib")
+
+
 def of_all(release):
     spec = release.load(release.example("vm_disks"))
     vm = next(vm for vm in spec.vms if vm.disks[0].device == LUN)
@@ -101,7 +106,9 @@ def of_all(release):
     monitoring = library("build.monitoring", "monitoring.desired")
     document = release.document | {"monitoring": {"metrics": True}}
     platform = library("platforms", "host.platforms").DEBIAN
-    here = monitoring.Here(release.load(document), document, platform, "ha-host1", "python3", "lib")
+    here = monitoring.Here(
+        release.load(document), document, platform, "ha-host1", *unit_arguments(release)
+    )
     release.write(monitoring.CONFIG, monitoring.files(here)[monitoring.CONFIG])
 
     domain = library("build.domain", "vms.domain.desired")
@@ -189,7 +196,7 @@ def since_2c047a10(release):
     store.record_attempt(spec, vm, kinds.BACKUP, kinds.Attempt(TIME, name))
     store.write(Path(store.MANIFEST), kinds.Manifest("alpha", "web1", name, TIME, (disk,), {}))
     timer = library("vm_backup.desired")
-    texts = timer.files(release.document, "ha-host1", "python3", "lib")
+    texts = timer.files(release.document, "ha-host1", *unit_arguments(release))
     release.write(timer.TIMER.config, texts[timer.TIMER.config])
 
     imports = library("operations.vm_import.system_node")
@@ -200,7 +207,9 @@ def since_2c047a10(release):
     desired, outbox = library("notifications.desired"), library("notifications.system_outbox")
     recipients = desired.Notifications(webhook="hook")
     settings = desired.Settings("alpha", "ha-host1", recipients, {"hook": "https://example.com/"})
-    release.write(desired.SETTINGS, desired.files(settings, "python3", "lib")[desired.SETTINGS])
+    release.write(
+        desired.SETTINGS, desired.files(settings, *unit_arguments(release))[desired.SETTINGS]
+    )
     outbox.store(outbox.compose(settings, "fenced", "ha-host2 was fenced.", "webhook"), Path("/"))
     watcher = library("notifications.system_watcher")
     watcher.observe = lambda _: None
