@@ -4,29 +4,33 @@ from __future__ import annotations
 
 import shlex
 import subprocess
+from collections.abc import Sequence
 from contextlib import suppress
 from random import Random
+from typing import TypeVar
 
 from lab.shell import PATIENCE
 from tests.chaos.mishaps import MISHAPS, power_loss, wait_until_settled
-from tests.chaos.tasks import TASKS, VMS, Losses, Prepare, Task
+from tests.chaos.tasks import TASKS, VMS, Losses, Task
 from tests.cluster.story import Story, background
 from tests.cluster.watch import Watch
 from tests.long.day_two import log, run
 
+T = TypeVar("T")
 _NO_VM_JOB = "for f in /srv/*/.*.lock; do test ! -e $f || flock -s -n $f true || exit; done"
 
 
-def task_of(seed: int) -> Prepare:
-    """Return the task of a round. Seeds are dealt like cards: each deck has every task once."""
-    deck, card = divmod(seed, len(TASKS))
-    return Random(deck).sample(TASKS, len(TASKS))[card]
+def dealt(cards: Sequence[T], seed: int) -> T:
+    """Return the card of a round: each deck has every card once."""
+    deck, card = divmod(seed, len(cards))
+    return Random(deck).sample(cards, len(cards))[card]
 
 
 def play(story: Story, watch: Watch, seed: int) -> None:
     """Play a round; fail unless the cluster converges, and every interruption has its excuse."""
-    chance = Random(seed)
-    task = task_of(seed)(story, chance)
+    chance, prepare = Random(seed), dealt(TASKS, seed)
+    print(f"# {prepare.__name__}", flush=True)
+    task = prepare(story, chance)
     excused = task.losses
     for command in task.commands:
         if task.is_drill:

@@ -40,6 +40,7 @@ _MIGRATING = Site(pillars.all_migrating())
 _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _POWER_CUTS = Site(pillars.two_linux_guests())
+UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
 
 # fmt: off
 QUICK = Piece("check", "the main job with a power loss, in the lab", _MAIN_JOB,
@@ -89,6 +90,11 @@ FURTHER = (
           live(drill_preview=REST, new_master=REST), Site(pillars.one_vm(), kernel="compiled")),
     Piece("notifications", "messages about a VM, storage and quorum", live(notifications=REST),
           Site(pillars.one_vm())),
+
+    Piece("coming-back", "a missing disk, a full filesystem, a panic, lost uplinks",
+          live(coming_back=REST), UNATTENDED),
+    Piece("blackouts", "all hosts lose power, or shut down on battery",
+          live(coming_back=["a_blackout", "on_battery"]), UNATTENDED),
 
     Piece("updates", "updates that fail or hang; stop and start",
           live(maintenance=["trusts_votes", "updates_stop", "that_hangs", "stops_and_starts"]),

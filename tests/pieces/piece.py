@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from lab.api import Lab
+from tests.cluster import uplinks
 from tests.cluster.story import Story
 
 BUDGET = 40  # minutes of a piece on two cores, without building images
@@ -24,6 +25,7 @@ class Site:
 
     deployed: False leaves the first deployment to the tests. binding: the nodes get
     libvirt-python, so kvmha does not call virsh. booted: False leaves even the boot to the tests.
+    uplinks: the nodes get the network of ``tests.cluster.uplinks``.
     """
 
     pillar: dict[str, Any] | Path
@@ -34,6 +36,7 @@ class Site:
     bmc: bool = False
     iscsi: bool = False
     binding: bool = False
+    uplinks: bool = False
     deployed: bool = True
     booted: bool = True
 
@@ -65,6 +68,8 @@ class Site:
             )  # fmt: skip
 
     def _prepare(self, story: Story) -> None:
+        for node in story.nodes if self.uplinks else ():
+            uplinks.set_up(node)
         if self.binding:
             for node in story.nodes:
                 node.run("apt-get update -qq && apt-get install -y -qq python3-libvirt && sync")

@@ -8,7 +8,9 @@ from typing import Any
 import yaml
 
 from lab import san
-from lab.model import CHECKOUT
+from lab.model import CHECKOUT, MASTER_ADDRESS
+from tests import receivers
+from tests.cluster import uplinks
 
 Pillar = dict[str, Any]
 
@@ -16,6 +18,7 @@ EXAMPLES = CHECKOUT / "pillar/examples"
 BREADTH = EXAMPLES / "lab_breadth.sls"
 LINK = "192.168.56.10"
 SECOND_LINK = "10.0.56.10"
+WEBHOOK_PORT = 8099  # in the lab's own network
 DISK = "/dev/disk/by-id/scsi-lab-"
 DISK_OF = {"ocfs1": "vmstore", "gfs1": "gfs", "vol1": "lvm", "lun1": "raw"}  # see on_storage
 DISKLESS = {"devices": [], "watchdog_timeout": "15s", "watchdog_module": "softdog"}
@@ -152,21 +155,40 @@ def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) 
     return cluster(3, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=cib)
 
 
-def on_iscsi() -> Pillar:
-    """Return two nodes with a Linux guest on multipath, which queues without a path."""
+def _san(alias: str) -> Pillar:
+    """Return the lab's iSCSI target, whose first disk is ``alias`` and queues without a path."""
     target = {"iqn": san.TARGET, "portals": list(san.PORTALS), "user": san.USER, "secret": "san"}
-    alias = {"name": "vmstore", "wwid": "360000000000000000e00000000010001"}
-    storage = {
+    disk = {"name": alias, "wwid": "360000000000000000e00000000010001"}
+    return {
         "iscsi": {"initiator_prefix": "iqn.2026-11.com.example", "targets": [target]},
         "multipath": {
             "defaults": {"find_multipaths": "yes"},
             "blacklist": {"devnodes": ["^ubd[a-z]"]},
-            "aliases": [alias | {"options": {"no_path_retry": "queue"}}],
+            "aliases": [disk | {"options": {"no_path_retry": "queue"}}],
         },
-        "filesystems": [_STORE | {"device": "/dev/mapper/vmstore", "max_nodes": 2}],
     }
+
+
+def on_iscsi() -> Pillar:
+    """Return two nodes with a Linux guest on multipath."""
+    store = _STORE | {"device": "/dev/mapper/vmstore", "max_nodes": 2}
+    storage = _san("vmstore") | {"filesystems": [store]}
     pillar = cluster(2, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=[_linux("web1", 1)])
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD}}
+
+
+def unattended() -> Pillar:
+    """Return a webhook, and a Linux guest with a thin disk, an iSCSI LUN and its own uplink."""
+    web1 = _linux("web1", 1, _FILE | {"size": "512MiB"}) | {"migrate": True}
+    web1["disks"].append({"device": "/dev/mapper/data", "size": "256MiB"})
+    pillar = cluster(
+        storage=_san("data") | {"filesystems": [_STORE]},
+        libvirt={"networks": [uplinks.NETWORK]},
+        vms=[web1, _boot_sector("db1")],
+        notifications={"webhook": "secret:hook"},
+    )
+    hook = f"http://{MASTER_ADDRESS}:{WEBHOOK_PORT}{receivers.HOOK}"
+    return pillar | {"kvmha_secrets": {"san": san.PASSWORD, "hook": hook}}
 
 
 def diskless_pair() -> Pillar:
