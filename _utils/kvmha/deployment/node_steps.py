@@ -52,6 +52,7 @@ RUNNING = (
         drift="running corosync",
     ),
 )
+MEMORY = Step("The memory for VMs is recorded", "kvmha_memory.recorded", "kvmha_memory.plan")
 _FENCES = _cib("Pacemaker fences nodes that fail", "fencing")
 FENCING = (
     _FENCES,

@@ -121,8 +121,11 @@ def _cluster() -> _Rows:
 
 
 def _fencing() -> _Rows:
+    joined = (node_steps.JOINED,)
     return (
-        NodeSls("Pacemaker can fence", "fencing", node_steps.FENCING, needs=(node_steps.JOINED,)),
+        # Before the first resource, by which the hosts know that the cluster is not new.
+        NodeSls("The hosts' memory is known", "memory", (node_steps.MEMORY,), needs=joined),
+        NodeSls("Pacemaker can fence", "fencing", node_steps.FENCING, needs=(*joined, "memory")),
         _gate("Fencing is ready", "fencing", "fencing"),
     )
 

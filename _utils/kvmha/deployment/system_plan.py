@@ -16,7 +16,7 @@ from kvmha.deployment import system_joining as joining
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.due import due
-from kvmha.deployment.node_steps import DOMAIN
+from kvmha.deployment.node_steps import DOMAIN, MEMORY
 from kvmha.deployment.stages import RESTART, rows, steps
 from kvmha.deployment.steps import NodeSls, Step
 from kvmha.deployment.survey import Answers, Survey
@@ -83,6 +83,10 @@ def plan(
     leader = master.context[LEADER] = cluster_plan.chosen(planned)
     unknown = list(cluster_plan.unplanned(listed, planned))
     of_nodes = cluster_plan.parts(listed, planned)
+    if not cluster.placement.counts and _ignores_memory(snapshot):
+        # A bare host cannot know that, and has planned as for a new cluster.
+        plans = of_nodes[MEMORY.id].plans
+        of_nodes[MEMORY.id] = Part({node: plans[node] for node in plans if node not in fresh})
     own = _MasterSteps(job, planned)
     parts = dict(own.between(cluster_plan.in_order(cluster, listed, of_nodes)))
     whole = cluster_plan.joined(parts.values(), allowance(master.pillar))
@@ -127,7 +131,7 @@ def plan(
         later=[*texts(later), *own.later],
         notes=[
             *map(str, doubtful(master.pillar, spec)),
-            *health_preflight.notes(cluster, planned),
+            *health_preflight.notes(cluster, planned, snapshot),
             *(*awaited, *status.marks, *_waiting(out), *own.notes),
         ],
         kept=kept.lines(address for answer in planned.values() for address in answer.kept),
@@ -140,6 +144,10 @@ def plan(
         health=[*broken, *(_health(cluster, seen, names) if is_up else ())],
         cluster=cluster,
     )
+
+
+def _ignores_memory(snapshot: Snapshot) -> bool:
+    return any(node.resources and not node.room.capacities for node in snapshot.trusted)
 
 
 def _excusing(job: Job, parts: Mapping[str, Part]) -> Snapshot:

@@ -33,6 +33,7 @@ class HostFacts(HostDisks):
     key: str = ""  # the fingerprint of the corosync key that it uses in this cluster
     leases: bool = False
     memory: int = 0
+    huge_pages: int = 0  # bytes of that memory
     linked: Mapping[str, str] = field(default_factory=dict)  # mount point -> its real path
     hidden: Mapping[str, str] = field(default_factory=dict)  # mount point -> a local file in it
     refused: tuple[str, ...] = ()

@@ -14,6 +14,7 @@ from kvmha.health.answers import grouped
 from kvmha.health.disks import check_disks, check_initiators, missing, spared
 from kvmha.health.facts import HostFacts
 from kvmha.health.pillar_warnings import warnings
+from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.desired import initial
 from kvmha.spec.cluster import ClusterSpec, Node
 
@@ -35,11 +36,11 @@ def check(spec: ClusterSpec, hosts: Hosts, *, window: float) -> list[Problem]:
         *_tcp(spec, hosts),
         *check_disks(spec, hosts, without=spared(spec, hosts)),
         *check_initiators(spec, hosts),
-        *capacity.check(spec, _memory(hosts)),
+        *(capacity.check(spec, _memory(hosts)) or capacity.of_new_cluster(spec, hosts)),
     ]
 
 
-def notes(spec: ClusterSpec, hosts: Hosts) -> list[str]:
+def notes(spec: ClusterSpec, hosts: Hosts, snapshot: Snapshot | None = None) -> list[str]:
     """Return what is worth knowing before starting, and does not speak against it."""
     gone = [
         f"{node}: has no {path}; SBD keeps working without it" for node, path in spared(spec, hosts)
@@ -51,7 +52,7 @@ def notes(spec: ClusterSpec, hosts: Hosts) -> list[str]:
         *(note for host in hosts.values() for note in host.notes),
         *grouped(of_paths, hosts),
         *_pending_disks(spec, hosts),
-        *texts(capacity.notes(spec, _memory(hosts))),
+        *texts(capacity.notes(spec, capacity.of_hosts(hosts), snapshot)),
     ]
 
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
 from kvmha.core.printable import short
-from kvmha.health import guests, queueing
+from kvmha.health import capacity, guests, queueing
 from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
@@ -100,6 +100,7 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
         *vms.restarts_pending(status),
         *vms.busy(status.snapshot),
         *vms.snapshots(status.snapshot),
+        *capacity.of_status(spec, status.snapshot),
         *_unproven(status),
         *_locks_on_one_link(status),
         *guests.unchecked(spec, status.snapshot),

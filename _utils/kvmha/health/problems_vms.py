@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import restart_command
+from kvmha.health import capacity
 from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
 from kvmha.spec.cluster import ClusterSpec
@@ -97,7 +98,11 @@ def _down(status: Status, place: Place, label: str) -> Iterator[Problem]:
         subject = place.name if place.resource == f"vm-{place.name}" else place.resource
         code = "ADDRESS_DOWN" if place.address else "VM_DOWN"
         hint = f"salt-run kvmha.explain {subject}"
-        yield Problem("", f"{label} is not running", hint, code, place.resource)
+        text = f"{label} is not running"
+        if reason := capacity.shortage(status.snapshot, place.resource):
+            text = f"{label} waits for memory: {reason}"
+            hint = "it starts when there is room: bring a host back, or stop another VM"
+        yield Problem("", text, hint, code, place.resource)
 
 
 def is_hidden(status: Status, place: Place) -> bool:

@@ -12,6 +12,7 @@ from typing import Any
 
 from kvmha.corosync.quorum import Partition
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
+from kvmha.pacemaker.cib.room import Room
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup.format_records import History
@@ -113,6 +114,8 @@ class ObservedNode:
     slots: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     errors: Mapping[str, str] = field(default_factory=dict)
     uptime: float = 0.0
+    memory: int = 0  # bytes, without huge pages
+    room: Room = field(default_factory=Room)
     needed: int = 0
     quorum_flags: tuple[str, ...] = ()
     troubles: Mapping[str, tuple[str, ...]] = field(default_factory=dict)

@@ -52,6 +52,7 @@ from kvmha.pacemaker import retries, transitions
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import vm_monitor
 from kvmha.pacemaker.system_domains import adopted
+from kvmha.pacemaker.system_room import counted, ordinary_memory
 from kvmha.spec import devices
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as storage
@@ -126,6 +127,7 @@ def observe(
     if not light:
         readers |= {slots_of(disk): partial(sbd.read_disk, disk) for disk in spec.fencing.disks}
         readers["heartbeats"] = lambda: _serial(spec)
+        readers["memory"] = lambda: {"memory": ordinary_memory(), "room": counted()}
         readers["log"] = fenced
         readers[ADOPTED] = lambda: adopted(host.cib())
         readers["DRBD"] = lambda: drbd.is_behind(runner, seconds)
@@ -192,6 +194,7 @@ def observe(
         **results.get("corosync", {}),
         **results.get("pacemaker", {}),
         **results.get("disks", {}),
+        **results.get("memory", {}),
     )
     return observed if light or observed.dc != name else _with_scheduled(runner, spec, observed)
 

@@ -35,6 +35,7 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "time": time.time(),
         "kvm": Path("/dev/kvm").exists(),
         "memory": host.memory(),
+        "huge_pages": host.memory("Hugetlb"),
         "in_use": in_use(),
         "was_node": host.was_node(),
         "key": key_in_use(spec),

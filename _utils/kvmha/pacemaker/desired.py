@@ -62,6 +62,10 @@ def build(
         secrets=secrets,
         types=types,
     )
+    if whole:
+        by_memory = placement.by_memory(spec, own.constraints)
+        outdated = (*desired.former, *placement.former(spec, by_memory))
+        desired = replace(desired, by_memory=by_memory, former=outdated)
     return replace(
         desired,
         owners=owners(spec),

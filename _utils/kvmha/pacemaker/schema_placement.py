@@ -47,7 +47,8 @@ class Placement:
         "text",
         "Placement strategy. `default` ignores capacity. `utilization` starts a VM only on a "
         "host with enough memory and CPUs. `minimal` also packs VMs onto few hosts; `balanced` "
-        "spreads them evenly. If empty, the cluster's setting is kept.",
+        "spreads them evenly. If empty, a new cluster uses `utilization`, and an existing one "
+        "keeps its setting.",
         default="",
         choices=("", *STRATEGIES),
         example="balanced",

@@ -11,7 +11,7 @@ from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import desired_xml, outcome, retries, system_archive, system_cib
+from kvmha.pacemaker import desired_xml, outcome, retries, shortage, system_archive, system_cib
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.agents import switch
@@ -192,7 +192,10 @@ class _Edit:
         while all resources are as they were: the other could as well have come a moment after ours.
         Judging takes longer than all the rest, and whoever writes in that time wins.
         """
-        edited = switch.edit(base or cib.EMPTY, self.desired)
+        desired = self.desired
+        if base is None and desired.by_memory:  # the hosts of a new cluster will record theirs
+            desired = replace(desired, by_memory=replace(desired.by_memory, is_chosen=True))
+        edited = switch.edit(base or cib.EMPTY, desired)
         case = edited.changes, (base or "").rpartition("</configuration>")[2]
         if case != self._judged:
             self.proposal, self._judged = self._judge(base, edited), case
@@ -216,7 +219,10 @@ class _Edit:
             plan = plan.noted(f"{NOT_RUNNING_HERE}: planned from an empty CIB")
         elif plan:
             owners = self.desired.owners if self.is_preview or cib.anything_started(base) else None
-            return with_impact(self.runner, plan, base, edited.simulated, owners)
+            proposal = with_impact(self.runner, plan, base, edited.simulated, owners)
+            if self.desired.by_memory:
+                shortage.refuse(base, proposal, self.desired.aside)
+            return proposal
         return Proposal(edited.text, plan)
 
     def marks(self, *, live: bool) -> Iterable[str]:

@@ -71,24 +71,6 @@ def companies_are_said_once(spec: ClusterSpec) -> Iterator[Problem]:
                 first.setdefault(pair, i)
 
 
-@rule("placement.strategy", "nodes[].capacity")
-def counting_needs_capacities(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require each node's capacity if the strategy uses it; otherwise the node can run no VM.
-
-    Source: Pacemaker Explained, "Utilization and Placement Strategy".
-    """
-    if not spec.placement.counts:
-        return
-    for index, node in enumerate(spec.nodes):
-        if node.capacity is None:
-            message = (
-                f"'{node.name}' has no capacity, which the strategy {spec.placement.strategy} "
-                "requires"
-            )
-            hint = "for example {memory: 56GiB, cpus: 32}"
-            yield Problem(f"nodes[{index}]", message, hint, "CAPACITY_UNKNOWN")
-
-
 @rule("nodes[].capacity.cpus")
 def processors_are_counted_everywhere(spec: ClusterSpec) -> Iterator[Problem]:
     """Require a CPU count for all nodes or for none, so that it applies to every VM."""
@@ -103,7 +85,7 @@ def processors_are_counted_everywhere(spec: ClusterSpec) -> Iterator[Problem]:
 @rule("placement.strategy", "nodes[].capacity", "vms[].avoid[]", "nodes[].name")
 def vms_fit_a_node(spec: ClusterSpec) -> Iterator[Problem]:
     """Require two nodes with enough capacity for each VM, so that the VM can fail over."""
-    if not spec.placement.counts:
+    if not spec.placement.counts or not all(node.capacity for node in spec.nodes):
         return
     for index, vm in enumerate(spec.vms):
         capacities = [

@@ -82,7 +82,7 @@ class Node:
         example="ha-host1",
     )
     capacity: Capacity | None = part(
-        "Capacity that the node offers to VMs. Used by `placement.strategy`.", Capacity
+        "Capacity that the node offers to VMs. Default: its memory less a reserve.", Capacity
     )
 
     @property

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from kvmha.core.errors import texts
 from kvmha.core.values import age, rounded_size, timestamp, utc
 from kvmha.drills.report import facts
-from kvmha.health import capacity, guests
+from kvmha.health import guests
 from kvmha.health.problems_vms import is_hidden
 from kvmha.health.status import Place, Status
 from kvmha.notifications.events import FAILOVER, QUORUM_LOST, STORAGE_LOST
@@ -50,9 +49,8 @@ class Overview:
         return [(lines[:_ALIKE], lines[_ALIKE:]) for lines in by_code.values()]
 
     def notes(self) -> list[str]:
-        """Return the notes of the status, and whether the VMs fit if a host fails."""
-        memory = {name: figures.memory for name, figures in self.figures.items()}
-        return [*texts(capacity.notes(self.spec, memory)), *self.status.notes]
+        """Return the notes of the status."""
+        return list(self.status.notes)
 
     def hosts(self) -> list[Row]:
         """Return name, state, VMs, free memory, vCPUs and uptime."""

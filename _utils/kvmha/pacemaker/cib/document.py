@@ -48,6 +48,18 @@ class Former:
 
 
 @dataclass(frozen=True)
+class ByMemory:
+    """The ``needs`` in MiB and the ``stickiness`` of VMs, by resource.
+
+    They apply if the hosts have recorded their memory in the CIB, or if that ``is_chosen``.
+    """
+
+    needs: Mapping[str, int]
+    stickiness: Mapping[str, str]
+    is_chosen: bool
+
+
+@dataclass(frozen=True)
 class DesiredCib:
     """What is to be in the CIB.
 
@@ -71,6 +83,7 @@ class DesiredCib:
     gone: tuple[str, ...] = ()
     aside: frozenset[str] = frozenset()
     shorten_wait: bool = False
+    by_memory: ByMemory | None = None
     secrets: frozenset[str] = frozenset()
     owners: Mapping[str, str] = field(default_factory=dict)
     initial: tuple[tuple[str, str], ...] = ()

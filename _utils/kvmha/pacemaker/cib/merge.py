@@ -18,7 +18,7 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Action, Change
 from kvmha.core.secrets import without_values
 from kvmha.pacemaker.cib import ids as cib_ids
-from kvmha.pacemaker.cib import watchdog_wait
+from kvmha.pacemaker.cib import room, watchdog_wait
 from kvmha.pacemaker.cib import xml as cib_xml
 from kvmha.pacemaker.cib.address import address, shown_pair, summary
 from kvmha.pacemaker.cib.document import KEPT, SECRET, DesiredCib, parse
@@ -93,7 +93,7 @@ class _Merger(Removal):
     """Changes a CIB in place and remembers what it changed."""
 
     def __init__(self, root: Any, desired: DesiredCib) -> None:
-        tree = copy.deepcopy(desired.tree)
+        tree = room.completed(desired.tree, desired.by_memory, root.find("configuration"))
         Spelling.from_cib(root).convert(tree)
         super().__init__(root, desired, tree)
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.values import canonical, canonical_name
+from kvmha.pacemaker.cib import room
 from kvmha.pacemaker.cib.document import KEPT
 from kvmha.pacemaker.cib.marks import is_operators
 from kvmha.pacemaker.cib.match import HOLDERS, RESOURCES, SETS, WRAPPERS, is_conditional
@@ -116,6 +117,8 @@ def _is_written_by_cluster(element: Any, claims: Mapping[Any, Any]) -> bool:
     name = element.get("name") or ""
     if nvset.tag == "cluster_property_set":
         return name in CLUSTERS_OWN
+    if room.is_record(element):
+        return True
     owner = claims.get(nvset.getparent())  # what a master is, a clone says in a meta attribute
     is_master = owner is not None and owner.tag == "master" and nvset.tag == "meta_attributes"
     return is_master and canonical_name(name) == "promotable"

@@ -11,7 +11,7 @@ from lxml import etree
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change
 from kvmha.core.secrets import HIDDEN
-from kvmha.pacemaker.cib import older_migration
+from kvmha.pacemaker.cib import older_migration, room
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address, shown_pair, summary
 from kvmha.pacemaker.cib.marks import TARGETS
@@ -93,6 +93,7 @@ def restore(configuration: Any, saved: Any, only: str = "") -> None:
     for node in nodes.iterfind("node"):
         if (before := former.get(node.get("uname"))) is not None:
             _keep_current(node, before)
+            room.keep_record(node, before)
             node[:] = list(before)
     saved.replace(saved.find("nodes"), nodes)
     _keep_current(configuration.find("crm_config"), saved.find("crm_config"))

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import combinations
 
+from kvmha.pacemaker.cib.document import ByMemory, Former
+from kvmha.pacemaker.overlay import flatten
 from kvmha.pacemaker.resources.parts import values
 from kvmha.pacemaker.schema import CibNode, Constraint
+from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_placement import Company
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
@@ -15,6 +18,64 @@ from kvmha.vms.schema import Vm
 # allow; below INFINITY, so that a VM whose wish cannot be fulfilled runs all the same.
 WISH = 1000
 FAMILIES = ("colocation-together-", "colocation-apart-")
+# Pacemaker gives memory first to the resources with the highest score on their current host, but
+# places the partner of a colocated VM before that VM. This puts all other running VMs before both.
+_FIRM = "990"
+_STICKINESS = "resource-stickiness"
+_MIB, _GIB = 1 << 20, 1 << 30
+
+
+def is_measured(spec: ClusterSpec) -> bool:
+    """Tell whether the pillar lets the hosts record their own capacity."""
+    if _is_declared(spec) or any("memory" in _names(it.utilization) for it in spec.cib.nodes):
+        return False
+    if spec.placement.strategy:
+        return spec.placement.counts
+    has_own = any(resource.utilization for resource in flatten(spec.cib.resources))
+    return not (spec.as_found or has_own or "placement-strategy" in _names(spec.cib.properties))
+
+
+def capacity(spec: ClusterSpec, name: str, memory: int) -> int:
+    """Return the bytes for VMs on the node ``name``, which has ``memory`` beside huge pages."""
+    declared = next((node.capacity for node in spec.nodes if node.name == name), None)
+    return declared.memory if declared else memory - min(memory // 8, 2 * _GIB + memory // 32)
+
+
+def need(spec: ClusterSpec, vm: Vm) -> int:
+    """Return the bytes that ``vm`` takes of a capacity: its memory, QEMU's, and page tables."""
+    if _is_declared(spec):
+        return vm.memory
+    backing = vm.domain.memory_backing if vm.domain else None
+    is_huge = backing is not None and bool(backing.hugepages or backing.pages)
+    qemu = min(vm.memory // 8, 256 * _MIB)
+    return qemu if is_huge else qemu + vm.memory + vm.memory // 256
+
+
+def by_memory(spec: ClusterSpec, own: Iterable[Constraint]) -> ByMemory | None:
+    """Return the settings for measured hosts, given the constraints that kvmha writes."""
+    if not is_measured(spec):
+        return None
+    needs = {f"vm-{vm.name}": -(-need(spec, vm) // _MIB) for vm in spec.vms}
+    tied = {rule.rsc for rule in own if rule.rsc in needs and rule.with_rsc in needs}
+    is_needed = tied and _STICKINESS not in _names(spec.cib.rsc_defaults)
+    firm = {name: _FIRM for name in needs if is_needed and name not in tied}
+    return ByMemory(needs, firm, is_chosen=spec.placement.counts)
+
+
+def former(spec: ClusterSpec, wanted: ByMemory | None) -> Iterator[Former]:
+    """Yield the stickiness of the VMs that no longer need it."""
+    for name in (f"vm-{vm.name}" for vm in spec.vms):
+        if wanted is None or name not in wanted.stickiness:
+            yield Former(name, "meta_attributes", _STICKINESS, _FIRM)
+
+
+def _is_declared(spec: ClusterSpec) -> bool:
+    """Tell whether the pillar does all the counting: its capacities then allow for QEMU."""
+    return bool(spec.placement.strategy) and all(node.capacity for node in spec.nodes)
+
+
+def _names(sets: Iterable[NvSet]) -> set[str | None]:
+    return {name for it in sets for name in (*it.values, *(pair.name for pair in it.pairs))}
 
 
 def properties(spec: ClusterSpec) -> dict[str, str]:
@@ -25,7 +86,7 @@ def properties(spec: ClusterSpec) -> dict[str, str]:
 
 def nodes(spec: ClusterSpec) -> tuple[CibNode, ...]:
     """Return what the hosts have, in case that it is counted; memory in MiB."""
-    if not spec.placement.strategy:
+    if not spec.placement.strategy or is_measured(spec):
         return ()
     return tuple(
         CibNode(
@@ -44,7 +105,7 @@ def utilization(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
     A VM that needs what a host has no number for could not run there at all, so processors
     are counted where every host says how many it has.
     """
-    if not spec.placement.strategy:
+    if not spec.placement.strategy or is_measured(spec):
         return {}
     counted = all(node.capacity is not None and node.capacity.cpus for node in spec.nodes)
     return _amounts(-(-vm.memory >> 20), vm.vcpus if counted else 0)

@@ -1,3 +1,0 @@
-placement.strategy: balanced
-nodes[0].capacity: {memory: 56GiB}
-nodes[1].capacity: {memory: 56GiB}

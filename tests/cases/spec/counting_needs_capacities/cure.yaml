@@ -1,1 +1,0 @@
-nodes[2].capacity: {memory: 56GiB}
