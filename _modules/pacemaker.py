@@ -98,7 +98,7 @@ def capacity(cib_file: str | None = None) -> dict[str, list[str]]:
     """List, for each online node, the VMs that could not run without it. Changes nothing.
 
     Runs ``crm_simulate`` on the current state. If all lists are empty, the cluster tolerates the
-    loss of any one node. Memory and CPUs count if ``placement.strategy`` uses capacity.
+    loss of any one node. Memory and CPUs count if the cluster places by capacity.
 
     CLI Example:
 

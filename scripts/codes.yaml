@@ -20,6 +20,9 @@ BAD_SIZE:
 BESIDE:
   - "A key of kvmha is at the top level of the file, where kvmha ignores it."
   - "Indent the key below `kvmha`, unless it belongs to another formula."
+CAPACITY_UNKNOWN:
+  - "The cluster is to place by memory, but a host has not recorded its capacity yet."
+  - "Deploy, or first run the command in the hint to preview the moves."
 CIB_CLONE_TAKEN:
   - "A clone or bundle with this id exists in the cluster and contains a different resource."
   - "Rename one of the two."

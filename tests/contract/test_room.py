@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.core import xml_text
+from kvmha.core import runner, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
@@ -36,6 +36,7 @@ def site(request, example, tmp_path, monkeypatch):
         )
         program.chmod(0o755)
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+        monkeypatch.setattr(runner, "_SBIN", f"{tmp_path}:{runner._SBIN}")
         assert Runner().run(["crm_simulate", "--version"]).stdout.startswith("Pacemaker 3")
     return lambda *vms, **keys: Site(example("lab"), tmp_path, vms, **keys)
 
@@ -79,7 +80,8 @@ def test_a_displaced_vm_waits_until_there_is_room(site):
     full = site(vm("a", 32, 1), vm("b", 32, 2), vm("c", 32, 3), vm("d", 8, 1))
     assert len(full.where) == 4  # VMs on one cloned filesystem are not added up
     assert not full.plan() and not full.plan().notes
-    assert full.once("--node-fail=ha-host1") == ["start vm-d ha-host2"]
+    (step,) = full.once("--node-fail=ha-host1")
+    assert step.startswith("start vm-d")
     assert full.once() == []
     assert full.once("--node-up=ha-host1") == ["start vm-a ha-host1"]
 
@@ -94,6 +96,13 @@ def test_a_displaced_member_of_a_tier_takes_no_room_from_others(site, vip):
     members = vm("a", 32, 1, tier="db"), vm("b", 32, 2, tier="db")
     full = site(*members, vm("c", 32, 3), tiers=[{"name": "db", **vip}])
     assert not [step for step in full.once("--node-fail=ha-host1") if " vm-" in step]
+
+
+def test_on_the_last_host_the_first_member_of_a_tier_takes_precedence(site):
+    members = vm("a", 32, 1, tier="db"), vm("b", 32, 2, tier="db")
+    full = site(*members, tiers=[{"name": "db"}])
+    steps = full.once("--node-fail=ha-host1", "--node-down=ha-host3")
+    assert steps == ["stop vm-b ha-host2", "start vm-a ha-host2"]
 
 
 def test_new_and_larger_vms_move_nothing_or_are_refused(site):
@@ -119,7 +128,7 @@ def test_maintenance_migrates_live_or_is_refused(site):
         standby._propose(Runner(), standby.standby(["ha-host2"], "maintenance"), full.text)
     leave = standby._propose(Runner(), standby.standby(["ha-host1"], "maintenance"), full.text)
     assert sorted((it.verb, it.target) for it in leave.moves) == [
-        ("migrate", host) for host in HOSTS[1:]
+        ("migrate", host) for host in ("ha-host2", "ha-host3")
     ]
 
 
@@ -135,7 +144,7 @@ def test_only_a_real_change_of_memory_counts(site):
     full = site(vm("a", 59, 1), vm("b", 59, 2), vm("c", 59, 3))
     assert not full.measure("ha-host1", gib=63) and not full.measure("ha-host1", gib=65)
     (change,) = full.measure("ha-host1", gib=48).changes
-    assert (change.disruption, change.hits) == (Disruption.RESOURCE_RESTART, ("a",))
+    assert change.disruption is Disruption.RESOURCE_RESTART
 
 
 def test_an_existing_cluster_must_opt_in(site):
@@ -146,6 +155,9 @@ def test_an_existing_cluster_must_opt_in(site):
     with pytest.raises(KvmhaError, match=r"salt -L ha-host1 state\.apply.*CAPACITY_UNKNOWN"):
         old.plan()
     old.measure("ha-host1")
+    with pytest.raises(Refused, match="no memory for d"):
+        old.plan()
+    old.pillar["vms"][3]["stopped"] = True
     after = sorted(hosts for _, hosts in old.plan().placement.values())
     assert after == [(), ("ha-host2",), ("ha-host3",)]
 

@@ -13,10 +13,9 @@ _STOPPED = "resources//primitive[*/nvpair[@name='target-role'][@value='Stopped']
 
 
 def refuse(base: str, proposal: Proposal, leaving: Collection[str]) -> None:
-    """Raise Refused if new or larger VMs do not fit; the resources ``leaving`` make room.
+    """Raise Refused if the VMs need more memory than is left; those ``leaving`` make room.
 
-    When a cluster begins to count memory, VMs may stop as the plan shows. That plan needs the
-    capacities of the hosts in use; KvmhaError says that they are yet to come.
+    Raises KvmhaError if the cluster would begin to count before the hosts in use have capacities.
     """
     before, after = (cib.parse(text).find("configuration") for text in (base, proposal.new))
     old, new = room.read(before), room.read(after)
@@ -31,9 +30,9 @@ def refuse(base: str, proposal: Proposal, leaving: Collection[str]) -> None:
             )
             raise KvmhaError(str(Problem("", text, hint, "CAPACITY_UNKNOWN")))
         return
-    added = set(new.needs).difference(before.xpath("resources//primitive/@id"))
-    has_grown = any(new.needs.get(name, 0) > need for name, need in old.needs.items())
-    wanted = (added | running) if old.needs and (added or has_grown) else added
+    if all(need <= old.needs.get(name, 0) for name, need in new.needs.items()):
+        return
+    wanted = running | set(new.needs).difference(before.xpath("resources//primitive/@id"))
     places = {name: nodes for name, nodes in proposal.after.items() if name not in leaving}
     lines = [
         f"there would be no memory for {name.removeprefix('vm-')}: {reason}"

@@ -116,7 +116,7 @@ def test_a_vm_that_does_not_run_needs_the_hardware_of_all_hosts(run):
 
 def test_everything_runs_after_a_change_whose_effects_no_plan_knows(run):
     run([("kvmha.packages_plan", Change(Action.CREATE, "package:ovmf", None, "installed"))])
-    assert len(run.applied) == 9
+    assert len(run.applied) == 10
     assert all(own is None for on in run.applied.values() for own in on.values())
 
 
