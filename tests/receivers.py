@@ -1,8 +1,10 @@
 """A real mail server (aiosmtpd) and web server that append what they get to a file, as JSON lines.
 
 ``/usr/bin/python3 tests/receivers.py FOLDER ADDRESS`` prints their ports, and runs both until its
-standard input ends. With ``cert.pem`` in FOLDER, mail needs STARTTLS and a login. While FOLDER has
-a file ``down``, both refuse each message. Debian's Python runs this, since it has aiosmtpd.
+standard input ends. With ``cert.pem`` in FOLDER, mail needs STARTTLS and a login, and a second port
+has TLS from the start. While FOLDER has a file ``down``, both refuse each message, and one with the
+word "spam" for good. The paths TEAMS and DISCORD are stand-ins: they only record.
+Debian's Python runs this, since it has aiosmtpd.
 """
 
 from __future__ import annotations
@@ -24,6 +26,8 @@ from socketserver import TCPServer
 from typing import Any
 
 USER, PASSWORD, HOOK = "kvmha", "Tr0ub4dor-smtp", "/hooks/T0PSECRET?key=k3y"
+TEAMS = "/workflows/3c5/triggers/manual/paths/invoke?api-version=2016-06-01&sig=k3y"
+DISCORD = "/api/webhooks/223704706495545344/T0P-SECRET"
 
 
 @dataclass(frozen=True)
@@ -34,6 +38,7 @@ class Receivers:
     address: str
     smtp: int
     http: int
+    smtps: int = 0
 
     @property
     def url(self) -> str:
@@ -70,14 +75,16 @@ class _Mailbox:
         envelope.rcpt_tos.append(address)
         return "250 OK"
 
-    async def handle_DATA(self, _server, session, envelope):
+    async def handle_DATA(self, server, session, envelope):
+        if b"spam" in envelope.content:
+            return "554 5.7.1 rejected"
         mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
         got = {
             "kind": mail["X-Kvmha-Kind"],
             "sentence": mail.get_content().splitlines()[0],
             "to": envelope.rcpt_tos,
             "headers": {name: str(value) for name, value in mail.items()},
-            "logged_in": bool(session.authenticated and session.ssl),
+            "logged_in": bool(session.authenticated and server.transport.get_extra_info("cipher")),
         }
         _append(self.folder / "mail.jsonl", got)
         return "250 OK"
@@ -88,9 +95,11 @@ class _Hook(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        status = 503 if (self.folder / "down").exists() else 200 if self.path == HOOK else 301
+        is_known = self.path in (HOOK, TEAMS, f"{DISCORD}?wait=true")
+        status = 503 if (self.folder / "down").exists() else 200 if is_known else 301
+        status = 400 if b"spam" in body else status
         if status == 200:
-            got = json.loads(body) | {"type": self.headers["Content-Type"]}
+            got = json.loads(body) | {"content_type": self.headers["Content-Type"]}
             _append(self.folder / "webhook.jsonl", got)
         self.send_response(status)
         self.send_header("Location", HOOK)
@@ -117,17 +126,22 @@ async def _serve(folder: Path, address: str) -> None:
             return AuthResult(success=True)
         return AuthResult(success=False, handled=False, message=f"535 {data.password.decode()}?")
 
+    loop, smtps = asyncio.get_running_loop(), 0
     options: dict[str, Any] = {"hostname": "mail.test"}
     if (folder / "cert.pem").exists():
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         context.load_cert_chain(folder / "cert.pem", folder / "key.pem")
         options |= {"tls_context": context, "authenticator": login, "auth_required": True}
-    loop = asyncio.get_running_loop()
+        implicit = options | {"tls_context": None, "auth_require_tls": False}
+        server = await loop.create_server(
+            lambda: SMTP(_Mailbox(folder), **implicit), address, 0, ssl=context
+        )
+        smtps = server.sockets[0].getsockname()[1]
     smtp = await loop.create_server(lambda: SMTP(_Mailbox(folder), **options), address, 0)
     _Hook.folder = folder
     web = _WebServer((address, 0), _Hook)
     threading.Thread(target=web.serve_forever, daemon=True).start()
-    sys.stdout.write(f"{smtp.sockets[0].getsockname()[1]} {web.server_address[1]}\n")
+    sys.stdout.write(f"{smtp.sockets[0].getsockname()[1]} {web.server_address[1]} {smtps}\n")
     sys.stdout.flush()
     await loop.run_in_executor(None, sys.stdin.read)
 

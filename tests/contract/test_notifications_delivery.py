@@ -12,11 +12,16 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.notifications import desired, system, system_watcher
+from kvmha.health.gates import GATES
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.status import status
+from kvmha.notifications import desired, schema, system, system_watcher
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.schema import Mail, Notifications
-from kvmha.notifications.system_delivery import deliver
+from kvmha.notifications.system_delivery import Courier
+from kvmha.notifications.system_state import for_status
 from kvmha.operations.notify.system_node import deliveries
+from kvmha.pillar.loader import load
 from tests import receivers
 from tests.conftest import ROOT
 from tests.contract.test_monitoring_units import Node
@@ -53,9 +58,11 @@ def servers(running, monkeypatch):
 
 @pytest.fixture
 def deploy(servers, tmp_path):
-    def deployed(to=("ops@example.com",), password=receivers.PASSWORD, url=servers.url):
+    def deployed(
+        to=("ops@example.com",), password=receivers.PASSWORD, url=servers.url, port=servers.smtp
+    ):
         login = {"user": receivers.USER, "password": "secret:smtp"}
-        mail = Mail(server=LOOPBACK, port=servers.smtp, sender="kvmha@example.com", to=to, **login)
+        mail = Mail(server=LOOPBACK, port=port, sender="kvmha@example.com", to=to, **login)
         notifications = Notifications(mail=mail, webhook="secret:chat")
         secrets = {"secret:smtp": password, "secret:chat": url}
         settings = desired.Settings("alpha", "ha-host1", notifications, secrets)
@@ -74,40 +81,110 @@ def errors(root):
 
 
 def test_a_message_arrives_once_by_mail_and_by_webhook(servers, deploy, tmp_path):
-    settings = deploy()
+    deploy()
     outbox.post("backup_failed", "The backup of db1 failed.", root=tmp_path)
     for _ in range(2):
-        deliver(settings, tmp_path, retry=True)
+        Courier(tmp_path).deliver(0)
     (mail,), (post,) = servers.got("mail"), servers.got("webhook")
     assert mail["logged_in"] and mail["to"] == ["ops@example.com"]
     assert mail["headers"]["Subject"] == "[alpha] The backup of db1 failed."
-    assert mail["kind"] == post["kind"] == "backup_failed" and post["type"] == "application/json"
+    assert (
+        mail["kind"] == post["kind"] == "backup_failed"
+        and post["content_type"] == "application/json"
+    )
     assert post["text"].startswith("[alpha] The backup of db1 failed. (")
     assert [item.kind for item in outbox.messages(tmp_path, outbox.HISTORY)] == ["backup_failed"]
 
 
 def test_messages_wait_in_order_while_the_servers_are_down(servers, deploy, tmp_path):
-    settings = deploy()
+    deploy()
     (servers.folder / "down").touch()
     for sentence in ("One.", "Two."):
         outbox.post("test", sentence, root=tmp_path)
-    deliver(settings, tmp_path, retry=False)
+    courier = Courier(tmp_path)
+    courier.deliver(0)
     assert errors(tmp_path) == {
         "ops@example.com": "the server responded 451 4.3.0 try again later",
         "webhook": "the server responded with HTTP status 503",
     }
     (servers.folder / "down").unlink()
-    deliver(settings, tmp_path, retry=False)
+    courier.deliver(29)
     assert sentences(servers) == [[], []]
-    deliver(settings, tmp_path, retry=True)
+    courier.deliver(30)
     assert sentences(servers) == [["One.", "Two."]] * 2 and not errors(tmp_path)
 
 
+def test_a_wrong_password_is_tried_ever_less_and_new_settings_at_once(servers, deploy, tmp_path):
+    deploy(password="wrong-password")
+    (servers.folder / "down").touch()
+    outbox.post("test", "One.", root=tmp_path)
+    courier = Courier(tmp_path)
+    for hour in range(9):
+        courier.deliver(hour * 3600)
+    assert {to: due - 8 * 3600 for to, (due, _) in courier.retries.items()} == {
+        "ops@example.com": 3600,
+        "webhook": 120,
+    }
+    (servers.folder / "down").unlink()
+    deploy()
+    courier.deliver(8 * 3600 + 1)
+    assert sentences(servers) == [["One."]] * 2
+
+
+def test_a_refused_message_waits_only_until_a_later_one_arrives(servers, deploy, tmp_path):
+    deploy()
+    courier = Courier(tmp_path)
+    for sentence, waiting in (("Like spam.", 2), ("Two.", 0)):
+        outbox.post("test", sentence, root=tmp_path)
+        courier.deliver(0)
+        assert len(errors(tmp_path)) == waiting
+    assert sentences(servers) == [["Two."]] * 2
+
+
+def test_an_old_message_is_a_problem_that_closes_no_gate(deploy, tmp_path, example):
+    spec, message = load(example("lab")), outbox.compose(deploy(), "test", "One.", "webhook")
+    for seconds in (800, 1000):
+        outbox.store(replace(message, time=message.time - seconds), tmp_path)
+        snapshot = Snapshot(0.0, (ObservedNode("ha-host1", answered=True, **for_status(tmp_path)),))
+        assert ("NOTIFY_UNDELIVERED" in status(spec, snapshot).problem_codes) == (seconds > 900)
+    closing = {it.code for gate in GATES.values() for it in gate.problems(spec, snapshot)}
+    assert "NOTIFY_UNDELIVERED" not in closing
+
+
+def test_the_port_for_tls_has_it_from_the_start(servers, deploy, tmp_path, monkeypatch):
+    monkeypatch.setattr(schema, "TLS_PORT", servers.smtps)
+    deploy(port=servers.smtps)
+    outbox.post("resolved", "One.", root=tmp_path, resolves="quorum_lost")
+    Courier(tmp_path).deliver(0)
+    (mail,), (post,) = servers.got("mail"), servers.got("webhook")
+    assert mail["logged_in"]
+    assert mail["headers"]["X-Kvmha-Resolves"] == post["resolves"] == "quorum_lost"
+    monkeypatch.delenv("SSL_CERT_FILE")
+    outbox.post("test", "Two.", root=tmp_path)
+    Courier(tmp_path).deliver(0)
+    assert "certificate verify failed" in errors(tmp_path)["ops@example.com"]
+
+
+def test_teams_and_discord_get_their_formats_without_markup(servers, deploy, tmp_path):
+    for path in (receivers.TEAMS, receivers.DISCORD):
+        deploy(url=servers.url.replace(receivers.HOOK, path))
+        outbox.post("test", "``` @everyone [a](b) " * 200, root=tmp_path)
+        Courier(tmp_path).deliver(0)
+    teams, discord = servers.got("webhook")
+    (attachment,) = teams["attachments"]
+    (run,) = attachment["content"]["body"][0]["inlines"]
+    assert (teams["type"], teams["kind"], run["type"]) == ("message", "test", "TextRun")
+    assert run["text"].startswith("[alpha] ``` @everyone [a](b)")
+    assert discord["allowed_mentions"] == {"parse": []} and len(discord["content"]) <= 2000
+    before, _, after = discord["content"].split("```")
+    assert before == after == ""
+
+
 def test_text_stays_text(servers, deploy, tmp_path):
-    settings = deploy()
+    deploy()
     sentence = "für\r\nBcc: x@example.com\n.\n<!channel> =?utf-8?q?=0D=0AX-Added:_1?="
     outbox.post("test", sentence, root=tmp_path)
-    deliver(settings, tmp_path, retry=True)
+    Courier(tmp_path).deliver(0)
     (mail,), (post,) = servers.got("mail"), servers.got("webhook")
     assert mail["sentence"] == post["sentence"] == " ".join(sentence.splitlines())
     assert not {"Bcc", "X-Added"} & mail["headers"].keys() and mail["to"] == ["ops@example.com"]
@@ -115,9 +192,9 @@ def test_text_stays_text(servers, deploy, tmp_path):
 
 
 def test_errors_quote_no_secret(servers, deploy, tmp_path, caplog):
-    settings = deploy(password="wrong-password", url=f"{servers.url}-moved")
+    deploy(password="wrong-password", url=f"{servers.url}-moved")
     outbox.post("test", "One.", root=tmp_path)
-    deliver(settings, tmp_path, retry=True)
+    Courier(tmp_path).deliver(0)
     assert errors(tmp_path) == {
         "ops@example.com": "the server responded 535 (secret)?",
         "webhook": "the server responded with HTTP status 301",
@@ -126,10 +203,10 @@ def test_errors_quote_no_secret(servers, deploy, tmp_path, caplog):
 
 
 def test_an_unknown_certificate_gets_no_mail(servers, deploy, tmp_path, monkeypatch):
-    settings = deploy()
+    deploy()
     monkeypatch.delenv("SSL_CERT_FILE")
     outbox.post("test", "One.", root=tmp_path)
-    deliver(settings, tmp_path, retry=True)
+    Courier(tmp_path).deliver(0)
     assert "certificate verify failed" in errors(tmp_path)["ops@example.com"]
     assert sentences(servers) == [[], ["One."]]
 
@@ -140,7 +217,7 @@ def test_a_damaged_or_outdated_message_holds_up_no_other(servers, deploy, tmp_pa
     outbox.store(replace(outbox.compose(settings, "test", "Old.", "webhook"), time=1.0), tmp_path)
     outbox.store(outbox.compose(settings, "test", "Gone.", "former@example.com"), tmp_path)
     outbox.post("test", "One.", root=tmp_path)
-    deliver(settings, tmp_path, retry=True)
+    Courier(tmp_path).deliver(0)
     assert sentences(servers) == [["One."]] * 2 and not errors(tmp_path)
 
 

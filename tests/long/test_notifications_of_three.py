@@ -9,14 +9,16 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.wait import eventually, pause
 from kvmha.notifications import desired, system_watcher
+from kvmha.notifications.look import Look
 from kvmha.notifications.schema import Mail, Notifications
 from kvmha.pacemaker.agents import storage_watch, virtual_domain
 from kvmha.pillar import load_part
@@ -45,16 +47,17 @@ class Watched(Three):
         self.folder, self.heard = folder, 0
 
     def boot(self, name: str) -> None:
-        """Start a host with its watcher, which knows nothing of an earlier boot."""
+        """Start a host with its watcher, which keeps only the files of its disk."""
         root = self.folder / name
         mail = Mail(
             server=BRIDGE, port=self.servers.smtp, starttls=False, sender="k@x", to=("a@x",)
         )
         notifications = Notifications(mail=mail, webhook="secret:hook")
         settings = desired.Settings("alpha", name, notifications, {"secret:hook": self.servers.url})
-        text = desired.files(settings, "", "")[desired.SETTINGS]
+        text = records.text_of(settings)
         files.write(files.below(root, desired.SETTINGS), text)
         files.remove(files.below(root, system_watcher.MEMORY))
+        files.write(files.below(root, system_watcher.BOOT_ID), str(time.time()))
         super().boot(
             name,
             f"ln -s /dev/zero /run/disk; {sys.executable} -m {system_watcher.__name__} {root} &",
@@ -64,11 +67,11 @@ class Watched(Three):
 
     def look(self):
         """Return what the first host that is on sees."""
-        return system_watcher.observe(self.on())
+        return Look.of(time.time(), *system_watcher.observe(self.on()))
 
     def until(self, holds) -> None:
         """Wait until ``holds`` for a look."""
-        eventually(lambda: "" if (it := self.look()) and holds(it) else f"{it}", timeout=300)
+        eventually(lambda: "" if holds(it := self.look()) else f"{it}", timeout=300)
 
     def news(self, count: int, record: str = "") -> list[str]:
         """Return the new messages, three looks after there are ``count`` of them."""
@@ -115,12 +118,16 @@ def test_each_event_is_sent_once_and_planned_work_is_none(three: Watched) -> Non
     assert three.news(0, "healthy") == []
 
     three.vm("web1").crash()
-    assert three.news(1, "vm_failed") == [f"A VM has failed: web1 on {dc} (monitor: not running)."]
+    assert three.news(2, "vm_failed") == [
+        f"A VM has failed: web1 on {dc} (monitor: not running).",
+        f"VM web1 runs again on {dc}.",
+    ]
 
     three.run("rm /run/disk", dc)
     assert three.news(1) == [f"Storage fs-vmstore is unreachable from {dc}."]
     assert three.servers.got("webhook")[-1]["node"] == first
     three.run("ln -s /dev/zero /run/disk", dc)
+    assert three.news(1) == ["No host that is online reports fs-vmstore as unreachable any more."]
 
     three.break_fencing()
     three.power_off(dc)
@@ -143,3 +150,10 @@ def test_each_event_is_sent_once_and_planned_work_is_none(three: Watched) -> Non
     assert three.news(1, "no_quorum") == [
         f"Quorum is lost on {second} without {', '.join(sorted([dc, first]))}."
     ]
+
+    three.power_off(second)
+    for name in HOSTS:
+        three.boot(name)
+    news = " ".join(three.news(3))
+    for words in ("All hosts went down", f"{second} has quorum again", "back after the blackout"):
+        assert news.count(words) == 1, news

@@ -1,11 +1,9 @@
 """The fencing ledger: when each node was last fenced, and by what; proof that it works.
 
 Pacemaker's fencer keeps its history in memory alone. Nodes that join get it from the others, but
-it ends when the whole cluster stops, and a long one is cut (``fenced_history.c``). An attribute
-in the CIB would last, but somebody has to watch and write one for each fencing, it changes the
-configuration that others compare, and it goes with the cluster. So the ledger is a file on the
-master, which outlives every cluster: each status adds what the history tells. Drills and tests of
-fencing need no word of their own: what they fence is in that history.
+it ends when the whole cluster stops, and a long one is cut (``fenced_history.c``). So each node's
+watcher keeps the last fencing of each host, and each status adds both to a file on the master,
+which outlives the nodes. Drills and tests of fencing are in that history, too.
 
 The history does not name the device, only the node that used it (``delegate``). That node's log
 does, as long as it is kept. Where only one device can fence a node, it was that one.
@@ -69,7 +67,7 @@ def merge(spec: ClusterSpec, old: FencingHistory, snapshot: Snapshot) -> dict[st
 
     Every node of ``spec`` is in it, one that was never fenced with the time 0.0.
     """
-    events = [event for node in snapshot.nodes for event in node.fencing_history]
+    events = [it for node in snapshot.nodes for it in (*node.fencing_history, *node.past_fencings)]
     logged = [event for node in snapshot.nodes for event in node.fenced if event["ok"]]
     return {
         node.name: _proven(spec, _latest(spec, node.name, old.get(node.name), events), logged)

@@ -17,6 +17,7 @@ from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
 from kvmha.health import problems_vms as vms
+from kvmha.health.problems_notifications import undelivered
 from kvmha.health.snapshot import ADOPTED, EVERYTHING, SCHEDULED, slots_of, storage_at
 from kvmha.spec.cluster import ClusterSpec
 
@@ -57,6 +58,7 @@ ASPECTS = {
         (storage.test_files, cluster.files, cluster.faults),
         ("files", "test files", "crm_verify", "fencing devices"),
     ),
+    "messages": Aspect((undelivered,)),
     "drift": Aspect((cluster.drift,)),
 }
 

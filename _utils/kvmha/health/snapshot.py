@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.corosync.quorum import Partition
+from kvmha.notifications.format_message import Delay
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
@@ -81,6 +82,7 @@ class ObservedNode:
     share of each filesystem by mount point. ``adopted`` ({resource: VM}) are the VMs whose
     resource is not ``vm-NAME``. A host ``is_behind`` while one of its DRBD disks lacks data.
     ``mislabelled`` ({mount point: text}) has the labels for which SELinux denies libvirt access.
+    ``past_fencings`` are those that the watcher has kept, and ``undelivered`` is by recipient.
     ``backups`` has the history of each VM that is active here or nowhere, and ``backups_since`` is
     when their schedule was deployed. ``jobs`` ({VM: job}) work on a VM's files here.
     ``nowayout`` is the driver of SBD's watchdog if that cannot be stopped.
@@ -148,6 +150,8 @@ class ObservedNode:
     is_behind: bool = False
     mislabelled: Mapping[str, str] = field(default_factory=dict)
     backups: Mapping[str, History] = field(default_factory=dict)
+    past_fencings: tuple[Mapping[str, str], ...] = ()
+    undelivered: Mapping[str, Delay] = field(default_factory=dict)
     backups_since: float = 0.0
     jobs: Mapping[str, str] = field(default_factory=dict)
     nowayout: str = ""

@@ -48,6 +48,7 @@ from kvmha.health.system_scheduled import scheduled
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_services as services
+from kvmha.notifications.system_state import for_status
 from kvmha.pacemaker import retries, transitions
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import vm_monitor
@@ -127,6 +128,7 @@ def observe(
         readers |= {slots_of(disk): partial(sbd.read_disk, disk) for disk in spec.fencing.disks}
         readers["heartbeats"] = lambda: _serial(spec)
         readers["log"] = fenced
+        readers["notifications"] = for_status
         readers[ADOPTED] = lambda: adopted(host.cib())
         readers["DRBD"] = lambda: drbd.is_behind(runner, seconds)
         readers["key"] = lambda: corosync.is_switching(runner)
@@ -190,6 +192,7 @@ def observe(
         errors=errors,
         uptime=results.get("uptime", 0.0),
         **results.get("corosync", {}),
+        **results.get("notifications", {}),
         **results.get("pacemaker", {}),
         **results.get("disks", {}),
     )

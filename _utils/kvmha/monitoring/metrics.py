@@ -12,6 +12,7 @@ from typing import Any
 from kvmha.core.values import timestamp
 from kvmha.health import failover_result
 from kvmha.monitoring.format_prometheus import Metric, Sample
+from kvmha.notifications.format_message import Delay
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup import schedule
@@ -44,6 +45,7 @@ class Observed:
     backups: Mapping[str, History] = field(default_factory=dict)
     backups_since: float = 0.0
     time: float = 0.0
+    undelivered: Mapping[str, Delay] = field(default_factory=dict)
 
 
 def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
@@ -54,6 +56,10 @@ def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
         *_fencing(observed),
         *_storage(observed),
         *_backups(spec, observed),
+        _gauges(
+            "kvmha_undelivered_seconds", "Age of the oldest notification that waits.", "to",
+            {to: delay.seconds for to, delay in observed.undelivered.items()},
+        ),
         _gauges(
             "kvmha_drift_changes", "Changes needed to match the pillar, by part.", "part",
             observed.drift,

@@ -28,6 +28,7 @@ from kvmha.host import system_timer as timer
 from kvmha.host.platforms import Platform
 from kvmha.host.system_services import Unit
 from kvmha.monitoring import desired, format_prometheus, metrics
+from kvmha.notifications.system_outbox import delays
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
@@ -151,6 +152,7 @@ def observe(
         backups=read.get("backups", {}),
         backups_since=backups.scheduled_since(),
         time=time.time(),
+        undelivered=attempt("notifications", delays, {}),
         unreachable=attempt("storage-watch", storage.unreachable, {}),
         paths=read.get("multipath", {}),
         used={mount: share for mount, share in used.items() if share is not None},

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import html
 import json
+import re
 from dataclasses import dataclass
 from email.message import EmailMessage
 from email.utils import formatdate
@@ -12,11 +13,17 @@ from kvmha.core.printable import short
 from kvmha.core.values import utc
 
 VERSION = 1
+_DISCORD = re.compile(r"/api(/v\d+)?/webhooks/\d{15,}/[\w-]+/?")  # not its variant /slack
+_TEAMS = "/triggers/manual/paths/invoke"
+_DISCORD_LONGEST = 2000  # characters
 
 
 @dataclass(frozen=True)
 class Message:
-    """One ``sentence`` for the recipient ``to``; ``error`` is why its last delivery failed."""
+    """One ``sentence`` for the recipient ``to``; ``error`` is why its last delivery failed.
+
+    The end of a problem ``resolves`` the kind with which that was announced.
+    """
 
     id: str
     time: float
@@ -27,6 +34,15 @@ class Message:
     to: str = ""
     error: str = ""
     version: int = VERSION
+    resolves: str = ""
+
+
+@dataclass(frozen=True)
+class Delay:
+    """The age of the oldest message that waits for a recipient, and its last ``error``."""
+
+    seconds: int
+    error: str
 
 
 def mail(message: Message, sender: str) -> EmailMessage:
@@ -39,14 +55,44 @@ def mail(message: Message, sender: str) -> EmailMessage:
     letter["Message-ID"] = f"<{message.id}@{sender.rpartition('@')[2]}>"
     letter["Auto-Submitted"] = "auto-generated"
     letter["X-Kvmha-Kind"] = message.kind
+    if message.resolves:
+        letter["X-Kvmha-Resolves"] = message.resolves
     origin = f"Cluster {message.cluster}, {utc(message.time)}, reported by {message.node}."
     letter.set_content(f"{message.sentence}\n\n{origin}\n", cte="quoted-printable")
     return letter
 
 
-def webhook(message: Message) -> bytes:
-    """Return the JSON. Chat servers show ``text``, in which ``<``, ``>`` and ``&`` are markup."""
+def is_discord(path: str) -> bool:
+    """Tell whether ``path`` is that of a Discord webhook."""
+    return bool(_DISCORD.fullmatch(path))
+
+
+def webhook(message: Message, path: str) -> bytes:
+    """Return the JSON for a URL with ``path``. In Slack's ``text``, ``<>&`` are markup."""
     text = f"[{message.cluster}] {message.sentence} ({utc(message.time)})"
-    keys = ("id", "time", "cluster", "node", "kind", "sentence")
+    if is_discord(path):
+        return json.dumps(_discord(text)).encode()
+    keys = ("id", "time", "cluster", "node", "kind", "sentence", "resolves")
     body = {"text": html.escape(text, quote=False), **{key: getattr(message, key) for key in keys}}
-    return json.dumps(body).encode()
+    # A workflow of the user's own has the same URL as Teams' template, and may read those keys.
+    return json.dumps({**body, **(_teams(text) if _TEAMS in path else {})}).encode()
+
+
+def _discord(text: str) -> dict[str, object]:
+    """See "Execute Webhook" in Discord's reference. A code block has no markup."""
+    plain = short(text.replace("`", "'"), _DISCORD_LONGEST - len("```\n\n```"))
+    return {"content": f"```\n{plain}\n```", "allowed_mentions": {"parse": []}}
+
+
+def _teams(text: str) -> dict[str, object]:
+    """See "When a Teams webhook request is received". A TextRun has no markup but ``{{DATE}}``."""
+    run = {"type": "TextRun", "text": re.sub(r"\{(?=\{)", "{ ", text)}
+    card = {
+        "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
+        "type": "AdaptiveCard",
+        "version": "1.2",
+        "body": [{"type": "RichTextBlock", "inlines": [run]}],
+    }
+    kind = "application/vnd.microsoft.card.adaptive"
+    attachment = {"contentType": kind, "contentUrl": None, "content": card}
+    return {"type": "message", "attachments": [attachment]}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -12,6 +12,9 @@ from kvmha.pacemaker.cib.history import FailedMigration
 
 _REPORT = re.compile(r'host="([^"]*)" value="([^"]*)"')
 _UNREACHABLE = re.compile(r",(stalled|lost):([^,]+)")
+_STORAGE = (":Filesystem", ":LVM-activate", ":LVM", ":controld", ":lvmlockd", ":clvmd")  # agents
+_CHANGING = ("Starting", "Stopping", "Migrating")
+NOTICED = 30.0  # seconds after a fencing in which Pacemaker may list the host as online and as DC
 
 
 @dataclass(frozen=True)
@@ -24,12 +27,30 @@ class Fencing:
 
 @dataclass(frozen=True)
 class Failure:
-    """A failed action of ``vm`` on ``host``; ``text`` has the action and the reason."""
+    """A failed ``action`` of the VM or the storage resource ``name`` on ``host``."""
 
     time: float
-    vm: str
+    name: str
     host: str
-    text: str
+    action: str
+    reason: str
+    is_vm: bool
+
+    @property
+    def text(self) -> str:
+        """The action and the reason."""
+        return f"{self.action}: {self.reason}"
+
+
+@dataclass(frozen=True)
+class Resource:
+    """A VM or a storage resource that works on ``hosts``. It ``is_stopped`` on purpose."""
+
+    hosts: tuple[str, ...]
+    is_stopped: bool
+    is_changing: bool
+    is_managed: bool
+    is_clone: bool
 
 
 @dataclass(frozen=True)
@@ -39,6 +60,8 @@ class Look:
     ``fenced`` and ``unfenced`` have the last successful and the last failed fencing of each host.
     ``places`` are the hosts on which a VM may be active, and ``running`` has the one on which it
     has started and not failed. ``unreachable`` is storage -> host -> ``stalled`` or ``lost``.
+    Hosts are ``parked`` in standby or maintenance, and ``leaving`` while Pacemaker shuts down. The
+    cluster ``is_stopped`` while all its resources are, on purpose.
     """
 
     time: float
@@ -53,7 +76,29 @@ class Look:
     running: Mapping[str, str]
     failures: tuple[Failure, ...]
     unreachable: Mapping[str, Mapping[str, str]]
-    migrations: tuple[FailedMigration, ...] = ()
+    migrations: tuple[FailedMigration, ...]
+    vms: Mapping[str, Resource]
+    storage: Mapping[str, Resource]
+    parked: tuple[str, ...]
+    leaving: tuple[str, ...]
+    is_stopped: bool
+    oldest_action: float
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether Pacemaker runs, and has a DC that was not fenced just now."""
+        fencing = self.fenced.get(self.dc)
+        return bool(self.dc) and not (fencing and self.time < fencing.time + NOTICED)
+
+    @property
+    def down(self) -> list[str]:
+        """The VMs that should run, and do not."""
+        vms = self.vms.items()
+        return [name for name, it in vms if it.is_managed and not (it.hosts or it.is_stopped)]
+
+    def has_run_since(self, time: float) -> bool:
+        """Tell whether Pacemaker remembers an earlier action. It does so in memory alone."""
+        return 0 < self.oldest_action < time
 
     @classmethod
     def of(cls, time: float, status: Mapping[str, Any], reports: str) -> Look:
@@ -66,6 +111,10 @@ class Look:
             for item in status["resources"]
             if (item["agent"] or "").endswith(":VirtualDomain")
         }
+        storage: dict[str, list[Mapping[str, Any]]] = {}
+        for item in status["resources"]:
+            if (item["agent"] or "").endswith(_STORAGE):
+                storage.setdefault(item["id"].partition(":")[0], []).append(item)
         return cls(
             time,
             status["dc"] or "",
@@ -82,10 +131,30 @@ class Look:
                 for host in item["nodes"]
                 if item["role"] == "Started" and not item["failed"] and host in online
             },
-            tuple(_failures(status, {item["id"]: vm for vm, item in vms.items()})),
+            tuple(_failures(status, {item["id"]: vm for vm, item in vms.items()}, storage)),
             _unreachable(reports),
             tuple(FailedMigration(**item) for item in status["failed_migrations"]),
+            {vm: _resource(status, [item], online) for vm, item in vms.items()},
+            {name: _resource(status, items, online) for name, items in storage.items()},
+            tuple(name for name, node in nodes.items() if node["standby"] or node["maintenance"]),
+            tuple(status["leaving"]),
+            bool(status["options"].get("stop_all_resources")),
+            timestamp(status["oldest_action"]) or 0.0,
         )
+
+
+def _resource(
+    status: Mapping[str, Any], instances: Sequence[Mapping[str, Any]], online: Sequence[str]
+) -> Resource:
+    well = (it for it in instances if it["role"] in ("Started", "Migrating") and not it["failed"])
+    first = instances[0]
+    return Resource(
+        tuple(host for it in well for host in it["nodes"] if host in online),
+        is_stopped=first["id"] in status["stopped"] and not first["failed"],
+        is_changing=any(it["role"] in _CHANGING for it in instances),
+        is_managed=first["managed"] and not first["orphaned"],
+        is_clone=bool(first["clone"]),
+    )
 
 
 def _fencings(status: Mapping[str, Any], result: str) -> dict[str, Fencing]:
@@ -97,17 +166,20 @@ def _fencings(status: Mapping[str, Any], result: str) -> dict[str, Fencing]:
     return {host: Fencing(time, by) for time, host, by in attempts}
 
 
-def _failures(status: Mapping[str, Any], vms: Mapping[str, str]) -> Iterator[Failure]:
+def _failures(
+    status: Mapping[str, Any], vms: Mapping[str, str], storage: Collection[str]
+) -> Iterator[Failure]:
     """A probe is left out: it also fails on a host that has never run the VM."""
     blocked = {item["id"] for item in status["resources"] if item["blocked"]}
     for action in status["failures"]:
         if action["task"] == "migrate_to" and action["resource"] in blocked:
             continue  # the VM runs on: see ``Look.migrations``
-        if action["resource"] in vms and not action["op_key"].endswith("_monitor_0"):
+        name = action["resource"]
+        if (name in vms or name in storage) and not action["op_key"].endswith("_monitor_0"):
             reason = (action["exitreason"] or action["exitstatus"]).rstrip(".")
             time = timestamp(action.get("last-rc-change")) or 0.0
             yield Failure(
-                time, vms[action["resource"]], action["node"], f"{action['task']}: {reason}"
+                time, vms.get(name, name), action["node"], action["task"], reason, name in vms
             )
 
 

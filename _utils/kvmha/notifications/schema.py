@@ -6,6 +6,7 @@ from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import field, part
 
 WEBHOOK = "webhook"
+TLS_PORT = 465  # RFC 8314
 
 
 @vocabulary(frozen=True)
@@ -14,11 +15,16 @@ class Mail:
 
     server: str = field("text", "Name or address of the mail server.", example="smtp.example.com")
     port: int = field(
-        "integer", "Port of the mail server.", default=25, minimum=1, maximum=65535, example=587
+        "integer",
+        "Port of the mail server. With 465, the connection uses TLS from its start.",
+        default=25,
+        minimum=1,
+        maximum=65535,
+        example=587,
     )
     starttls: bool = field(
         "boolean",
-        "Require STARTTLS, with a certificate that the nodes trust.",
+        "Require STARTTLS, with a certificate that the nodes trust. Ignored with port 465.",
         default=True,
         example=False,
     )
@@ -33,6 +39,11 @@ class Mail:
     to: tuple[str, ...] = field(
         "text", "Addresses of the recipients.", many=True, example=["ops@example.com"]
     )
+
+    @property
+    def has_implicit_tls(self) -> bool:
+        """Whether the connection uses TLS from its start."""
+        return self.port == TLS_PORT
 
 
 @vocabulary(frozen=True)

@@ -6,12 +6,13 @@ import logging
 import secrets
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError, shown_urls
 from kvmha.notifications.desired import SETTINGS, Settings
-from kvmha.notifications.format_message import Message
+from kvmha.notifications.format_message import Delay, Message
 
 log = logging.getLogger(__name__)
 
@@ -19,26 +20,33 @@ ROOT = Path("/")
 FOLDER = "/var/lib/kvmha/notifications"
 OUTBOX, HISTORY = f"{FOLDER}/outbox", f"{FOLDER}/history"
 _LONGEST = 1000  # characters of a sentence
-_KEPT = 50  # messages in the history
+_KEPT = 200  # messages in the history
 
 
-def post(kind: str, sentence: str, *, root: Path = ROOT) -> None:
-    """Have the watcher send ``sentence`` to all recipients; do nothing if there are none.
+def post(kind: str, sentence: str, *, root: Path = ROOT, resolves: str = "") -> None:
+    """Record ``sentence``, and have the watcher send it to all recipients.
 
     Returns at once, and only logs its errors: the caller is dealing with a failure of its own.
     """
     try:
         if settings := read_settings(root):
-            announce(settings, kind, sentence, root)
+            announce(settings, kind, sentence, root, resolves=resolves)
     except (KvmhaError, OSError) as error:
         log.error("cannot post a notification: %s", error)
 
 
-def announce(settings: Settings, kind: str, sentence: str, root: Path) -> None:
+def announce(
+    settings: Settings, kind: str, sentence: str, root: Path, *, resolves: str = ""
+) -> None:
     """Put ``sentence`` into the outbox for each recipient, and into the history."""
     for to in settings.notifications.recipients:
-        store(compose(settings, kind, sentence, to), root)
-    store(compose(settings, kind, sentence), root, HISTORY)
+        store(replace(compose(settings, kind, sentence, to), resolves=resolves), root)
+    record(replace(compose(settings, kind, sentence), resolves=resolves), root)
+
+
+def record(message: Message, root: Path) -> None:
+    """Add ``message`` to the history, and drop the oldest ones."""
+    store(message, root, HISTORY)
     for path in _paths(root, HISTORY)[:-_KEPT]:
         files.remove(path)
 
@@ -70,6 +78,17 @@ def messages(root: Path, folder: str = OUTBOX) -> Iterator[Message]:
         except KvmhaError as error:
             log.error("%s", error.message)
             files.rename(path, path.with_suffix(".unreadable"))
+
+
+def delays(root: Path = ROOT) -> dict[str, Delay]:
+    """Return the recipients for whom a message waits."""
+    newest_first = reversed(list(messages(root)))
+    return {it.to: Delay(int(time.time() - it.time), it.error) for it in newest_first}
+
+
+def waiting(root: Path) -> set[str]:
+    """Return the IDs in the outbox, without reading a message."""
+    return {path.stem for path in _paths(root, OUTBOX)}
 
 
 def read_settings(root: Path) -> Settings | None:

@@ -9,63 +9,117 @@ import logging
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
-from typing import NoReturn
+from typing import Any, NoReturn
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.desired import NAME
-from kvmha.notifications.events import Memory
+from kvmha.notifications.condition import Condition
+from kvmha.notifications.desired import NAME, Settings
+from kvmha.notifications.events import Event, Memory
 from kvmha.notifications.look import Look
-from kvmha.notifications.system_delivery import deliver
+from kvmha.notifications.state import BATTERY, State
+from kvmha.notifications.system_delivery import Courier
+from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents.storage_watch import REPORT
 
 log = logging.getLogger(__name__)
 
 MEMORY = f"/run/{NAME}/memory.json"  # systemd keeps it over a restart of the service
-_LOOK, _DELIVER, _RETRY, _TIMEOUT = 5.0, 1.0, 30.0, 30.0  # seconds
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
+POWERING_OFF = "/run/kvmha/powering-off"
+_LOOK, _DELIVER, _SAVE, _TIMEOUT = 5.0, 1.0, 60.0, 30.0  # seconds
+
+# A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
+Source = Callable[[Runner, Path, Mapping[str, Any]], Sequence[Condition]]
+SOURCES: tuple[Source, ...] = ()
 
 
-def watch(runner: Runner, root: Path) -> None:
-    """Look at the cluster once; post what is new and is this node's to send."""
-    if not (settings := outbox.read_settings(root)):
-        return
-    path, began = files.below(root, MEMORY), time.time()
-    look = observe(runner)
-    memory = (look and records.parse_cache(Memory, files.read(path), path)) or Memory(since=began)
-    if look:
-        for event in memory.see(look):
-            if (event.sender or look.dc) == settings.node:
-                outbox.announce(settings, event.kind, event.sentence, root)
-    files.write(path, records.text_of(memory))
+class Watcher:
+    """Continues where this node's last watcher has ended."""
+
+    def __init__(
+        self,
+        runner: Runner,
+        root: Path,
+        sources: Sequence[Source] = SOURCES,
+        clock: Callable[[], float] = time.time,
+    ) -> None:
+        self._runner, self._root, self._sources, self._clock = runner, root, sources, clock
+        path = files.below(root, MEMORY)
+        self._memory = records.parse_cache(Memory, files.read(path), path) or Memory(clock())
+        self._state = read_state(root) or State()
+        self._state.start((files.read(files.below(root, BOOT_ID)) or "").strip())
+        self._failed: set[str] = set()
+        self._saved: object = None
+        self._texts: dict[str, str] = {}
+
+    def watch(self) -> None:
+        """Look at the cluster once; record the news, and post those that this node sends."""
+        if not (settings := outbox.read_settings(self._root)):
+            return
+        began = self._clock()
+        status, reports = observe(self._runner)
+        if not status["running"]:
+            self._memory = Memory(since=began)
+        if files.below(self._root, POWERING_OFF).exists():
+            self._state.stopping = BATTERY
+        else:
+            self._look(settings, status, reports)
+        self._write(MEMORY, self._memory)
+        if (due := (self._state.essence, self._clock() // _SAVE)) != self._saved:
+            self._write(STATE, self._state)
+            self._saved = due
+
+    def _look(self, settings: Settings, status: Mapping[str, Any], reports: str) -> None:
+        look, found = Look.of(self._clock(), status, reports), self._ask(status)
+        self._state.keep_fencings(status["fencing_history"])
+        for event in self._state.see(settings.node, look, self._memory, found, self._failed):
+            try:
+                self._post(settings, event, event.sender or look.dc)
+            except (KvmhaError, OSError) as error:
+                log.error("cannot store the message %r: %s", event.sentence, error)
+
+    def _ask(self, status: Mapping[str, Any]) -> dict[str, Sequence[Condition]]:
+        found = {}
+        for source in self._sources:
+            name = f"{source.__module__}.{source.__name__}"
+            try:
+                found[name] = source(self._runner, self._root, status)
+                self._failed.discard(name)
+            except Exception:
+                if name not in self._failed:
+                    log.exception("%s has failed", name)
+                self._failed.add(name)
+        return found
+
+    def _post(self, settings: Settings, event: Event, sender: str) -> None:
+        kind, sentence, resolves = event.kind, event.sentence, event.resolves
+        if sender == settings.node:
+            outbox.announce(settings, kind, sentence, self._root, resolves=resolves)
+        else:
+            message = outbox.compose(settings, kind, sentence)
+            outbox.record(replace(message, node=sender, resolves=resolves), self._root)
+
+    def _write(self, path: str, record: Memory | State) -> None:
+        if (text := records.text_of(record)) != self._texts.get(path):
+            files.write(files.below(self._root, path), text, mode=0o600)
+            self._texts[path] = text
 
 
-def observe(runner: Runner) -> Look | None:
-    """Return what Pacemaker on this node knows; None if it does not run."""
+def observe(runner: Runner) -> tuple[dict[str, Any], str]:
+    """Return the status of Pacemaker on this node, and the reports of storage-watch."""
     status = pacemaker.status(runner, timeout=_TIMEOUT)
-    if not status["running"]:
-        return None
+    if not status["dc"]:
+        return status, ""
     query = ["attrd_updater", "--name", REPORT, "--query", "--all"]
-    reports = runner.run(query, ok=None, timeout=_TIMEOUT).stdout  # it fails if there is none
-    return Look.of(time.time(), status, reports)
-
-
-def _delivery(root: Path) -> Callable[[], None]:
-    retry_at = 0.0
-
-    def step() -> None:
-        nonlocal retry_at
-        if settings := outbox.read_settings(root):
-            retry = time.monotonic() >= retry_at
-            deliver(settings, root, retry=retry)
-            retry_at = time.monotonic() + _RETRY if retry else retry_at
-
-    return step
+    return status, runner.run(query, ok=None, timeout=_TIMEOUT).stdout  # it fails if there is none
 
 
 def _repeat(step: Callable[[], None], seconds: float) -> NoReturn:
@@ -85,8 +139,10 @@ def _repeat(step: Callable[[], None], seconds: float) -> NoReturn:
 def main(root: Path) -> NoReturn:
     """Deliver in a thread of its own, so that a slow server delays no look."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    threading.Thread(target=_repeat, args=(_delivery(root), _DELIVER), daemon=True).start()
-    _repeat(lambda: watch(Runner(), root), _LOOK)
+    courier = Courier(root)
+    delivery = (lambda: courier.deliver(time.monotonic()), _DELIVER)
+    threading.Thread(target=_repeat, args=delivery, daemon=True).start()
+    _repeat(Watcher(Runner(), root).watch, _LOOK)
 
 
 if __name__ == "__main__":

@@ -49,7 +49,7 @@ def mail_addresses_are_plain(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("notifications.mail.user", "notifications.mail.password", "notifications.mail.starttls")
 def mail_login_is_whole_and_encrypted(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require user, password and STARTTLS together: a login must not travel as plain text.
+    """Require user, password and TLS together: a login must not travel as plain text.
 
     Source: RFC 4954, section 4.
     """
@@ -57,7 +57,7 @@ def mail_login_is_whole_and_encrypted(spec: ClusterSpec) -> Iterator[Problem]:
     if (
         mail
         and (mail.user or mail.password)
-        and not (mail.user and mail.password and mail.starttls)
+        and not (mail.user and mail.password and (mail.starttls or mail.has_implicit_tls))
     ):
         message = "a login needs user, password and starttls: true"
         hint = "set all three, or remove user and password"

@@ -26,6 +26,9 @@ NOT_RUNNING: dict[str, Any] = {
     "given_up": {},
     "fencing_history": [],
     "options": {},
+    "stopped": [],
+    "leaving": [],
+    "oldest_action": "",
 }
 
 _NODE_FLAGS = ("online", "standby", "maintenance", "unclean", "pending")
@@ -46,7 +49,8 @@ def parse(xml: str) -> dict[str, Any]:
     resource, recovered); given_up ({resource: nodes where it has failed too often, or in its start,
     and is not tried again}); fencing_history; options (stonith_enabled, maintenance_mode, ...);
     transitions (see ``transitions``); failed_migrations (those that pin a VM: resource, source,
-    target, time, reason).
+    target, time, reason); stopped (resources that are kept stopped on purpose); leaving (nodes that
+    shut down); oldest_action (crm_mon's time of the first that Pacemaker remembers, if any).
 
     Pacemaker lists a failure until somebody clears it. It is ``recovered`` where the resource runs
     well by now, and can run where it failed: there it has not used up its tries. A fencing device
@@ -84,7 +88,24 @@ def parse(xml: str) -> dict[str, Any]:
             key.replace("-", "_"): _value(value)
             for key, value in (options.items() if options is not None else ())
         },
+        "stopped": _stopped(root),
+        "leaving": [node.get("name") for node in root.iterfind("nodes/node[@shutdown='true']")],
+        "oldest_action": _oldest_action(root),
     }
+
+
+def _stopped(root: Any) -> list[str]:
+    """A job that restarts a VM keeps it stopped by a ban: see ``steering.keep_stopped``."""
+    roles = root.iterfind("resources//resource[@target_role]")
+    names = [item.get("id") for item in roles if item.get("target_role").lower() == "stopped"]
+    banned = root.xpath("bans/ban[starts-with(@id, 'kvmha-stop-')]/@resource")
+    return sorted({*names, *map(str, banned)})
+
+
+def _oldest_action(root: Any) -> str:
+    texts = set(map(str, root.xpath("node_history//operation_history/@last-rc-change")))
+    times = {time: text for text in texts if (time := timestamp(text))}
+    return times[min(times)] if times else ""
 
 
 def transitions(root: Any) -> dict[str, dict[str, Any]]:

@@ -18,7 +18,7 @@ class Space:
 
 @dataclass(frozen=True)
 class Figures:
-    """A host's ``memory`` in bytes, its ``cpus``, and the last notifications that it has posted.
+    """A host's ``memory`` in bytes, its ``cpus``, and the history of its watcher.
 
     ``space`` is by mount point or name of the volume group, for all storage that has responded.
     """

@@ -8,6 +8,8 @@ from pathlib import Path
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.notifications import system_outbox as outbox
+from kvmha.notifications.events import BACKUP_FAILED, RESOLVED
+from kvmha.notifications.tracking import DAY
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History, Manifest
 from kvmha.vms.schema import Vm
@@ -66,12 +68,14 @@ def write_history(cluster: ClusterSpec, vm: Vm, record: History) -> None:
 def record_attempt(cluster: ClusterSpec, vm: Vm, kind: str, attempt: Attempt) -> None:
     """Add a backup or a proof to the history. The caller has the VM's lock.
 
-    A failure is sent to the recipients of notifications, unless the attempt before it failed too.
+    The recipients of notifications get the first failure of each day, and the success after it.
     """
     before = history(cluster, vm)
-    if attempt.error and not before.of(kind).last.error:
-        what = "backup" if kind == BACKUP else "proof of a backup"
-        outbox.post("backup_failed", f"The {what} of {vm.name} has failed: {attempt.error}")
+    last, what = before.of(kind).last, "backup" if kind == BACKUP else "proof of a backup"
+    if attempt.error and (not last.error or attempt.time // DAY > last.time // DAY):
+        outbox.post(BACKUP_FAILED, f"The {what} of {vm.name} has failed: {attempt.error}")
+    elif last.error and not attempt.error:
+        outbox.post(RESOLVED, f"The {what} of {vm.name} has succeeded.", resolves=BACKUP_FAILED)
     write_history(cluster, vm, before.after(kind, attempt))
 
 

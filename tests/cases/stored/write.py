@@ -203,8 +203,12 @@ def since_2c047a10(release):
     release.write(desired.SETTINGS, desired.files(settings, "python3", "lib")[desired.SETTINGS])
     outbox.store(outbox.compose(settings, "fenced", "ha-host2 was fenced.", "webhook"), Path("/"))
     watcher = library("notifications.system_watcher")
-    watcher.observe = lambda _: None
-    watcher.watch(None, Path("/"))
+    if hasattr(watcher, "Watcher"):
+        watcher.observe = lambda _: (watcher.pacemaker.crm_mon.NOT_RUNNING, "")
+        watcher.Watcher(None, Path("/"), ()).watch()
+    else:
+        watcher.observe = lambda _: None
+        watcher.watch(None, Path("/"))
 
 
 WRITERS = {

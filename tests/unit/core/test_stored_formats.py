@@ -40,6 +40,7 @@ from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs.system_job import Job
 from kvmha.monitoring.desired import MetricsSettings
 from kvmha.notifications import system_outbox as outbox
+from kvmha.notifications.system_state import STATE, read_state
 from kvmha.notifications.system_watcher import Memory
 from kvmha.operations.cluster_wide import system_master as cluster_wide
 from kvmha.operations.node_removal.system_master import retired_ids
@@ -154,6 +155,7 @@ FORMATS = {
         lambda s: next(outbox.messages(s.root), None),
     ),
     "memory.json": Format("/run/kvmha-notifications/memory.json", "memory.json", memory),
+    "watcher.json": Format(STATE, STATE.lstrip("/"), lambda s: read_state(s.root)),
     "state.json": Format(
         "/run/kvmha/drill/state.json", "state.json", lambda s: DeadMan(Runner(), s.root).state()
     ),
@@ -177,6 +179,7 @@ FORMATS = {
         lambda s: vm_backups.manifest(s.root, VM_BACKUP),
     ),
 }
+RETIRED = {"memory.json": ("/stalls", "/lost", "/quorate_at")}  # keys of a cache
 FILES = {f"{path.parent.name}/{path.name}": path for path in sorted(STORED.glob("*/*.json"))}
 SAMPLES = {path.name: path.read_text() for path in FILES.values()}
 
@@ -215,7 +218,7 @@ def lost(stored, read, place=""):
 def test_a_file_of_a_release_opens_with_all_its_values(site, file):
     name, text = FILES[file].name, FILES[file].read_text()
     record = opened(site, name, text)
-    assert lost(json.loads(text), to_dict(record)) in ([], ["/version"])
+    assert {*lost(json.loads(text), to_dict(record))} <= {"/version", *RETIRED.get(name, ())}
     assert opened(site, name, records.text_of(record)) == record
     assert records.version_of(record) == ROWS[FORMATS[name].row][0]
 

@@ -62,6 +62,15 @@ def rows(page, section: str) -> list[list[str]]:
     return [[cell.text_content() for cell in row] for row in found]
 
 
+def test_the_events_have_the_history_and_no_fencing_twice():
+    plain = of_case("healthy")
+    fenced = next(it for it in plain.status.ledger if it.time)
+    told = {"fencing": f"Host {fenced.node} was fenced by ha-host1.", "blackout": "All were down."}
+    kept = tuple(Message("1", fenced.time + 5, "alpha", "ha-host1", *it) for it in told.items())
+    figures = dict.fromkeys(("ha-host2", "ha-host3"), Figures(GIB, 1, messages=kept))
+    assert [row[2].text for row in replace(plain, figures=figures).events()] == [*told.values()]
+
+
 @pytest.mark.parametrize("case", [case.name for case in CASES])
 def test_each_problem_is_on_the_page_and_in_the_text(case):
     overview = of_case(case)

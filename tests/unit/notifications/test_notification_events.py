@@ -10,13 +10,14 @@ import json
 from dataclasses import replace
 
 from kvmha.core import serialize
+from kvmha.notifications import lasting
 from kvmha.notifications.events import Memory
 from kvmha.notifications.look import Fencing, Look
+from kvmha.notifications.tracking import Tracker
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from tests.conftest import ROOT
 
 H1, H2, H3 = "ha-host1", "ha-host2", "ha-host3"
-FAILED = "A VM has failed: web1 on ha-host1 (monitor: not running)."
 FENCED = "Host ha-host1 was fenced by ha-host3."
 FAILOVER = "Failover from ha-host1: restarted db1 on ha-host3, web1 on ha-host2."
 
@@ -45,16 +46,11 @@ def told(*looks: Look, **options: float) -> list[list[str]]:
     return [[event.sentence for event in each] for each in events(*looks, **options)]
 
 
-def test_a_failure_is_told_once_and_a_restart_in_place_is_no_failover():
-    assert told(HEALTHY, look("vm_failed"), look("vm_failed")) == [[], [FAILED], []]
-
-
-def test_a_failed_vm_that_starts_elsewhere_has_failed_over():
-    moved = replace(look("vm_failed"), places={"web1": (H2,)}, running={"web1": H2})
-    assert told(HEALTHY, moved)[1] == [
-        FAILED,
-        "Failover from ha-host1: restarted web1 on ha-host2.",
-    ]
+def test_a_failure_is_new_once_and_not_if_it_was_before_the_start():
+    memory, failed = Memory(0.0), look("vm_failed")
+    (new,) = memory.new_failures(failed)
+    assert (new.name, new.host, new.text) == ("web1", H1, "monitor: not running")
+    assert not memory.new_failures(failed) and not Memory(THEN).new_failures(failed)
 
 
 def test_a_lost_host_is_told_once_for_each_step():
@@ -63,12 +59,7 @@ def test_a_lost_host_is_told_once_for_each_step():
     again = replace(OVER, fenced={H1: Fencing(THEN + 100, H2)})
     _, (unfenced,), *rest = told(HEALTHY, replace(stuck, failures=()), retried, OVER, again, BACK)
     assert unfenced.startswith("Host ha-host1 could not be fenced")
-    assert [[line for line in lines if line != FAILED] for lines in rest] == [
-        [],
-        [FENCED, FAILOVER],
-        [],
-        [],
-    ]
+    assert rest == [[], [FENCED, FAILOVER], [], []]
 
 
 def test_a_host_that_was_back_is_told_again():
@@ -103,30 +94,19 @@ def test_planned_moves_and_what_was_before_the_start_are_no_events():
     assert told(look("vm_failed"), OVER, BACK, since=THEN + 1) == [[], [], []]
 
 
-def test_quorum_is_lost_once_and_only_after_it_was_there():
+def test_quorum_is_lost_at_once_unless_the_others_have_left_cleanly():
     alone = look("no_quorum")
-    lost = "Quorum is lost on ha-host3 without ha-host1, ha-host2."
-    assert told(alone, BACK, alone, alone, since=THEN + 1) == [[], [], [lost], []]
-    left = replace(alone, unclean=())
-    assert told(BACK, left, left, since=THEN + 1, every=100) == [[], [], [lost]]
-
-
-def test_storage_is_told_once_after_a_while_by_a_host_that_is_not_about_to_be_fenced():
-    one = look("healthy", host1="90,stalled:fs-a", host2="95")
-    all_hosts = look("healthy", **dict.fromkeys(("host1", "host2", "host3"), "9,stalled:fs-a"))
-    assert told(one, one, HEALTHY, one) == [[]] * 4
-    _, _, (first,), none, _, _, _, (second,) = events(
-        one, one, one, all_hosts, HEALTHY, *[all_hosts] * 3, every=10
-    )
-    assert (first.sentence, first.sender) == ("Storage fs-a is unreachable from ha-host1.", H2)
-    assert second.sentence.endswith("ha-host1, ha-host2, ha-host3.") and not (none or second.sender)
+    (lost,) = lasting.quorum(alone, Tracker(), H3, had_quorum=True)
+    (left,) = lasting.quorum(replace(alone, unclean=()), Tracker(), H3, had_quorum=True)
+    assert lost.sentence == "Quorum is lost on ha-host3 without ha-host1, ha-host2."
+    assert (lost.after, left.after) == (0, 120)
 
 
 def test_only_the_vms_that_leave_a_host_without_storage_have_failed_over():
     lost = look("healthy", host1="90,lost:vg-a")
     moved = replace(lost, places={"db1": (H2,), "web1": (H1,)}, running={"db1": H2, "web1": H1})
     assert told(HEALTHY, lost, moved, moved)[1:] == [
-        ["Storage vg-a is unreachable from ha-host1."],
+        [],
         ["Failover from ha-host1: restarted db1 on ha-host2."],
         [],
     ]

@@ -144,14 +144,17 @@ def test_a_node_takes_its_vms_and_the_leader_the_stopped_ones(cluster, monkeypat
     assert ran == expected
 
 
-def test_a_series_of_failures_is_announced_once(cluster, monkeypatch):
+def test_a_series_of_failures_is_announced_daily_and_at_its_end(cluster, monkeypatch):
     posted = []
-    monkeypatch.setattr(system_store.outbox, "post", lambda *words: posted.append(words))
-    for error in ("full", "full", "", "gone"):
-        system_store.record_attempt(cluster, cluster.vms[0], BACKUP, Attempt(1e9, error=error))
+    monkeypatch.setattr(system_store.outbox, "post", lambda *words, **_: posted.append(words))
+    for day, error in ((0, "full"), (0, "full"), (1, "still"), (1, ""), (1, ""), (1, "gone")):
+        attempt = Attempt(1e9 + day * 86_400, error=error)
+        system_store.record_attempt(cluster, cluster.vms[0], BACKUP, attempt)
     system_store.record_attempt(cluster, cluster.vms[0], PROOF, Attempt(1e9, error="mute"))
     assert posted == [
         ("backup_failed", "The backup of ap1 has failed: full"),
+        ("backup_failed", "The backup of ap1 has failed: still"),
+        ("resolved", "The backup of ap1 has succeeded."),
         ("backup_failed", "The backup of ap1 has failed: gone"),
         ("backup_failed", "The proof of a backup of ap1 has failed: mute"),
     ]

@@ -11,7 +11,8 @@ from kvmha.drills.report import facts
 from kvmha.health import capacity, guests
 from kvmha.health.problems_vms import is_hidden
 from kvmha.health.status import Place, Status
-from kvmha.notifications.events import FAILOVER, QUORUM_LOST, STORAGE_LOST
+from kvmha.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
+from kvmha.notifications.history import merged
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.status.figures import Figures
 from kvmha.vm_backup.format_records import Attempts, History
@@ -19,6 +20,7 @@ from kvmha.vm_backup.format_records import Attempts, History
 BAD, ODD = "bad", "odd"
 _TIGHT, _FULL = 0.9, 0.99  # used share
 _EVENTS = 20
+_RECORDED = 180  # seconds within which a watcher records an event
 _ALIKE = 3  # problems with one code that are shown unfolded
 
 
@@ -167,27 +169,39 @@ class Overview:
         )
 
     def _events(self) -> Iterator[tuple[float, str]]:
+        """Yield the history of the watchers, and the events of the status that it lacks."""
+        history = merged({node: figures.messages for node, figures in self.figures.items()})
+        yield from ((it.time, it.sentence) for it in history)
+        for time, text, kind, words in self._events_of_status():
+            near = (it for it in history if it.kind == kind and abs(it.time - time) < _RECORDED)
+            if not any(words in it.sentence for it in near):
+                yield time, text
+
+    def _events_of_status(self) -> Iterator[tuple[float, str, str, str]]:
+        """Yield time and text, and the kind and some words of the message for the same event."""
         status = self.status
         for event in status.fencing_history:
             if time := timestamp(event.get("completed")):
                 verb = "was" if event.get("status") == "success" else "could not be"
                 done = "unfenced" if event.get("action") == "on" else "fenced"
-                yield int(time), f"Host {event.get('target')} {verb} {done}."
-        yield from (
-            (int(it.time), f"Host {it.node} was fenced.") for it in status.ledger if it.time
-        )
+                words = f"Host {event.get('target')} {verb} {done}"
+                yield int(time), f"{words}.", FENCING, words
+        for last in status.ledger:
+            if last.time:
+                words = f"Host {last.node} was fenced"
+                yield int(last.time), f"{words}.", FENCING, words
+        failed = {line: name for it in status.snapshot.nodes for line, name in it.failed.items()}
         for failure in status.failures:
             text, _, when = failure.rpartition(", ")
             if time := timestamp(when):
-                yield time, f"Failed: {text}."
+                name = failed.get(failure, "").removeprefix("vm-")
+                yield time, f"Failed: {text}.", VM_FAILED, f" {name} on "
         for node in status.snapshot.nodes:
             for vm, cut in node.power_cuts.items():
-                yield cut, f"VM {vm} did not shut down, and was forced off on {node.name}."
+                yield cut, f"VM {vm} did not shut down, and was forced off on {node.name}.", "", ""
             for vm, history in node.backups.items():
-                yield from _failed_attempts(vm, history)
-        for figures in self.figures.values():  # the status has the other kinds
-            kinds = (FAILOVER, QUORUM_LOST, STORAGE_LOST)
-            yield from ((it.time, it.sentence) for it in figures.messages if it.kind in kinds)
+                for moment, text in _failed_attempts(vm, history):
+                    yield moment, text, BACKUP_FAILED, f" of {vm} "
 
 
 def _last(attempts: Attempts, now: float) -> Cell:

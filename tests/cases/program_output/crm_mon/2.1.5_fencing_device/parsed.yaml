@@ -27,6 +27,9 @@ failures: []
 failed_migrations: []
 given_up: {}
 fencing_history: []
+stopped: []
+leaving: []
+oldest_action: Mon Dec 21 05:14:31 2026
 options:
   stonith_enabled: true
   symmetric_cluster: true

@@ -1,0 +1,137 @@
+"""The knowledge of a watcher that outlasts a reboot: open problems, fencings, the last quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from kvmha.core.values import timestamp, utc
+from kvmha.notifications import lasting
+from kvmha.notifications.condition import Condition
+from kvmha.notifications.events import BLACKOUT, VM_FAILED, Event, Memory
+from kvmha.notifications.look import Look
+from kvmha.notifications.tracking import Entry, Tracker
+
+PLANNED, BATTERY = "planned", "battery"
+_OWN = "cluster"  # the source of the conditions in ``lasting``
+# In seconds:
+_ELECTION = 10.0  # two partitions that merge have two DCs at first
+_ABSENCE = 90.0  # without quorum: a problem may have ended unseen
+
+
+@dataclass
+class State:
+    """This node last had quorum at ``alive``, and the cluster was ``stopping`` for that reason.
+
+    ``outage`` lasts from a boot until the VMs run again, unless the cluster turns out to have run
+    on after ``down_since``. ``fencings`` has crm_mon's last successful fencing of each host.
+    """
+
+    boot: str = ""
+    alive: float = 0.0
+    stopping: str = ""
+    outage: Condition | None = None
+    down_since: float = 0.0
+    tracker: Tracker = field(default_factory=Tracker)
+    fencings: dict[str, Mapping[str, str]] = field(default_factory=dict)
+
+    @property
+    def essence(self) -> object:
+        """The part whose change must be saved at once."""
+        entries = self.tracker.entries.items()
+        told = {key: it.told for key, it in entries if it.told or it.condition.severity}
+        return self.boot, bool(self.alive), self.stopping, self.outage, told, dict(self.fencings)
+
+    def start(self, boot: str) -> None:
+        """Begin to watch, during the boot with the ID ``boot``."""
+        if boot == self.boot:
+            return
+        self.boot, self.down_since, self.outage = boot, self.alive, None
+        self.tracker.forget(lambda it: it.condition.kind == BLACKOUT)
+        for entry in self.tracker.entries.values():
+            if entry.source != _OWN:  # its agent needs time to find the problem again
+                entry.relapses = max(entry.relapses, 1)
+            if not entry.told:
+                entry.since = entry.due = 0.0
+        since = utc(self.alive, "%Y-%m-%d %H:%M UTC")
+        if self.stopping == BATTERY:  # the command has announced the beginning
+            ended = "The cluster is back after the shutdown on battery."
+            self.outage = Condition(BLACKOUT, since, "", ended, _ELECTION)
+        elif self.alive and not self.stopping:
+            text = f"All hosts went down unplanned. The cluster last ran at {since}."
+            ended = "The cluster is back after the blackout."
+            self.outage = Condition(BLACKOUT, since, text, ended, _ELECTION)
+
+    def keep_fencings(self, history: Sequence[Mapping[str, str]]) -> None:
+        """Add Pacemaker's fencing ``history``, which ends when the last node stops."""
+        done = [it for it in history if it.get("status") == "success" and it.get("action") != "on"]
+        events = [*self.fencings.values(), *(it for it in done if it.get("delegate") != "a human")]
+        events.sort(key=lambda it: timestamp(it.get("completed")) or 0.0)
+        self.fencings = {it["target"]: it for it in events}
+
+    def see(
+        self,
+        node: str,
+        look: Look,
+        memory: Memory,
+        found: Mapping[str, Sequence[Condition]],
+        failed: Collection[str] = (),
+    ) -> list[Event]:
+        """Return the news on ``node``. Other sources have ``found`` conditions, or ``failed``."""
+        events, is_whole = memory.see(look), look.is_settled and look.quorate
+        has_returned = is_whole and self._has_returned(node, look)
+        sources = {**found, _OWN: list(self._conditions(node, look, memory))}
+        usable = {
+            name: [
+                replace(it, sender=node) if it.is_local else it
+                for it in conditions
+                if it.is_local or is_whole
+            ]
+            for name, conditions in sources.items()
+        }
+
+        def is_known(entry: Entry) -> bool:
+            is_visible = look.is_settled if entry.condition.is_local else is_whole
+            return is_visible and entry.source not in failed
+
+        if has_returned:  # the others have announced these ends
+            present = {it.key for conditions in usable.values() for it in conditions}
+            self.tracker.forget(
+                lambda it: not (it.condition.is_local or it.condition.key in present)
+            )
+        events += self.tracker.see(look.time, usable, is_known, partial(lasting.ending, look))
+        if is_whole:
+            self.alive = look.time
+            self.stopping = PLANNED if look.is_stopped or node in look.leaving else ""
+        return events
+
+    def _has_returned(self, node: str, look: Look) -> bool:
+        was_away = self.alive == self.down_since or look.time > self.alive + _ABSENCE
+        return was_away and look.dc != node and look.has_run_since(self.alive)
+
+    def _conditions(self, node: str, look: Look, memory: Memory) -> Iterator[Condition]:
+        if not look.is_settled:
+            return
+        yield from lasting.quorum(look, self.tracker, node, had_quorum=memory.had_quorum)
+        if look.quorate:
+            failures = memory.new_failures(look)
+            yield from self._outage(look)
+            yield from lasting.hosts(look, self.tracker, memory.away)
+            yield from lasting.lost_storage(look)
+            yield from lasting.failed_storage(look, self.tracker, failures)
+            yield from lasting.vms(look, self.tracker, failures)
+
+    def _outage(self, look: Look) -> Iterator[Condition]:
+        if not self.outage:
+            return
+        if any(it.told for it in self.tracker.present(BLACKOUT).values()):
+            reported = {vm for vm, it in self.tracker.present(VM_FAILED).items() if it.told}
+            is_over = not look.down or (bool(look.running) and {*look.down} <= reported)
+        else:
+            was_planned = look.is_stopped and bool(self.outage.sentence)
+            is_over = was_planned or look.has_run_since(self.down_since)
+        if is_over:
+            self.outage = None
+        else:
+            yield self.outage

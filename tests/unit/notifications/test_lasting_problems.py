@@ -1,0 +1,298 @@
+"""The watchers of three nodes, with their files, through hours of a stand-in for Pacemaker.
+
+The stand-in edits what a real crm_mon printed: tests/cases/notifications/healthy.xml.
+"""
+
+from __future__ import annotations
+
+import logging
+import os
+from dataclasses import replace
+
+import pytest
+
+from kvmha.core import files, records
+from kvmha.core.runner import Runner
+from kvmha.core.values import timestamp, utc
+from kvmha.health import fencing_history
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.notifications import system_outbox as outbox
+from kvmha.notifications import system_watcher as watcher
+from kvmha.notifications.condition import Condition
+from kvmha.notifications.desired import SETTINGS, Settings
+from kvmha.notifications.history import merged
+from kvmha.notifications.schema import Notifications
+from kvmha.notifications.system_state import STATE, for_status
+from kvmha.pacemaker import format_crm_mon as crm_mon
+from kvmha.pillar.loader import load
+from tests.conftest import ROOT
+
+HOSTS = H1, H2, H3 = "ha-host1", "ha-host2", "ha-host3"
+REASON = "Cannot access storage file"
+NO_DISK = f"vm_failed: A VM has failed: web1 on ha-host1 (start: {REASON})."
+RUNS = "resolved vm_failed: VM web1 runs again on ha-host2."
+ALL_RUN = "All VMs that should run are running again."
+FULL = Condition("full", "fs", "It is full.", "It has room.")
+
+
+class StandInCluster:
+    def __init__(self, folder):
+        self.status = crm_mon.parse((ROOT / "tests/cases/notifications/healthy.xml").read_text())
+        self.folder, self.now = folder, timestamp(self.status["oldest_action"]) + 1000
+        self.reports, self.conditions, self.watchers = "", [], {}
+        for host in HOSTS:
+            settings = Settings("alpha", host, Notifications(webhook="secret:a"), {})
+            files.write(files.below(folder / host, SETTINGS), records.text_of(settings))
+            self.boot(host)
+
+    def source(self, *_):
+        return list(self.conditions)
+
+    def boot(self, host):
+        files.remove_folder(self.folder / host / "run")
+        files.write(files.below(self.folder / host, watcher.BOOT_ID), str(self.now))
+        self.status["nodes"][host].update(online=True, unclean=False)
+        self.restart(host)
+
+    def restart(self, host):
+        root = self.folder / host
+        self.watchers[host] = watcher.Watcher(Runner(), root, [self.source], lambda: self.now)
+
+    def lose(self, host, *, is_fenced=True):
+        del self.watchers[host]
+        self.status["nodes"][host].update(online=False, unclean=not is_fenced)
+        if is_fenced:
+            event = {"target": host, "status": "success", "completed": self.stamp()}
+            self.status["fencing_history"].append(event)
+
+    def boot_all(self):
+        self.now += 3600
+        self.status.update(oldest_action=self.stamp(), fencing_history=[], failures=[], dc=H2)
+        self.place("vm-web1"), self.place("vm-db1")
+        for host in HOSTS:
+            self.boot(host)
+
+    def stamp(self):
+        return utc(self.now + 1, "%Y-%m-%d %H:%M:%SZ")
+
+    def place(self, name, *hosts, **more):
+        *_, model = resources = self.status["resources"]
+        if not (item := next((it for it in resources if it["id"] == name), None)):
+            resources.append(item := model | {"id": name})
+        item.update({"nodes": hosts, "role": "Started" if hosts else "Stopped"} | more)
+
+    def fail(self, name, host, task, reason=REASON):
+        failure = {"resource": name, "node": host, "task": task, "op_key": "", "exitreason": reason}
+        self.status["failures"].append(failure | {"last-rc-change": self.stamp()})
+
+    def sent(self, seconds=30, every=5):
+        """Return the messages of all nodes in the next ``seconds``."""
+        lines = []
+        for _ in range(seconds // every):
+            self.now += every
+            for host, each in self.watchers.items():
+                each.watch()
+                for it in outbox.messages(self.folder / host):
+                    lines.append(f"{f'{it.kind} {it.resolves}'.strip()}: {it.sentence}")
+                    self.sender = host
+                    outbox.remove(it, self.folder / host)
+        return lines
+
+    def break_web1(self):
+        self.place("vm-web1"), self.fail("vm-web1", H1, "start")
+        assert self.sent() == [NO_DISK]
+        self.status["failures"] = []
+
+
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    monkeypatch.setattr(os, "fsync", lambda _: None)
+    monkeypatch.setattr(logging.getLogger(watcher.__name__), "disabled", True)
+    cluster = StandInCluster(tmp_path)
+    monkeypatch.setattr(watcher, "observe", lambda _: (cluster.status, cluster.reports))
+    assert cluster.sent(5) == []
+    return cluster
+
+
+def test_a_missing_disk_is_one_message_with_the_reason_and_one_at_the_end(site):
+    site.place("vm-web1"), site.fail("vm-web1", H1, "monitor", "not running")
+    assert site.sent() == []
+    site.break_web1()
+    for host in HOSTS:
+        site.fail("vm-web1", host, "start"), site.restart(H1)
+        assert site.sent(10) == []
+        site.status["failures"] = []
+        assert site.sent(120, 30) == []
+    site.status["dc"] = H3
+    (reminder,) = site.sent(86_400, 21_600)
+    assert reminder.startswith("vm_failed: Unresolved for 1 d: A VM") and REASON in reminder
+    site.place("vm-web1", H2)
+    assert site.sent() == [RUNS]
+
+
+def test_a_crash_is_told_and_many_are_no_flood_but_a_failed_start_is_news(site):
+    lines = []
+    site.place("vm-web1", H2)
+    for _ in range(12):
+        site.fail("vm-web1", H2, "monitor", "panic")
+        lines += site.sent(150, 30)
+    crash = "vm_failed: A VM has failed: web1 on ha-host2 (monitor: panic)."
+    assert lines == [crash, RUNS, crash, RUNS, crash]
+    site.break_web1()
+    site.place("vm-web1", H2)
+    assert site.sent(900, 100) == [RUNS]
+
+
+def test_vms_that_fail_or_start_one_after_the_other_are_one_message(site):
+    names, lines = [f"vm-a{number}" for number in range(6)], []
+    for name in names:
+        site.place(name), site.fail(name, H1, "start")
+        lines += site.sent(5)
+    lines += site.sent()
+    for name in names:
+        site.place(name, H1)
+        lines += site.sent(5)
+    assert [line[-17:] for line in lines + site.sent()] == ["Also: a3, a4, a5."] * 2
+
+
+@pytest.mark.parametrize(
+    ("change", "end"),
+    [({"stopped": ["vm-web1"]}, "was stopped on purpose"), ({"resources": []}, "was removed")],
+)
+def test_a_vm_without_a_host_is_told_and_so_is_an_end_without_a_start(site, change, end):
+    site.place("vm-web1")
+    (begun,) = site.sent(180, 30)
+    site.status.update(change)
+    (ended,) = site.sent()
+    assert "web1 should run, but no host" in begun and f"VM web1 {end}" in ended
+
+
+@pytest.mark.parametrize(
+    "work",
+    [
+        lambda site: site.status.update(stopped=["vm-web1"]),
+        lambda site: site.status["options"].update(stop_all_resources=True),
+        lambda site: site.status["nodes"][H1].update(standby=True),
+        lambda site: site.place("vm-web1", managed=False),
+        lambda site: site.place("vm-db1", H1, role="Starting"),
+    ],
+)
+def test_planned_work_is_silent(site, work):
+    site.place("vm-web1"), work(site)
+    assert site.sent(900, 100) == []
+
+
+def test_an_unknown_state_ends_nothing(site):
+    site.conditions = [FULL]
+    assert site.sent() == ["full: It is full."]
+    site.conditions, healthy = None, site.status  # the source raises
+    assert site.sent() == []
+    site.conditions = []
+    for status in (crm_mon.NOT_RUNNING, healthy | {"dc": None}, healthy | {"quorate": False}):
+        site.status = status
+        assert site.sent() == []
+    site.status = healthy
+    assert site.sent() == ["resolved full: It has room."]
+
+
+def test_a_local_problem_is_sent_by_each_node_without_pacemaker(site):
+    site.status, site.conditions = crm_mon.NOT_RUNNING, [replace(FULL, is_local=True)]
+    assert site.sent() == ["full: It is full."] * 3
+
+
+def test_a_problem_whose_text_changes_is_saved_once_a_minute(site):
+    texts = set()
+    for number in range(24):
+        site.conditions = [replace(FULL, sentence=f"{number}")]
+        site.sent(5)
+        texts.add(files.read(files.below(site.folder / H1, STATE)))
+    assert len(texts) in (2, 3)
+
+
+def test_a_host_that_returns_and_becomes_dc_tells_no_old_end_and_no_blackout(site):
+    site.break_web1()
+    site.lose(H3), site.place("vm-web1", H2)
+    away = "host_down: Host ha-host3 was lost, and has not come back."
+    assert site.sent(800, 50) == ["fencing: Host ha-host3 was fenced.", RUNS, away]
+    site.boot(H3)
+    assert site.sent() == ["resolved host_down: Host ha-host3 is back."]
+    site.conditions = [FULL]
+    site.sent()
+    del site.watchers[H3]
+    site.conditions = []
+    site.sent(), site.boot(H3), site.sent(5)
+    site.status["dc"] = H3
+    assert site.sent(120, 10) == []
+
+
+def test_problems_and_history_outlast_a_blackout_which_is_told_once(site, example):
+    site.lose(H3), site.sent(), site.break_web1(), site.sent(60)
+    minute = utc(site.now, "%Y-%m-%d %H:%M")
+    site.boot_all()
+    assert site.sent() == [
+        f"blackout: All hosts went down unplanned. The cluster last ran at {minute} UTC."
+    ]
+    site.place("vm-db1", H1)
+    back = "resolved blackout: The cluster is back after the blackout. VMs running: 1. Down: web1."
+    assert site.sent() == [back]
+    site.place("vm-web1", H2)
+    assert site.sent() == [RUNS]
+    for hosts in (HOSTS, [H1], [H2, H3]):
+        kept = {it: list(outbox.messages(site.folder / it, outbox.HISTORY)) for it in hosts}
+        kinds = [it.kind for it in merged(kept)]
+        assert kinds == ["fencing", "vm_failed", "blackout", "resolved", "resolved"]
+    snapshot = Snapshot(site.now, (ObservedNode(H2, **for_status(site.folder / H2)),))
+    assert fencing_history.merge(load(example("lab")), {}, snapshot)[H3].time
+
+
+@pytest.mark.parametrize("is_on_battery", [True, False])
+def test_a_shutdown_is_no_blackout(site, is_on_battery):
+    for host in HOSTS if is_on_battery else ():
+        files.write(files.below(site.folder / host, watcher.POWERING_OFF), "")
+    site.status["options"]["stop_all_resources"] = not is_on_battery
+    site.place("vm-web1")
+    assert site.sent(300, 60) == []
+    site.boot_all()
+    site.status["options"]["stop_all_resources"] = False
+    site.place("vm-web1", H1), site.place("vm-db1", H1)
+    back = f"resolved blackout: The cluster is back after the shutdown on battery. {ALL_RUN}"
+    assert site.sent(60) == ([back] if is_on_battery else [])
+
+
+def test_the_host_that_told_of_lost_quorum_tells_the_end_after_its_reboot(site):
+    site.lose(H2, is_fenced=False), site.lose(H3, is_fenced=False)
+    site.status["quorate"] = False
+    assert site.sent(5) == ["quorum_lost: Quorum is lost on ha-host1 without ha-host2, ha-host3."]
+    for host in HOSTS:
+        site.boot(host)
+    site.status.update(quorate=True, dc=H2)
+    assert site.sent() == ["resolved quorum_lost: Host ha-host1 has quorum again."]
+
+
+def test_one_of_two_nodes_names_the_command_after_a_while(site):
+    site.boot_all(), site.lose(H1, is_fenced=False)
+    del site.status["nodes"][H3], site.watchers[H3]
+    site.status["quorate"] = False
+    assert site.sent(100, 20) == []
+    (line,) = site.sent(100, 20)
+    assert line.endswith("run on ha-host2: kvmha continue-without ha-host1")
+
+
+def test_lost_storage_is_told_by_a_host_that_is_not_about_to_be_fenced(site):
+    site.reports = 'name="kvmha-storage" host="ha-host1" value="90,stalled:fs-a"'
+    assert site.sent(10) == []
+    assert site.sent() == ["storage_lost: Storage fs-a is unreachable from ha-host1."]
+    assert site.sender == H2
+    site.reports = ""
+    (end,) = site.sent()
+    assert end.startswith("resolved storage_lost")
+
+
+def test_a_failed_mount_lasts_until_it_works_on_that_host(site):
+    site.place("fs-a", H1, agent="ocf:kvmha:Filesystem", clone="fs-a-clone")
+    site.fail("fs-a", H2, "start", "bad")
+    assert site.sent() == ["storage_failed: Storage fs-a has failed on ha-host2 (start: bad)."]
+    site.status["failures"] = []
+    assert site.sent() == []
+    site.place("fs-a", H1, H2)
+    assert site.sent() == ["resolved storage_failed: Storage fs-a runs again on ha-host2."]
