@@ -344,7 +344,7 @@ def test_the_page_has_each_file_and_namespace_of_the_code_and_no_other():
     patterns = {
         re.sub(r"\{.*?\}", "*", name).rpartition("/")[2]
         for name in re.findall(r'"([^"\s]+\.json|urn:kvmha:\w+:\d+)"', code)
-    } - {"*Z.json"}
+    } - {"*Z.json", "adaptive-card.json"}  # the latter ends a URL
     listed = {row.rpartition("/")[2] for row in ROWS if re.search(r"\.json$|^urn:", row)}
     assert not [pattern for pattern in patterns if not fnmatch.filter(listed, pattern)]
     known = {name for pattern in patterns - {"*.json"} for name in fnmatch.filter(listed, pattern)}
