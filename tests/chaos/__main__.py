@@ -2,8 +2,8 @@
 
 It builds a lab of four hosts, or takes the one that ``KVMHA_LAB`` names, and ends at the first
 finding. A round depends on its own seed alone, so ``--seed`` with that number repeats its choices.
-After each round, the promises are checked as after a test. With ``--outages``, the master is off, and
-each round is a blackout, a full disk or the like, on three hosts.
+After each round, the promises are checked as after a test. With ``--outages``, the master is off,
+and each round is a blackout, a full disk or the like, on three hosts.
 """
 
 from __future__ import annotations

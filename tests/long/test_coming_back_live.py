@@ -85,7 +85,7 @@ def test_a_blackout_after_which_the_san_returns_last(night):
 def test_on_battery_all_hosts_power_off_in_order(night):
     night.story.until(night.story.is_whole)
     survive(night, outages.battery("ha-host2", 240))
-    night.until_resolved("power_off")
+    night.until_resolved("blackout")
     assert not night.messages("fencing") and not night.messages("blackout")
     assert "web1" in night.host.run("/usr/local/sbin/kvmha vms").stdout
 

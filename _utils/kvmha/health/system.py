@@ -50,6 +50,7 @@ from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_boot as boot
 from kvmha.host import system_services as services
+from kvmha.notifications.system_state import for_status
 from kvmha.pacemaker import retries, transitions
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import vm_monitor
@@ -131,6 +132,7 @@ def observe(
         readers["heartbeats"] = lambda: _serial(spec)
         readers["memory"] = lambda: {"memory": ordinary_memory(), "room": counted()}
         readers["log"] = fenced
+        readers["notifications"] = for_status
         readers[ADOPTED] = lambda: adopted(host.cib())
         readers["DRBD"] = lambda: drbd.is_behind(runner, seconds)
         readers["key"] = lambda: corosync.is_switching(runner)
@@ -197,6 +199,7 @@ def observe(
         errors=errors,
         uptime=results.get("uptime", 0.0),
         **results.get("corosync", {}),
+        **results.get("notifications", {}),
         **results.get("pacemaker", {}),
         **results.get("disks", {}),
         **results.get("memory", {}),
