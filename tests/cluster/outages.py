@@ -51,7 +51,8 @@ class Night:
         """Wait for a message; none is due about a problem that an earlier outage has left open."""
         earlier = self.servers.got("webhook")[: self.earlier]
         last = [item["kind"] for item in earlier if kind in (item["kind"], item["resolves"])][-1:]
-        self.story.until(lambda: last == [kind] or bool(self.messages(kind)))
+        is_open = last == [kind] and kind not in ("blackout", "powering_off")
+        self.story.until(lambda: is_open or bool(self.messages(kind)))
 
     def until_resolved(self, *kinds: str) -> None:
         self.story.until(lambda: all(self.messages(resolves=kind) for kind in kinds))
@@ -139,7 +140,7 @@ def battery(host: str, seconds: int) -> Outage:
 
     def cause(night: Night) -> None:
         lab, began = night.story.lab, time.monotonic()
-        command = f"/usr/local/sbin/kvmha poweroff --within {seconds}s --confirm alpha"
+        command = f"/usr/local/sbin/kvmha poweroff --within {seconds}s --yes"
         print(lab.node(host).run(command).stdout, flush=True)
 
         def all_off() -> bool:
@@ -153,7 +154,7 @@ def battery(host: str, seconds: int) -> Outage:
         for node in lab.nodes:
             lab.on(node.name, wait=False)
 
-    return Outage("on battery", cause, "power_off", Disruptions(hosts=3, vms=["*"]))
+    return Outage("on battery", cause, "powering_off", Disruptions(hosts=3, vms=["*"]))
 
 
 def missing_disk(seconds: float) -> Outage:
@@ -170,6 +171,8 @@ def missing_disk(seconds: float) -> Outage:
 def full_filesystem(seconds: float) -> Outage:
     def cause(night: Night) -> None:
         host, guest = night.host, night.story.guest("web1")
+        # libvirt closes a log that cannot grow, and the lab's watch reads them.
+        host.run("for log in /srv/vmstore/*/serial.log; do fallocate -n -l 4M $log; done")
         host.run(_FILL)
         night.until_told("filesystem_filling")
         # An earlier boot may have written there.
