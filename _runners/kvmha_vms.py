@@ -41,7 +41,7 @@ def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
 def start_vm(
     name: str | list[str], confirm: str = "", test: bool = False, minion: str = ""
 ) -> dict[str, Any]:
-    """Start VMs that were stopped or that have failed, and wait until they run.
+    """Start VMs that are stopped, failed or paused, and wait until they run.
 
     :param name: Name of the VM, or several separated by commas.
     :param str confirm: Needed only if other VMs must make room: their names.

@@ -27,7 +27,8 @@ class Status:
 
     boot: eight letters, new at each boot. journal: ``intact`` or ``damaged`` at boot, or still
     ``unread``. found: the last record at boot. acknowledged: the last record now. conflicts: how
-    often this boot noticed a second writer. disk_errors: how often its disk failed.
+    often this boot noticed a second writer. disk_errors: how often its disk failed. grown: the MiB
+    that this boot has written for ``Guest.grow``, and read back.
     """
 
     boot: str
@@ -36,6 +37,7 @@ class Status:
     acknowledged: int
     conflicts: int
     disk_errors: int
+    grown: int = 0
 
 
 def address_of(mac: str) -> str:
@@ -92,6 +94,13 @@ class Guest:
         if not (there or overwritten):
             problems.append(f"write {number} was acknowledged, and is lost")
         return problems
+
+    def grow(self, mebibytes: int) -> None:
+        """Make the guest write that much more behind ``linux_guest.SIZE``, within a second.
+
+        Its disk must be large enough. Each boot begins at the same place.
+        """
+        self._ask(f"PUT /grow/{mebibytes}")
 
     def delay_shutdown(self, seconds: int) -> None:
         """Make the guest take ``seconds`` to shut down. Each boot begins with 0."""

@@ -9,7 +9,8 @@ journal. Its serial console has the lines of ``lab.guest``, and these::
 
 With a network card it answers HTTP at 192.168.56.N, where N is the last byte of the MAC address:
 see ``lab.guest_client``. With a channel for it, QEMU's guest agent runs. An NMI
-(``virsh inject-nmi``) makes the kernel panic: the guest then hangs, while its QEMU lives on.
+(``virsh inject-nmi``) makes the kernel panic: the guest reports that to a pvpanic device, if it has
+one, and hangs.
 """
 
 from __future__ import annotations

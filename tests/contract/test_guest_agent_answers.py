@@ -23,12 +23,14 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture(name="spec")
 def asked_by_agent(example, changed, tmp_path):
+    boot = agent_guest.boot()
+    boot["cmdline"] += " module_blacklist=pvpanic"  # so that only the check notices the panic
     changes = {
         "storage.filesystems[0].mount": str(tmp_path / "vmstore"),
         "vms[0].memory": "128MiB",
         "vms[0].monitor": {"guest_agent": True, "timeout": "2min"},
         "vms[0].monitor_timeout": "4min",
-        "vms[0].domain": {"os": agent_guest.boot()},
+        "vms[0].domain": {"os": boot},
     }
     return load(changed(example("lab"), changes))
 

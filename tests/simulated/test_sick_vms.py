@@ -7,6 +7,7 @@ from functools import partial
 import pytest
 
 from kvmha.core import converge
+from kvmha.operations.vm_power import system_resume
 from tests.simulated.simulated_world import Killed, SimulatedWorld
 
 NOTE = "not caused by this job: web1 is"
@@ -113,6 +114,23 @@ def test_a_paused_vm_is_not_driven_from_its_host(site, changed, changes, command
     outcome = site.type(command)
     assert outcome.status == status and "web1 is paused on ha-host2" in str(outcome)
     assert not site.cluster.stopped and site.cluster.hosts["ha-host1"].updates
+
+
+def test_start_vm_resumes_a_paused_vm(site, monkeypatch):
+    def standin_virsh(here, verb, vm, *_options):
+        paused = site.cluster.hosts[here.node].paused
+        if verb == "resume":
+            paused.remove(vm)
+        return "paused (user)" if vm in paused else "running (unpaused)"
+
+    monkeypatch.setattr(system_resume, "_virsh", standin_virsh)
+    monkeypatch.setattr(system_resume, "pause", lambda _seconds: None)
+    monkeypatch.setattr(system_resume.stalls, "FOLDER", site.folder / "stalled")
+    sicken(site, "paused")
+    assert "resume on ha-host2" in str(site.type("start_vm web1 test=True"))
+    outcome = site.type("start_vm web1")
+    assert outcome.status == 0 and "web1 runs on ha-host2" in str(outcome)
+    assert "web1 runs already" in str(site.type("start_vm web1"))
 
 
 def break_web1_and_die(site, command):

@@ -21,7 +21,7 @@ from kvmha.spec.volumes import used_by_a_vm, volumes
 if TYPE_CHECKING:
     from kvmha.health.status import Status
 
-_FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
+FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
 
 
 def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -86,7 +86,7 @@ def full(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 def filling(status: Status) -> Iterator[Problem]:
     """Yield the filesystems that are running full."""
     for mount, share in _used(status).items():
-        if _FILLING <= share < _FULL:
+        if FILLING <= share < _FULL:
             yield _space(mount, share, "FILESYSTEM_FILLING")
 
 

@@ -59,17 +59,23 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             hint = "if the move was interrupted, run salt-run kvmha.deploy"
             yield Problem("", text, hint, "DISK_MOVING", place.resource)
         elif not place.address and place.nodes == status.snapshot.paused(place.name):
-            text = f"{label} is paused on {place.nodes[0]}"
-            hint = (
-                f"run virsh resume {place.name} there; if it pauses again, check for full storage"
-            )
-            if status.snapshot.node(place.nodes[0]).domains[place.name] == "pmsuspended":
-                text = f"{label} is asleep on {place.nodes[0]}"
-                hint = f"run virsh dompmwakeup {place.name} there, and turn off sleep in the guest"
-            usage = status.snapshot.node(place.nodes[0]).vm_snapshots.get(place.name)
-            if usage and (begun := usage.catalogue.begun):
-                hint = f"do not resume it by hand: {begun.command_line(place.name)}"
-            yield Problem("", text, hint, "VM_PAUSED", place.resource)
+            yield _paused(status, place)
+
+
+def _paused(status: Status, place: Place) -> Problem:
+    host = status.snapshot.node(place.nodes[0])
+    text = f"{place.name} is paused on {place.nodes[0]}"
+    hint = f"run virsh resume {place.name} there"
+    if place.name in host.io_paused:
+        text += ": its storage is full or gives errors"
+        hint = "free some space or repair the storage; it then resumes by itself"
+    if host.domains[place.name] == "pmsuspended":
+        text = f"{place.name} is asleep on {place.nodes[0]}"
+        hint = f"run virsh dompmwakeup {place.name} there, and turn off sleep in the guest"
+    usage = host.vm_snapshots.get(place.name)
+    if usage and (begun := usage.catalogue.begun):
+        hint = f"do not resume it by hand: {begun.command_line(place.name)}"
+    return Problem("", text, hint, "VM_PAUSED", place.resource)
 
 
 def _without_resource(status: Status, place: Place, label: str) -> Problem:

@@ -71,7 +71,7 @@ class ObservedNode:
     changes}) is there where it was asked for. ``proofs`` ({VM: what its last failover showed}) are
     read from the shared filesystems, and ``pending`` ({VM: changes}) is what a VM that runs here
     takes when it next starts. VMs that are ``moving`` a disk can neither migrate nor be resumed.
-    ``vm_snapshots`` has the VMs with snapshots.
+    ``vm_snapshots`` has the VMs with snapshots, and ``io_paused`` those paused by an I/O error.
 
     ``transitions`` ({resource: Transition}) are Pacemaker's; only the DC has those that have not
     begun, and not in a light look. ``monitored`` are the VMs here whose guest Pacemaker checks,
@@ -127,6 +127,7 @@ class ObservedNode:
     proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     moving: tuple[str, ...] = ()
+    io_paused: tuple[str, ...] = ()
     vm_snapshots: Mapping[str, Usage] = field(default_factory=dict)
     sbd: bool | None = None
     held: bool = False

@@ -65,6 +65,7 @@ from kvmha.vms.domain import system as domain_system
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.system_paused import by_io_error
 from kvmha.vms.system_processes import guest_processes, guests
 
 _POLL_SECONDS = 5.0
@@ -106,6 +107,7 @@ def observe(
         "links": lambda: _links(runner, names, seconds),
         "pacemaker": lambda: _pacemaker(runner, seconds, light=light),
         "libvirt": Libvirt(runner).domains,
+        "pauses": by_io_error,
         "processes": guest_processes,
         "addresses": addresses,
         "mounts": lambda: tuple(sorted(_disk_mounts(host.mounts()))),
@@ -165,6 +167,7 @@ def observe(
         fenced=tuple(results.get("log", ())),
         proofs=results.get("proofs", {}),
         pending=results.get("restarts", {}),
+        io_paused=results.get("pauses", ()),
         moving=results.get("moves", ()),
         vm_snapshots=results.get("snapshots", {}),
         sbd=results.get("sbd"),

@@ -59,6 +59,11 @@ def used(filesystem: Filesystem, seconds: float) -> float | None:
     answers.require(filesystem, seconds)
     if filesystem.mount not in host.mounts():
         return None
-    space = os.statvfs(filesystem.mount)
+    return used_share(filesystem.mount)
+
+
+def used_share(mount: str) -> float:
+    """Return the used share of the filesystem at ``mount``. It blocks while that is stalled."""
+    space = os.statvfs(mount)
     taken = space.f_blocks - space.f_bfree
     return round(taken / (taken + space.f_bavail), 4) if taken else 0.0

@@ -2,14 +2,19 @@
 
 A file has the host's uptime at which the stall ends at the latest. Nobody has to remove it, so a
 job that is killed excuses the guest for LONGEST_SECONDS only. See ADR 63.
+
+A job that needs the guest paused also holds it, or the resource agent would resume one that an I/O
+error had paused before: libvirt keeps only the first reason. A hold outlasts a killed job.
 """
 
 from __future__ import annotations
 
+import fcntl
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import IO
 
 from kvmha.core import files
 
@@ -33,6 +38,27 @@ def begin(vm: str) -> None:
 def end(vm: str) -> None:
     """Record that the guest of ``vm`` runs again."""
     _ends_in(vm, 0)
+
+
+def hold(vm: str) -> None:
+    """Keep the resource agent from resuming ``vm``, until ``release`` or the VM's stop."""
+    with no_new_hold(vm) as stream:
+        stream.write(b"held\n")
+
+
+def release(vm: str) -> None:
+    """End the hold on ``vm``, if there is one."""
+    with no_new_hold(vm) as stream:
+        stream.truncate(0)
+
+
+@contextmanager
+def no_new_hold(vm: str) -> Iterator[IO[bytes]]:
+    """Lock the file of the hold, as the resource agent does while it resumes ``vm``."""
+    files.make_folder(FOLDER)
+    with files.opened(FOLDER / f".{vm}.held", "append") as stream:
+        fcntl.flock(stream, fcntl.LOCK_EX)
+        yield stream
 
 
 def _ends_in(vm: str, seconds: int) -> None:

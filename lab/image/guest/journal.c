@@ -38,6 +38,7 @@ static const char *_Atomic verdict = "unread";
 static _Atomic uint32_t found, acknowledged, conflicts, disk_errors;
 static _Atomic int shutdown_delay, ending; /* ending: the argument of reboot(), once asked for */
 static _Atomic time_t end_at;
+static _Atomic uint32_t to_grow, grown; /* MiB behind the journal */
 
 static time_t now(void)
 {
@@ -135,6 +136,21 @@ static int append(void)
     return 1;
 }
 
+/* Write the next MiB behind the journal, and read it back. */
+static int grow(void)
+{
+    static char data[2][1 << 20] __attribute__((aligned(4096)));
+    const ssize_t size = sizeof data[0];
+    off_t offset = JOURNAL_OFFSET + sizeof sectors + grown * size;
+
+    memset(data[0], 1 + grown % 255, size);
+    if (pwrite(disk, data[0], size, offset) != size || fsync(disk) ||
+        pread(disk, data[1], size, offset) != size || memcmp(data[0], data[1], size))
+        return 0;
+    grown++;
+    return 1;
+}
+
 /* This thread also ends the guest: like any other, it cannot shut down while its disk hangs. */
 static void *write_journal(void *unused)
 {
@@ -146,6 +162,9 @@ static void *write_journal(void *unused)
     while (!ending || now() < end_at) {
         if (disk >= 0 && !((verified = verified || verify()) && append()))
             report_disk_error();
+        for (; to_grow; to_grow--)
+            if (!grow())
+                report_disk_error();
         sleep(1);
     }
     reboot(ending);
@@ -184,6 +203,8 @@ static void answer(int client)
     }
     if (sscanf(request, "PUT /shutdown/%u", &number) == 1)
         shutdown_delay = number;
+    else if (sscanf(request, "PUT /grow/%u", &number) == 1)
+        to_grow += number;
     else if (strstr(request, "PUT /shutdown/ignore ") == request)
         shutdown_delay = IGNORE;
     else if (strstr(request, "GET / ") != request) {
@@ -193,8 +214,8 @@ static void answer(int client)
     const char *journal_verdict = verdict; /* first: the numbers are set before it */
     dprintf(client,
             "%s{\"boot\": \"%s\", \"journal\": \"%s\", \"found\": %u, \"acknowledged\": %u, "
-            "\"conflicts\": %u, \"disk_errors\": %u}\n",
-            ok, boot, journal_verdict, found, acknowledged, conflicts, disk_errors);
+            "\"conflicts\": %u, \"disk_errors\": %u, \"grown\": %u}\n",
+            ok, boot, journal_verdict, found, acknowledged, conflicts, disk_errors, grown);
 }
 
 static int listen_http(void)

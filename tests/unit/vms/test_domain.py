@@ -164,3 +164,16 @@ def test_another_observation_gives_another_digest():
     spec, vm, observed = case_parts(CASES / "new_vm")
     other = build.Observed(mounted="ocfs2", folder=True)
     assert build.plan(spec, vm, observed).digest != build.plan(spec, vm, other).digest
+
+
+def test_a_vm_from_before_the_panic_device_gets_one_only_on_request(example, changed, monkeypatch):
+    spec = load(example("lab"))
+    with monkeypatch.context() as earlier:
+        earlier.setattr(build.desired_hardware, "_PANIC", "")
+        old = build.Observed(xml=build.desired_xml(spec, spec.vms[0], build.Observed()))
+    assert "panic" not in old.xml and build.desired_xml(spec, spec.vms[0], old) is None
+    wish = {"on_crash": "preserve", "devices": {"panics": [{"model": "isa"}]}}
+    spec = load(changed(example("lab"), {"vms[0].domain": wish}))
+    for observed in (old, build.Observed()):
+        text = build.desired_xml(spec, spec.vms[0], observed)
+        assert text.count('<panic model="isa"/>') == 1 and ">preserve<" in text

@@ -11,7 +11,7 @@ from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.maintenance.system_master import failing_moves
-from kvmha.operations.vm_power import system_node
+from kvmha.operations.vm_power import system_node, system_resume
 from kvmha.salt_adapter.system_salt_master import Master
 
 
@@ -56,18 +56,32 @@ def start(master: Master, vms: Sequence[str], *, confirm: str, test: bool) -> di
     return run(master, title, work, confirm=confirm, test=test, light=True)
 
 
+def _resume(job: Job, vm: str) -> Step | None:
+    """Return the step that lets ``vm`` go on, if it is paused or asleep."""
+    hosts = job.snapshot.hosts(vm)
+    if not hosts or hosts != job.snapshot.paused(vm):
+        return None
+    if not (todo := job.ask(hosts[0], system_resume.plan_resume, vm)):
+        return None
+    return Step(todo, lambda: job.ask(hosts[0], system_resume.resume, vm), f"resuming {vm}")
+
+
 def _start(job: Job, vms: tuple[str, ...]) -> Work:
     leader = job.leader()
     todo = job.ask(leader, system_node.plan_start, vms)
+    resumes = {vm: step for vm in vms if (step := _resume(job, vm))}
     if not todo:
-        return Work(notes=[f"{vm} runs already" for vm in vms])
+        notes = [f"{vm} runs already" for vm in vms if vm not in resumes]
+        return Work(list(resumes.values()), notes=notes)
     refuse(failing_moves(job, todo))
 
     def act() -> Plan:
-        return job.ask(leader, system_node.start, vms, todo)
+        due = {change.address for change in todo.changes}
+        others = tuple(vm for vm in vms if vm not in resumes or f"vm:{vm}" in due)
+        return job.ask(leader, system_node.start, others, todo)
 
     return Work(
-        [Step(todo, act, f"starting {', '.join(vms)}")],
+        [Step(todo, act, f"starting {', '.join(vms)}"), *resumes.values()],
         confirm=",".join(todo.interrupted),
         effect=f"interrupts {', '.join(todo.interrupted)}",
     )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.pacemaker.agents import firmware_state, migration
+from kvmha.pacemaker.agents import firmware_state, halted_guest, migration
 
 AGENT = "ocf:kvmha:VirtualDomain"
 STOCK = "ocf:heartbeat:VirtualDomain"
@@ -20,6 +20,7 @@ _COMMON = r"""#!/bin/bash
 #  * A stop succeeds only when no QEMU process of the VM is left on this host.
 #  * Stop and monitor do not depend on the shared filesystem, or on an answer from libvirt.
 #  * A VM that has lost its storage is powered off at once.
+#  * A VM that an I/O error has paused is resumed, and one that has panicked fails its monitor.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
 #  * A migration that fails leaves the VM running, unless its host must go.
 #  * A power cut, and a restart after a failed migration, are recorded for kvmha's reports.
@@ -172,6 +173,7 @@ ask_until_sure() {
 monitor() {
     ! has_unsaved_state || keep_in_background -n
     flush_in_background
+    ! tend_guest || return 0
     use_local_config
     ask_until_sure
     local status=$?
@@ -183,6 +185,8 @@ monitor() {
         log "$name runs, but libvirt or the VM's filesystem does not respond"
     elif storage_has_stalled; then
         log "the guest of $name fails its check while its storage stalls: not restarted"
+    elif find_excuse; then
+        log "the guest of $name fails its check, but $excuse: not restarted"
     else
         return $status
     fi
@@ -259,6 +263,7 @@ stop() {
     release $((left < 15 ? left : 15))
     rm -f "$starting"
     ! find_qemu || fail "QEMU of $name still runs: process ${pids[*]}"
+    forget_guest
     # Without libvirt, swtpm may outlive QEMU, and would keep the VM's TPM locked.
     pkill -KILL -f "^[^ ]*swtpm socket .*/${name//./\\.}-swtpm\.log"
     now
@@ -275,7 +280,8 @@ case $1 in
     monitor)
         ((OCF_RESKEY_CRM_meta_interval)) || close_migration
         [[ -e $migrating ]] || monitor ;; # a new DC may have queued it behind a migration
-    migrate_to | migrate_from) "$1" ;;
+    migrate_to) migrate_to ;;
+    migrate_from) migrate_from && resume_on_arrival ;;
     # For kvmha itself:
     recover) "$@" ;;
     flush-state) flush_state ;;
@@ -286,4 +292,6 @@ case $1 in
 esac
 """
 
-SCRIPT = _COMMON + firmware_state.FUNCTIONS + migration.FUNCTIONS + _ACTIONS
+SCRIPT = (
+    _COMMON + firmware_state.FUNCTIONS + migration.FUNCTIONS + halted_guest.FUNCTIONS + _ACTIONS
+)

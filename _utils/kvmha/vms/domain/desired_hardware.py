@@ -26,6 +26,8 @@ _ONLY_I440FX = (
     " or starts-with(@model, 'piix')] | devices[not(controller[@model='pcie-root-port'])]/*/address"
     "[@slot]"
 )
+# pvpanic. With the model hyperv, QEMU would halt Windows before it has written its dump.
+_PANIC = "isa"
 # Those that need nothing special of the host, and do not prevent a migration.
 _ENLIGHTENMENTS = (
     *("relaxed", "vapic", "spinlocks", "vpindex", "runtime", "synic", "stimer"),
@@ -59,7 +61,8 @@ def choose(
             _UNDECIDED[machine] if offers is None else domain_hardware.best_machine(offers, machine)
         )
     _refuse_unfit(vm, system, machine, plain)
-    return Hardware(system, hypervisor, cpu, machine)
+    panic = was.panic if was else _PANIC if stored is None else ""
+    return Hardware(system, hypervisor, cpu, machine, panic)
 
 
 def _machine(spec: ClusterSpec, plain: Element, stored: Element | None) -> str:
@@ -138,6 +141,10 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
         domain.add(domain.add(devices, "graphics", type="vnc"), "listen", type="socket")
     if _lacks(vm, stored, "video", "videos"):
         domain.add(domain.add(devices, "video"), "model", type="vga")
+    if hardware.panic:
+        root.find("on_crash").text = "preserve"  # until the resource agent has seen the reason
+        if _lacks(vm, stored, "panic", "panics"):
+            domain.add(devices, "panic", model=hardware.panic)
     if hardware.os == WINDOWS:
         _add_windows(root, vm, stored)
     domain_hardware.record(root, hardware)

@@ -40,12 +40,16 @@ _QEMU_CPU = "qemu64"
 
 @dataclass(frozen=True)
 class Hardware:
-    """What a VM was created with. ``type`` is the hypervisor for which ``cpu`` was chosen."""
+    """What a VM was created with. ``type`` is the hypervisor for which ``cpu`` was chosen.
+
+    ``panic`` is the model of its panic device; VMs from before that default have none.
+    """
 
     os: str
     type: str
     cpu: str
     machine: str
+    panic: str = ""
 
 
 @dataclass(frozen=True)
@@ -125,4 +129,5 @@ def recorded(root: Element | None) -> Hardware | None:
 def record(root: Element, hardware: Hardware) -> None:
     """Add the record of ``hardware`` to a domain that has no metadata yet."""
     metadata = etree.SubElement(root, "metadata")
-    etree.SubElement(metadata, _RECORD, asdict(hardware), nsmap={"created": _NAMESPACE})
+    chosen = {name: value for name, value in asdict(hardware).items() if value}
+    etree.SubElement(metadata, _RECORD, chosen, nsmap={"created": _NAMESPACE})

@@ -28,7 +28,8 @@ def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> doma
         is_seed = disk.xpath("string(self::*[readonly]/source/@file)").endswith(f"/{SEED}")
         if disk.find("target").get("dev") not in new and not is_seed:
             disk.getparent().remove(disk)
-    for child in root.xpath("on_reboot | os/boot | os/kernel | os/initrd | os/cmdline | */*/boot"):
+    unwanted = "on_reboot | os/boot | os/kernel | os/initrd | os/cmdline | */*/boot"
+    for child in root.xpath(f"{unwanted} | devices/panic"):  # a panic is not the installer's end
         child.getparent().remove(child)
     domain.add(root, "on_reboot", "destroy")
     devices = root.find("devices")

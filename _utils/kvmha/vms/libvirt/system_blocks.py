@@ -68,6 +68,7 @@ class Blocks(Virsh):
         """
         pause, switch = ("suspend", name), ("blockjob", name, target, "--pivot")
         stalls.begin(name)
+        stalls.hold(name)
         if not has_leases:
             self.run(*pause)
             self.run(*switch)
@@ -89,6 +90,7 @@ class Blocks(Virsh):
 
     def resume(self, name: str) -> None:
         """Let a paused guest go on."""
+        stalls.release(name)
         if self.is_paused(name):
             self.run("resume", name)
             stalls.end(name)

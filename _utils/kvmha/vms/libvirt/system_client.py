@@ -26,7 +26,7 @@ STATES = {
     0: "no state", 1: "running", 2: "idle", 3: "paused", 4: "in shutdown", 5: "shut off",
     6: "crashed", 7: "pmsuspended",
 }  # fmt: skip
-_ACTIVE = ("running", "idle", "paused", "in shutdown", "pmsuspended")
+_ACTIVE = ("running", "idle", "paused", "in shutdown", "crashed", "pmsuspended")
 # Of each kind: what the commands of virsh begin with, and the binding's methods.
 _PREFIX = {"domain": "", "network": "net-", "pool": "pool-"}
 _LIST = {"domain": "listAllDomains", "network": "listAllNetworks", "pool": "listAllStoragePools"}

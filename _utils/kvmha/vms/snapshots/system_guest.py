@@ -138,6 +138,7 @@ class Guest(Virsh):
     def pivot(self, target: str) -> None:
         """Pause the guest, and have it use the lower file. Both are equal until ``resume``."""
         stalls.begin(self.name)
+        stalls.hold(self.name)
         self._run_all(["suspend", self.name], ["blockjob", self.name, target, "--pivot"])
 
     def resume(self, root: Element) -> None:
@@ -145,6 +146,7 @@ class Guest(Virsh):
         leases = _plugged(root)
         with suppress(CommandFailed):  # a paused guest holds only those that a commit has taken
             self._unplug(leases)
+        stalls.release(self.name)
         if self.is_suspended():
             self.run("resume", self.name)
             stalls.end(self.name)
@@ -157,6 +159,7 @@ class Guest(Virsh):
             self.run(*command)
             return 0.0
         leases = []
+        stalls.hold(self.name)
         try:
             for path in paths:
                 leases.append(self._plug(folder, path))

@@ -14,7 +14,7 @@
   <clock offset="utc"/>
   <on_poweroff>destroy</on_poweroff>
   <on_reboot>restart</on_reboot>
-  <on_crash>destroy</on_crash>
+  <on_crash>preserve</on_crash>
   <devices>
     <disk type="file" device="disk">
       <driver name="qemu" type="qcow2" cache="none" discard="unmap"/>
@@ -61,6 +61,7 @@
       <model type="vga"/>
       <address type="pci" domain="0x0000" bus="0x00" slot="0x01" function="0x0"/>
     </video>
+    <panic model="isa"/>
     <controller type="usb" index="0" model="qemu-xhci">
       <address type="pci" domain="0x0000" bus="0x03" slot="0x00" function="0x0"/>
     </controller>
@@ -118,7 +119,7 @@
     <suspend-to-disk enabled="no"/>
   </pm>
   <metadata>
-    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="linux" type="kvm" cpu="Westmere" machine="q35"/>
-    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[vdb] interface[52:54:00:91:e1:36] interface[52:54:00:84:37:06] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video @type name memory currentMemory vcpu os.type@arch os.type@machine os.type features.acpi features.apic clock@offset on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[vdb]@type disk[vdb]@device disk[vdb].driver@name disk[vdb].driver@type disk[vdb].driver@cache disk[vdb].driver@discard disk[vdb].source@file disk[vdb].target@dev disk[vdb].target@bus interface[52:54:00:91:e1:36]@type interface[52:54:00:91:e1:36].mac@address interface[52:54:00:91:e1:36].source@bridge interface[52:54:00:91:e1:36].model@type interface[52:54:00:84:37:06]@type interface[52:54:00:84:37:06].mac@address interface[52:54:00:84:37:06].source@bridge interface[52:54:00:84:37:06].model@type serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine</kvmha:owned>
+    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="linux" type="kvm" cpu="Westmere" machine="q35" panic="isa"/>
+    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[vdb] interface[52:54:00:91:e1:36] interface[52:54:00:84:37:06] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video panic @type name memory currentMemory vcpu os.type@arch os.type@machine os.type features.acpi features.apic clock@offset on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[vdb]@type disk[vdb]@device disk[vdb].driver@name disk[vdb].driver@type disk[vdb].driver@cache disk[vdb].driver@discard disk[vdb].source@file disk[vdb].target@dev disk[vdb].target@bus interface[52:54:00:91:e1:36]@type interface[52:54:00:91:e1:36].mac@address interface[52:54:00:91:e1:36].source@bridge interface[52:54:00:91:e1:36].model@type interface[52:54:00:84:37:06]@type interface[52:54:00:84:37:06].mac@address interface[52:54:00:84:37:06].source@bridge interface[52:54:00:84:37:06].model@type serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type panic@model cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine metadata.hardware@panic</kvmha:owned>
   </metadata>
 </domain>

@@ -38,7 +38,7 @@
   </clock>
   <on_poweroff>destroy</on_poweroff>
   <on_reboot>restart</on_reboot>
-  <on_crash>destroy</on_crash>
+  <on_crash>preserve</on_crash>
   <devices>
     <disk type="file" device="disk">
       <driver name="qemu" type="raw" cache="none" discard="unmap"/>
@@ -73,6 +73,7 @@
       <model type="vga"/>
       <address type="pci" domain="0x0000" bus="0x00" slot="0x01" function="0x0"/>
     </video>
+    <panic model="isa"/>
     <tpm model="tpm-crb">
       <backend type="emulator" version="2.0" persistent_state="yes"/>
     </tpm>
@@ -125,7 +126,7 @@
     <suspend-to-disk enabled="no"/>
   </pm>
   <metadata>
-    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="windows" type="kvm" cpu="Skylake-Server-noTSX-IBRS" machine="pc-q35-7.2"/>
-    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[sdf] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video tpm input[tablet.usb] @type name memory currentMemory vcpu os@firmware os.type@arch os.type@machine os.type os.firmware.feature[enrolled-keys]@enabled os.firmware.feature[enrolled-keys]@name os.firmware.feature[secure-boot]@enabled os.firmware.feature[secure-boot]@name os.loader@secure features.acpi features.apic features.smm@state features.hyperv.relaxed@state features.hyperv.vapic@state features.hyperv.spinlocks@state features.hyperv.spinlocks@retries features.hyperv.vpindex@state features.hyperv.runtime@state features.hyperv.synic@state features.hyperv.stimer@state features.hyperv.frequencies@state features.hyperv.tlbflush@state features.hyperv.ipi@state clock@offset clock.timer[rtc]@name clock.timer[rtc]@tickpolicy clock.timer[pit]@name clock.timer[pit]@tickpolicy clock.timer[hpet]@name clock.timer[hpet]@present clock.timer[hypervclock]@name clock.timer[hypervclock]@present on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[sdf]@type disk[sdf]@device disk[sdf].driver@name disk[sdf].driver@type disk[sdf].source@file disk[sdf].source@startupPolicy disk[sdf].target@dev disk[sdf].target@bus disk[sdf].readonly serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type tpm@model tpm.backend@type tpm.backend@version input[tablet.usb]@type input[tablet.usb]@bus cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine</kvmha:owned>
+    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="windows" type="kvm" cpu="Skylake-Server-noTSX-IBRS" machine="pc-q35-7.2" panic="isa"/>
+    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[sdf] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video panic tpm input[tablet.usb] @type name memory currentMemory vcpu os@firmware os.type@arch os.type@machine os.type os.firmware.feature[enrolled-keys]@enabled os.firmware.feature[enrolled-keys]@name os.firmware.feature[secure-boot]@enabled os.firmware.feature[secure-boot]@name os.loader@secure features.acpi features.apic features.smm@state features.hyperv.relaxed@state features.hyperv.vapic@state features.hyperv.spinlocks@state features.hyperv.spinlocks@retries features.hyperv.vpindex@state features.hyperv.runtime@state features.hyperv.synic@state features.hyperv.stimer@state features.hyperv.frequencies@state features.hyperv.tlbflush@state features.hyperv.ipi@state clock@offset clock.timer[rtc]@name clock.timer[rtc]@tickpolicy clock.timer[pit]@name clock.timer[pit]@tickpolicy clock.timer[hpet]@name clock.timer[hpet]@present clock.timer[hypervclock]@name clock.timer[hypervclock]@present on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[sdf]@type disk[sdf]@device disk[sdf].driver@name disk[sdf].driver@type disk[sdf].source@file disk[sdf].source@startupPolicy disk[sdf].target@dev disk[sdf].target@bus disk[sdf].readonly serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type panic@model tpm@model tpm.backend@type tpm.backend@version input[tablet.usb]@type input[tablet.usb]@bus cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine metadata.hardware@panic</kvmha:owned>
   </metadata>
 </domain>

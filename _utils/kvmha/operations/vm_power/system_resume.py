@@ -1,0 +1,66 @@
+"""Letting paused and sleeping VMs go on, on their host."""
+
+from __future__ import annotations
+
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.wait import pause
+from kvmha.health.system_incidents import RECORDS
+from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.vms import system_move as moves
+from kvmha.vms import system_stalls as stalls
+from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots.system_guest import Guest
+
+_IO_ERROR = "paused (I/O error)"
+_RESUMABLE = (_IO_ERROR, "paused (user)", "paused (watchdog)", "paused (unknown)")
+_RETRY_SECONDS = 2.0  # for QEMU to repeat the failed writes
+
+
+@looks
+def plan_resume(here: Here, vm: str) -> Plan:
+    """Return the resumption of ``vm``; raise Refused if a job or libvirt needs it paused."""
+    return _plan(here, vm, _verb(here, vm))
+
+
+@acts
+def resume(here: Here, vm: str) -> Plan:
+    """Let ``vm`` go on; raise KvmhaError if its storage pauses it again."""
+    with stalls.no_new_hold(vm):
+        if verb := _verb(here, vm):
+            stalls.end(vm)
+            _virsh(here, verb, vm)
+    pause(_RETRY_SECONDS)
+    if _virsh(here, "domstate", vm, "--reason") == _IO_ERROR:
+        raise KvmhaError(
+            f"{vm} has paused again on {here.node}: its storage is full or gives errors",
+            hint="it resumes by itself when it can write; see salt-run kvmha.status",
+        )
+    return _plan(here, vm, verb).noted(f"{vm} runs on {here.node}")
+
+
+def _plan(here: Here, vm: str, verb: str) -> Plan:
+    return Plan((Change(Action.RUN, f"vm:{vm}", None, f"resume on {here.node}"),) if verb else ())
+
+
+def _verb(here: Here, vm: str) -> str:
+    """Return virsh's command that lets ``vm`` go on; nothing if it runs."""
+    state = _virsh(here, "domstate", vm, "--reason")
+    if state.startswith("running"):
+        return ""
+    if moves.begun(here.cluster, here.vm(vm)):
+        hint = "if the move was interrupted, run salt-run kvmha.deploy"
+        raise Refused(f"{vm} is paused, and a move of its disk has not finished", hint=hint)
+    if begun := catalogues.read(here.cluster, here.vm(vm)).begun:
+        text = f"{vm} is paused, and a command for its snapshots has not finished"
+        raise Refused(text, hint=begun.command_line(vm))
+    if state.startswith("pmsuspended"):
+        return "dompmwakeup"
+    if state not in _RESUMABLE or (RECORDS / f"vms/{vm}.migrating").exists():
+        text = f"{vm} is {state} on {here.node}, and libvirt or Pacemaker is still at work on it"
+        raise Refused(text, hint=f"salt-run kvmha.explain {vm}")
+    return "resume"
+
+
+def _virsh(here: Here, verb: str, vm: str, *options: str) -> str:
+    return Guest(here.runner, here.uri, vm).run(verb, vm, *options).strip()

@@ -1,0 +1,24 @@
+"""The VMs that an I/O error has paused on this host, read from libvirt's local files."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from kvmha.core import files
+
+_STATES = "/run/libvirt/qemu"
+_IO_ERROR = b"<domstatus state='paused' reason='ioerror'"
+
+
+def by_io_error(root: Path = Path("/")) -> tuple[str, ...]:
+    """Return their names. It needs no answer from libvirt."""
+    paths = files.below(root, _STATES).glob("*.xml")
+    return tuple(sorted(path.stem for path in paths if _IO_ERROR in _head(path)))
+
+
+def _head(path: Path) -> bytes:
+    try:
+        with files.reading(path) as stream:
+            return stream.read(1024)
+    except FileNotFoundError:  # the VM has just ended
+        return b""
