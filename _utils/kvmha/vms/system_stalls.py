@@ -48,17 +48,21 @@ def hold(vm: str) -> None:
 
 def release(vm: str) -> None:
     """End the hold on ``vm``, if there is one."""
-    with no_new_hold(vm) as stream:
-        stream.truncate(0)
+    with no_new_hold(vm):
+        files.resize(_hold(vm), 0)
 
 
 @contextmanager
 def no_new_hold(vm: str) -> Iterator[IO[bytes]]:
     """Lock the file of the hold, as the resource agent does while it resumes ``vm``."""
     files.make_folder(FOLDER)
-    with files.opened(FOLDER / f".{vm}.held", "append") as stream:
+    with files.opened(_hold(vm), "append") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)
         yield stream
+
+
+def _hold(vm: str) -> Path:
+    return FOLDER / f".{vm}.held"
 
 
 def _ends_in(vm: str, seconds: int) -> None:
