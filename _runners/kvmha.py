@@ -96,7 +96,7 @@ def plan(
     """Show the changes that a deployment would make, in order, and their impact.
 
     Changes nothing. Returns text, or structured data with ``--out=json`` and over salt-api.
-    Exits with 1 if the deployment would be refused.
+    Exits with 1 if the deployment would be refused. A dead host is skipped, with a note.
 
     :param allow: Permitted disruption, as in ``kvmha.deploy``.
     :param dict pillar: Pillar data for this run.
@@ -115,7 +115,8 @@ def plan(
 
 
 def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) -> dict[str, Any]:
-    answer = answer_of(__opts__, system_plan.plan, pillar, minion, allow=allow)
+    skips = function == "plan"
+    answer = answer_of(__opts__, system_plan.plan, pillar, minion, allow=allow, skip_dead=skips)
     status = exit_status(__context__, answer.get("result", False))
     is_text = "plan" in answer and is_for_people(__opts__, function)
     return status | ({"plan": preview.text(answer, details=details)} if is_text else answer)

@@ -27,6 +27,7 @@ from kvmha.health.migration import moves
 from kvmha.health.problems import problems
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
+from kvmha.jobs import absence
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
@@ -55,10 +56,13 @@ def plan(
     master: Master,
     spec: dict[str, Any] | None = None,
     allow: str | dict[str, Any] | None = None,
+    *,
+    skip_dead: bool = False,
 ) -> dict[str, Any]:
     """Return what a deployment would change, see ``kvmha.deployment.preview.of_plan``.
 
     ``allow`` is what the run would permit. Nodes get the master's modules; nothing else is changed.
+    A dead host would rejoin without the changes, so only a preview may ``skip_dead``.
     """
     if allow:
         master = replace(master, pillar={**master.pillar, "kvmha_allow": allow})
@@ -69,10 +73,14 @@ def plan(
     cluster_key.refuse_other_key(master, cluster, seen.answers)
     snapshot = seen.snapshot
     incidents.remember(master, snapshot)
-    out = master.context[OUT] = snapshot.out_of_service
+    dead = [name for name in absence.dead(snapshot) if name not in snapshot.out_of_service]
+    out = master.context[OUT] = (*snapshot.out_of_service, *(dead if skip_dead else ()))
     seen, names = seen.without(out), master.in_service(cluster)
     unready = health_preflight.check(cluster, seen.answers, window=seen.window)
-    unready = by_node([*seen.failures, *unready], names) + silence.causes(master, cluster, snapshot)
+    failures = [
+        replace(it, hint=_way_on(it.place)) if it.place in dead else it for it in seen.failures
+    ]
+    unready = by_node([*failures, *unready], names) + silence.causes(master, cluster, snapshot)
     job = Job(master, pillar, cluster, snapshot)
     if rest := cluster_wide_master.unfinished(job):
         _excusing(job, {})
@@ -119,7 +127,7 @@ def plan(
             *unfit,
             *obstacles,
             *problems(cluster, status, ["held", "erased"]),
-            *_not_without(out, needed),
+            *_not_without(snapshot.out_of_service, needed),
             *refused,
             *running_vms.disks_in_use(snapshot, whole.whole.changes),
             *own.problems,
@@ -128,7 +136,12 @@ def plan(
         notes=[
             *map(str, doubtful(master.pillar, spec)),
             *health_preflight.notes(cluster, planned),
-            *(*awaited, *status.marks, *_waiting(out), *own.notes),
+            *(*awaited, *status.marks, *_waiting(snapshot.out_of_service), *own.notes),
+            *(
+                f"{name} is down, and is not in this plan; {_way_on(name)}"
+                for name in dead
+                if skip_dead
+            ),
         ],
         kept=kept.lines(address for answer in planned.values() for address in answer.kept),
         pending=[vm for vm, _ in waiting],
@@ -292,6 +305,10 @@ def _not_without(out: Sequence[str], changes: Sequence[Change]) -> list[Problem]
     hint = f"end the maintenance of {', '.join(out)} first"
     needy = dict.fromkeys(stops if out else ())
     return [Problem("", f"{address} needs all nodes", hint, "STOP_REFUSED") for address in needy]
+
+
+def _way_on(dead: str) -> str:
+    return f"to deploy, start it, or first: salt-run kvmha.maintenance {dead} confirm={dead}"
 
 
 def _waiting(out: Sequence[str]) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from kvmha.core.errors import Problem
 from kvmha.corosync.quorum import Partition
 from kvmha.fencing.schema import LOST
+from kvmha.health import waiting
 from kvmha.health.snapshot import ObservedNode, slots_of
 from kvmha.pacemaker.cib.marks import REASONS
 from kvmha.spec.cluster import ClusterSpec
@@ -42,7 +43,11 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem(", ".join(away), text, code="NODE_AWAY")
     for node in nodes:
         if node.corosync and not node.quorate:
-            yield Problem(node.name, status.quorum[node.name], code="NO_QUORUM")
+            absent = [other.name for other in spec.nodes if other.name not in node.members]
+            if absent and waiting.waits_for_all(node.quorum_flags, node.votes, node.needed):
+                yield waiting.problem(node.name, absent)
+            else:
+                yield Problem(node.name, status.quorum[node.name], code="NO_QUORUM")
         has_all = len(node.members) == len(spec.nodes)
         if spec.corosync.quorum.device.model and has_all and node.votes < node.expected_votes:
             hint = (

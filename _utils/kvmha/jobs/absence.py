@@ -23,6 +23,12 @@ def is_fenced(snapshot: Snapshot, name: str) -> bool:
     return is_down(snapshot, name) and "success" in _fencing(snapshot, name)
 
 
+def dead(snapshot: Snapshot) -> list[str]:
+    """Return the hosts that are down and silent; one in maintenance only if it was fenced."""
+    names = (node.name for node in snapshot.nodes if not node.answered)
+    return [it for it in names if (is_fenced if snapshot.reason_of(it) else is_down)(snapshot, it)]
+
+
 def needs_start_delay(snapshot: Snapshot, name: str) -> bool:
     """Return True unless it is certain that nobody is fencing ``name``.
 

@@ -43,6 +43,7 @@ from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.system_watcher import Memory
 from kvmha.operations.cluster_wide import system_master as cluster_wide
 from kvmha.operations.node_removal.system_master import retired_ids
+from kvmha.operations.shutdown.system_master import ABSENT, Absent
 from kvmha.operations.vm_deletion import system_master as deletion
 from kvmha.operations.vm_import import system_node as imports
 from kvmha.operations.vm_restore.system_survey import read_record
@@ -119,6 +120,7 @@ FORMATS = {
     "retired_ids.json": of_master("retired_ids.json", lambda s: retired_ids(s.job)),
     "deleted_vms.json": of_master("deleted_vms.json", lambda s: deletion._deleted(s.job)),
     "excused.json": of_master("excused.json", lambda s: s.cached(excuses.RECORD, excuses.Record)),
+    ABSENT: of_master(ABSENT, lambda s: s.cached(ABSENT, Absent)),
     "outages.json": of_master("outages.json", lambda s: cluster_wide._times(s.job)),
     "deployed.json": of_master(
         "deployed.json", lambda s: s.cached(drift._DEPLOYED, drift._Deployed)

@@ -7,20 +7,32 @@ fenced. All resources stop first, then Pacemaker on all nodes, and only then cor
 from __future__ import annotations
 
 from collections.abc import Collection
+from dataclasses import dataclass, replace
 from typing import Any
 
+from kvmha.core import files
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
 from kvmha.health import guests
 from kvmha.health.stopping import resets
-from kvmha.jobs.absence import needs_start_delay
+from kvmha.health.waiting import waits_for_all
+from kvmha.jobs.absence import dead, is_down, needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.operations.maintenance.system_master import end_command
+from kvmha.operations.shutdown.system_node import stop_waiting
 from kvmha.salt_adapter.system_salt_master import Master
 
 CHANGING = "stop.json"  # the record of a deployment's stop, on the master
+ABSENT = "stopped-without.json"
+
+
+@dataclass(frozen=True)
+class Absent:
+    """The ``hosts`` that were dead at the cluster's stop, which a stopped cluster cannot tell."""
+
+    hosts: tuple[str, ...] = ()
 
 
 def stop(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
@@ -37,20 +49,25 @@ def start(master: Master, *, confirm: str = "", test: bool = False) -> dict[str,
 
 def _stop(job: Job) -> Work:
     name, nodes = job.cluster.cluster.name, job.snapshot.nodes
-    _refuse_missing(job)
+    absent = _leave_out_dead(job)
     again = f"to start the cluster: salt-run kvmha.start confirm={name}"
-    names = [node.name for node in nodes if not node.held]
+    names = [node.name for node in nodes if not node.held and node.name not in absent]
     if not names:
         return Work(notes=["the cluster is already stopped", again])
     refuse(resets(job.snapshot, names))
 
     def closing() -> list[str]:
         job.look()  # for power cuts
-        return ["the hosts may be switched off", again]
+        return [*_skipped(absent), "the hosts may be switched off", again]
 
     is_active = any(any(node.resources.values()) for node in nodes)
     return Work(
-        [*([stop_resources(job)] if is_active else []), stop_services(job, names)],
+        [
+            Step(Plan(), lambda: _record(job, absent)),
+            *([stop_resources(job)] if is_active else []),
+            stop_services(job, names),
+        ],
+        notes=_skipped(absent),
         confirm=name,
         effect="shuts down all VMs and stops the cluster",
         backup="before a cluster stop",
@@ -59,17 +76,54 @@ def _stop(job: Job) -> Work:
 
 
 def _start(job: Job) -> Work:
-    _refuse_missing(job)
+    absent = _leave_out_dead(job)
     services = start_services(job)
     is_stopped = any(node.options.get("stop_all_resources") for node in job.snapshot.nodes)
     if not services.plan and not is_stopped:
         return Work(notes=["the cluster is already running"])
+    steps = [replace(services, gate=""), _fence(job, absent)] if absent else [services]
     return Work(
-        [services, start_resources(job, gate="vms")],
+        [*steps, Step(Plan(), lambda: _record(job, ())), start_resources(job, gate="vms")],
         confirm=job.cluster.cluster.name,
         effect="starts the cluster and all VMs",
         closing=lambda: guests.summary(job.cluster, job.snapshot, job.snapshot),
     )
+
+
+def _skipped(absent: Collection[str]) -> list[str]:
+    return [
+        f"{name} is down, and is skipped; the start fences it unless it is back" for name in absent
+    ]
+
+
+def _record(job: Job, absent: Collection[str]) -> None:
+    if absent:
+        job.master.keep(job.cluster, ABSENT, Absent(tuple(absent)))
+    else:
+        files.remove(job.master.folder_of(job.cluster) / ABSENT)
+
+
+def _fence(job: Job, absent: Collection[str]) -> Step:
+    """Return the step that lets the new cluster fence the ``absent`` hosts, and waits for that."""
+
+    def missing() -> str:
+        snapshot = job.look()
+        for node in snapshot.trusted:
+            if not node.quorate and waits_for_all(node.quorum_flags, node.votes, node.needed):
+                job.ask(node.name, stop_waiting)
+        return "; ".join(
+            f"{name} is not fenced (hint: make sure that it is off, then on another host: "
+            f"kvmha continue-without {name} --is-off)"
+            for name in absent
+            if not (is_down(snapshot, name) or snapshot.is_member(name))
+        )
+
+    def act() -> None:
+        job.master.wait(missing, timeout=job.cluster.deadlines.resources / 1000, interval=5)
+
+    names = ", ".join(absent)
+    change = Change(Action.RUN, "cluster:absent", None, f"fence {names}, which is still down")
+    return Step(Plan((change,)), act, f"waiting for the fencing of {names}", gate="quorate")
 
 
 def stop_resources(job: Job) -> Step:
@@ -97,7 +151,8 @@ def stop_services(job: Job, nodes: Collection[str]) -> Step:
 
 def start_services(job: Job) -> Step:
     """Return the step that starts the cluster services wherever they do not run."""
-    names = [node.name for node in job.snapshot.nodes if node.held or not node.pacemaker]
+    nodes = map(job.snapshot.node, job.master.in_service(job.cluster))
+    names = [node.name for node in nodes if node.held or not node.pacemaker]
     if not names:
         return Step(Plan(), Plan, gate="quorate")
 
@@ -128,11 +183,15 @@ def is_changing(job: Job) -> bool:
     return (job.master.folder_of(job.cluster) / CHANGING).exists()
 
 
-def _refuse_missing(job: Job) -> None:
-    """A cluster that starts fences the nodes that it does not see."""
+def _leave_out_dead(job: Job) -> list[str]:
+    """Return the dead hosts; raise Refused if another is missing, which the start would fence."""
+    recorded = job.master.cached(job.cluster, ABSENT, Absent) or Absent()
+    known = {*dead(job.snapshot), *recorded.hosts}
+    absent = [it for it in job.away() if it in known and not job.snapshot.node(it).answered]
+    job.leave_out(absent)
     half = f"a deployment stopped the cluster, and was interrupted (hint: {restarts.COMMAND})"
     reasons = [half] * is_changing(job)
-    for node in job.snapshot.nodes:
+    for node in (node for node in job.snapshot.nodes if node.name not in absent):
         if job.snapshot.reason_of(node.name):
             reasons.append(f"{node.name} is in maintenance (hint: {end_command(node.name)})")
         elif not node.answered or node.is_unobserved("pacemaker"):
@@ -141,3 +200,4 @@ def _refuse_missing(job: Job) -> None:
                 f"{node.name} does not respond, and would be fenced at the start (hint: {hint})"
             )
     refuse(reasons or job.undeployed_votes())
+    return absent
