@@ -28,6 +28,7 @@ NOT_RUNNING: dict[str, Any] = {
     "options": {},
 }
 
+POWEROFF = "kvmha-poweroff"  # a node attribute; a node that has it gets this key
 _NODE_FLAGS = ("online", "standby", "maintenance", "unclean", "pending")
 _RESOURCE_FLAGS = ("active", "failed", "managed", "blocked", "orphaned")
 _QUOTES = {"&apos;": "'", "&quot;": '"'}
@@ -152,7 +153,10 @@ def _runs_well(
 
 
 def _node(node: Any) -> dict[str, Any]:
-    return {"id": node.get("id"), **_flags(node, _NODE_FLAGS)}
+    path = "string(../../node_attributes/node[@name=$node]/attribute[@name=$name]/@value)"
+    request = str(node.xpath(path, node=node.get("name", ""), name=POWEROFF))
+    found = {"id": node.get("id"), **_flags(node, _NODE_FLAGS)}
+    return found | {POWEROFF: request} if request else found
 
 
 def _resource(item: Any) -> dict[str, Any]:

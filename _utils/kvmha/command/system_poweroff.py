@@ -1,0 +1,186 @@
+"""``kvmha poweroff``, and each host's part in it. See ADR 70."""
+
+from __future__ import annotations
+
+import logging
+import re
+import time
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from kvmha.command.timetable import Timetable
+from kvmha.core import files
+from kvmha.core.in_parallel import at_once
+from kvmha.core.runner import Runner
+from kvmha.core.values import age
+from kvmha.core.wait import pause
+from kvmha.fencing.system_watchdog import nowayout
+from kvmha.notifications import system_outbox as outbox
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_poweroff as poweroff
+from kvmha.pacemaker.format_crm_mon import POWEROFF
+from kvmha.pacemaker.system_poweroff import Request
+from kvmha.storage.system_lockspaces import lockspaces
+from kvmha.vm_backup.desired import TIMER
+from kvmha.vm_backup.system_turn import pause_backups
+from kvmha.vms.libvirt.system_client import SYSTEM
+from kvmha.vms.system_processes import guest_processes
+
+log = logging.getLogger(__name__)
+
+_POLL, _ASK_AGAIN, _SYNC, _PATIENCE = 2.0, 15.0, 3.0, 30.0  # seconds
+
+
+def preview(runner: Runner, node: str, seconds: int) -> list[str]:
+    """Return which hosts would power off, and when."""
+    status, times = pacemaker.status(runner), Timetable.of(0, seconds)
+    hosts = _online(status) or [node]
+    return [
+        f"would power off {', '.join(hosts)}",
+        *(f"cannot reach {name}" for name in status["nodes"] if name not in hosts),
+        *([] if status["running"] else ["cannot reach other hosts: Pacemaker does not run here"]),
+        "at once: backups and migrations end, and guests shut down, tier by tier",
+        f"after {age(times.ignore_tiers)}: all remaining guests shut down",
+        f"after {age(times.cut_guests)}: guests that still run lose their power",
+        f"after {age(seconds)} at the latest: the hosts are off",
+    ]
+
+
+def begin(runner: Runner, root: Path, node: str, seconds: int) -> list[str]:
+    """Hand the power-off to systemd, without waiting for Pacemaker or anything else."""
+    now, earlier = int(time.time()), poweroff.accepted(root)
+    left = age(poweroff.accept(runner, root, Request(now + seconds, now)).deadline - now)
+    sentence = f"All VMs and hosts that {node} can reach are powering off, within {left}."
+    if not earlier:
+        outbox.post("powering_off", sentence, root=root)
+    return [sentence, f"To watch: journalctl -f -u {poweroff.UNIT}"]
+
+
+@dataclass
+class Shutdown:
+    """This host's part. Each step follows from what it sees, so a killed run can begin again."""
+
+    runner: Runner
+    root: Path
+    node: str
+    request: Request
+    guests: Callable[[], list[tuple[str, int]]] = guest_processes
+    _sent: dict[tuple[str, str], float] = field(default_factory=dict)  # (verb, guest) -> when
+    _is_leaving: bool = False
+
+    def run(self) -> None:
+        """Power off: in order if all has stopped in time, and otherwise by force."""
+        log.info("shutting down the guests and the storage")
+        units = (TIMER.unit, f"{TIMER.name}.service")
+        self._attempt(
+            partial(self.runner.run, ["systemctl", "stop", "--no-block", *units], ok=None)
+        )
+        is_down = False
+        while time.time() < self._times.power_off:
+            self._attempt(self._hurry_guests)
+            is_down = is_down or bool(self._attempt(self._stop_cluster))
+            if is_down and self._attempt(self._all_have_left):
+                break
+            pause(_POLL)
+        # A watchdog that cannot be stopped would reset the host during its shutdown.
+        if is_down and not self._attempt(partial(nowayout, self.root)):
+            log.info("powering off")
+            self._attempt(partial(self.runner.run, ["systemctl", "poweroff", "--no-block", "-i"]))
+            pause(max(self._times.force - time.time(), 0))
+        log.warning("powering off by force")
+        at_once({"sync": partial(self.runner.run, ["sync"])}, _SYNC)  # it may wait for DLM
+        self.runner.run(["poweroff", "--force", "--force", "--no-sync"])
+
+    @property
+    def _times(self) -> Timetable:
+        return Timetable.of(self.request.began, self.request.deadline)
+
+    def _attempt(self, step: Callable[[], object]) -> object:
+        """Return the result of ``step``; neither its error nor its hanging delays the timetable."""
+        left = (moment - time.time() for moment in vars(self._times).values())
+        seconds = min((each for each in left if each > 0), default=0.0)
+        results, errors = at_once({"step": step}, min(max(seconds, 1), _PATIENCE))
+        for error in errors.values():
+            log.error("%s", error)
+        return results.get("step")
+
+    def _hurry_guests(self) -> None:
+        """Do what the timetable demands, whatever Pacemaker does."""
+        self.request = min(self.request, poweroff.accepted(self.root) or self.request)
+        now, guests = time.time(), dict(self.guests())
+        if now < self._times.cut_guests:
+            self._tell("domjobabort", guests)  # a backup or a migration
+            self._tell("shutdown", guests if now >= self._times.ignore_tiers else ())
+        elif guests:
+            log.warning("cutting the power of %s", ", ".join(guests))
+            signal = "TERM" if now < self._times.kill_guests else "KILL"  # TERM flushes the disks
+            self.runner.run(["kill", "-s", signal, *map(str, guests.values())], ok=None)
+        pause_backups()
+
+    def _tell(self, verb: str, guests: Collection[str]) -> None:
+        """Run virsh for each guest, without waiting long. One that boots misses the first time."""
+        now, virsh = time.time(), ["virsh", "--connect", SYSTEM, verb, "--domain"]
+        due = [name for name in guests if now >= self._sent.get((verb, name), 0) + _ASK_AGAIN]
+        self._sent |= {(verb, name): now for name in due}
+        at_once({name: partial(self.runner.run, [*virsh, name]) for name in due}, 1)
+
+    def _stop_cluster(self) -> bool:
+        """Take the next step; return True when guests, storage and Pacemaker have stopped here."""
+        status = pacemaker.status(self.runner)
+        if status["running"] and not self._is_leaving and not self._park_nodes(status):
+            return False
+        guests = dict(self.guests())
+        self._tell("shutdown", guests.keys() - _stopped_by_pacemaker(status))
+        is_late = time.time() >= self._times.stop_pacemaker
+        awaited = {self.node, *(() if is_late else poweroff.requests(status))}
+        if (
+            guests
+            or awaited & _busy(status)
+            or lockspaces(files.below(self.root, "/sys/kernel/dlm"))
+        ):
+            return False
+        log.info("stopping Pacemaker")
+        self._is_leaving = True
+        self.runner.run(["systemctl", "stop", "pacemaker"])
+        return True
+
+    def _park_nodes(self, status: Mapping[str, Any]) -> bool:
+        """Pass the request on, and then keep VMs from starting; return True when both are done."""
+        asked, online = poweroff.requests(status), _online(status)
+        if not status["dc"] or self.node not in online:
+            return time.time() >= self._times.ignore_tiers
+        if self.node not in asked or max(asked.values()) > self.request:
+            poweroff.set_together(self.runner, online, POWEROFF, str(self.request))
+            return False
+        # Without quorum, DLM would block the unmount, and its timeout would reset the host.
+        is_frozen = not status["quorate"] and status["options"].get("no_quorum_policy") == "freeze"
+        state = "maintenance" if is_frozen else "standby"
+        if all(status["nodes"][name][state] for name in asked):
+            return True
+        poweroff.set_together(self.runner, asked, state, "true")
+        return False
+
+    def _all_have_left(self) -> bool:
+        """Return True if no member runs Pacemaker, so that none needs this host's vote."""
+        groups = self.runner.run(["corosync-cpgtool"], ok=None).stdout
+        return not re.search(r"^crmd", groups, re.MULTILINE)
+
+
+def _online(status: Mapping[str, Any]) -> list[str]:
+    return [name for name, node in status["nodes"].items() if node["online"]]
+
+
+def _busy(status: Mapping[str, Any]) -> set[str]:
+    """Return the nodes that run more than fencing devices."""
+    items = (it for it in status["resources"] if not (it["agent"] or "").startswith("stonith:"))
+    return {node for item in items for node in item["nodes"]}
+
+
+def _stopped_by_pacemaker(status: Mapping[str, Any]) -> set[str]:
+    """Return the VMs that a standby shuts down; a failed migration blocks that."""
+    managed = {it["id"] for it in status["resources"] if it["managed"] and not it["blocked"]}
+    pinned = {item["resource"] for item in status["failed_migrations"]}
+    return {name.removeprefix("vm-") for name in managed - pinned}

@@ -1,0 +1,70 @@
+"""``kvmha vms`` and ``kvmha start-vm``."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from pathlib import PurePath
+from typing import Any
+
+from kvmha.command.system_cluster import obstacle, require_status
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Disruption
+from kvmha.core.runner import Runner
+from kvmha.health.text import table
+from kvmha.jobs.system_node_calls import Here
+from kvmha.operations.vm_power import system_node as vm_power
+from kvmha.pacemaker import domains
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.reader import read_cluster
+from kvmha.spec.rule_helpers import known
+
+
+def listing(runner: Runner, node: str) -> list[str]:
+    """Return a table of the VMs as Pacemaker sees them, and why none can start."""
+    status, configs = require_status(runner), _configs(runner)
+    rows = sorted(_row(status, item) for item in status["resources"] if item["id"] in configs)
+    reason = obstacle(runner, node, status)
+    return [*table([("VM", "STATE", "HOST", ""), *rows]), *([reason] if reason else [])]
+
+
+def _row(status: Mapping[str, Any], item: Mapping[str, Any]) -> tuple[str, str, str, str]:
+    state = "failed" if item["failed"] else item["role"].lower().replace("started", "running")
+    if not (status["quorate"] or item["nodes"]):
+        state = "unknown"
+    failures = (it for it in status["failures"] if it["resource"] == item["id"])
+    reason = next((it["exitreason"] for it in failures if not it["recovered"]), "")
+    return item["id"].removeprefix("vm-"), state, ", ".join(item["nodes"]) or "-", reason
+
+
+def start(runner: Runner, node: str, vm: str, tell: Callable[[str], None]) -> list[str]:
+    """Do what ``kvmha.start_vm`` does; raise Refused if that would interrupt another VM."""
+    status, configs = require_status(runner), _configs(runner)
+    if f"vm-{vm}" not in configs:
+        names = [name.removeprefix("vm-") for name in configs if name.startswith("vm-")]
+        raise Refused(f"kvmha has deployed no VM {vm!r}", hint=known(vm, names))
+    if reason := obstacle(runner, node, status):
+        raise Refused(reason)
+    here = Here(runner, _outline(node, vm, configs[f"vm-{vm}"]), node, tell)
+    todo = vm_power.plan_start(here, (vm,))
+    if any(change.disruption > Disruption.RELOAD for change in todo.changes):
+        hint = f"to accept that: crm_resource -r vm-{vm} --meta -d target-role"
+        raise Refused(f"{todo.text()}\nrefused, because it would interrupt another VM", hint=hint)
+    return [vm_power.start(here, (vm,), todo).text()]
+
+
+def _configs(runner: Runner) -> dict[str, str]:
+    return domains.configs(cib.parse(pacemaker.require_cib(runner)))
+
+
+def _outline(node: str, vm: str, config: str) -> ClusterSpec:
+    """Stand in for the pillar, of which a start needs only the VM's folder."""
+    mount = str(PurePath(config).parent.parent)
+    document = {
+        "cluster": {"name": "unknown"},
+        "nodes": [{"name": node, "id": 1, "links": ["192.0.2.1"]}],
+        "storage": {"filesystems": [{"name": "store", "device": "/dev/null", "mount": mount}]},
+        "vms": [{"name": vm, "memory": "1GiB"}],
+    }
+    return read_cluster(document)[0]

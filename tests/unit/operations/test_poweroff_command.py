@@ -1,0 +1,101 @@
+"""``kvmha poweroff`` on a stand-in host, with a stand-in clock."""
+
+from __future__ import annotations
+
+import time
+from types import SimpleNamespace
+
+import pytest
+
+from kvmha.command import system_poweroff as command
+from kvmha.command.system_main import main
+from kvmha.pacemaker import system_poweroff as poweroff
+from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
+from kvmha.pacemaker.system_poweroff import Request
+from kvmha.vm_backup import system_turn
+from tests.standin_power import StandinHost
+
+ASK, ORDERLY, FORCE = "virsh --connect qemu:///system shutdown", "systemctl poweroff", "poweroff"
+STOP, TERM, KILL = "systemctl stop pacemaker", "kill -s TERM", "kill -s KILL"
+
+
+@pytest.mark.parametrize(
+    "words", ["--within 5min", "--yes", "--within 300 --yes", "--within 5s --yes"]
+)
+def test_nothing_happens_by_accident(words, tmp_path):
+    host = StandinHost()
+    with pytest.raises(SystemExit, match="2"):
+        main(["poweroff", *words.split()], host, tmp_path)
+    assert main(["poweroff", "--within=5min", "--test"], host, tmp_path) == 0
+    assert main([poweroff.OWN_PART], host, tmp_path) == 0
+    assert not host.calls and not poweroff.accepted(tmp_path)
+
+
+def test_a_second_command_can_only_shorten_the_time(tmp_path, monkeypatch):
+    host, posted = StandinHost(), []
+    monkeypatch.setattr(command.outbox, "post", lambda kind, *_, **__: posted.append(kind))
+    for within, seconds in (("5min", 300), ("1h", 300), ("2min", 120)):
+        assert main(["poweroff", "--within", within, "--yes"], host, tmp_path) == 0
+        request = poweroff.accepted(tmp_path)
+        assert request.deadline - request.began == seconds
+    assert (host.count("systemd-run"), posted) == (1, ["powering_off"])
+
+
+@pytest.mark.parametrize("since_boot", [False, True])
+def test_a_request_from_before_the_boot_or_past_its_time_is_withdrawn(since_boot, tmp_path):
+    now, host, deleted = int(time.time()), StandinHost(), []
+    request = Request(now - 1, now - 2) if since_boot else Request(now + 300, 1)
+    host.effects["attrd_updater --name=standby --node=a --delete"] = lambda: deleted.append("a")
+    poweroff.follow(host, tmp_path, "a", {"nodes": {"a": {POWEROFF: str(request)}}})
+    assert deleted and not host.calls and not poweroff.accepted(tmp_path)
+
+
+@pytest.fixture
+def play(tmp_path, monkeypatch):
+    """Return a function that plays 300 s, and returns the second at which each step began."""
+    clock = [1000.0]
+    monkeypatch.setattr(command, "time", SimpleNamespace(time=lambda: sum(clock)))
+    monkeypatch.setattr(command, "pause", clock.append)
+    monkeypatch.setattr(command.log, "propagate", False)  # Salt's handler prints it after pytest
+    monkeypatch.setattr(system_turn, "PAUSED", tmp_path / "paused")
+
+    def run(guest_ends_at, *more):
+        host, first = StandinHost(), {}
+        for step in (ASK, TERM, KILL, STOP, ORDERLY, FORCE, *more):
+            host.effects[step] = lambda step=step: first.setdefault(step, sum(clock[1:]))
+
+        def guests():
+            return [] if guest_ends_at in first else [("db1", 4711)]
+
+        command.Shutdown(host, tmp_path, "a", Request(1300, 1000), guests).run()
+        assert system_turn.PAUSED.exists()
+        return first
+
+    return run
+
+
+def test_without_pacemaker_the_host_shuts_its_guests_down(play):
+    assert play(ASK) == {ASK: 0, STOP: 2, ORDERLY: 2, FORCE: 295}
+
+
+def test_a_slow_guest_loses_its_power_in_time(play):
+    assert play(KILL) == {ASK: 0, TERM: 180, KILL: 190, STOP: 190, ORDERLY: 190, FORCE: 295}
+
+
+def test_a_broken_pacemaker_does_not_hold_up_the_timetable(play, monkeypatch):
+    monkeypatch.setattr(command.pacemaker, "status", lambda _: 1 / 0)
+    assert play(TERM) == {ASK: 90, TERM: 180, FORCE: 270}
+
+
+def test_corosync_is_not_stopped_below_a_lockspace(play, tmp_path):
+    (tmp_path / "sys/kernel/dlm/vmstore").mkdir(parents=True)
+    assert play(ASK) == {ASK: 0, FORCE: 270}
+
+
+def test_a_frozen_host_is_not_made_to_unmount(play, monkeypatch):
+    node = {"online": True, "standby": False, "maintenance": False, POWEROFF: "1000-1300"}
+    status = {"running": True, "dc": "a", "nodes": {"a": node}}
+    status["options"] = {"no_quorum_policy": "freeze"}
+    monkeypatch.setattr(command.pacemaker, "status", lambda _: NOT_RUNNING | status)
+    unmanage, standby = (f"attrd_updater --name={name}" for name in ("maintenance", "standby"))
+    assert play(ASK, unmanage, standby).keys() == {unmanage, ASK, FORCE}
