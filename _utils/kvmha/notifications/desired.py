@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from kvmha.core import records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
-from kvmha.host.desired_runtime import LAUNCH, Service
+from kvmha.host.desired_runtime import COMMAND_MODULE, LAUNCH, Service
 from kvmha.notifications.schema import Notifications
 
 SETTINGS = "/etc/kvmha/notifications.json"
@@ -38,7 +38,7 @@ RuntimeDirectoryPreserve=restart
 [Install]
 WantedBy=multi-user.target
 """
-WATCHER = Service(NAME, UNIT, (_MODULE,), {SERVICE: _SERVICE})
+WATCHER = Service(NAME, UNIT, (_MODULE, COMMAND_MODULE), {SERVICE: _SERVICE})
 
 
 @dataclass(frozen=True, repr=False)

@@ -86,6 +86,8 @@ def vms(look: Look, tracker: Tracker, new: Sequence[Failure]) -> Iterator[Condit
         for name in set(look.down) - found.keys():
             hint = f"For the reason: salt-run kvmha.explain {name}"
             text = f"VM {name} should run, but no host can take it. {hint}"
+            if shortage := look.shortages.get(name):
+                text = f"VM {name} waits for memory: {shortage}."
             found[name] = Condition(VM_FAILED, name, text, "")
     return (_timed(look, condition) for condition in found.values())
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.core.values import timestamp
@@ -83,6 +83,7 @@ class Look:
     leaving: tuple[str, ...]
     is_stopped: bool
     oldest_action: float
+    shortages: Mapping[str, str] = field(default_factory=dict)  # why a VM has no memory
 
     @property
     def is_settled(self) -> bool:

@@ -18,27 +18,32 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
+from kvmha.notifications import system_boot, system_space, system_uplinks
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.desired import NAME, Settings
-from kvmha.notifications.events import Event, Memory
+from kvmha.notifications.events import VM_FAILED, Event, Memory
 from kvmha.notifications.look import Look
 from kvmha.notifications.state import BATTERY, State
 from kvmha.notifications.system_delivery import Courier
 from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_poweroff, system_room
 from kvmha.pacemaker.agents.storage_watch import REPORT
 
 log = logging.getLogger(__name__)
 
 MEMORY = f"/run/{NAME}/memory.json"  # systemd keeps it over a restart of the service
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
-POWERING_OFF = "/run/kvmha/powering-off"
 _LOOK, _DELIVER, _SAVE, _TIMEOUT = 5.0, 1.0, 60.0, 30.0  # seconds
 
 # A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
 Source = Callable[[Runner, Path, Mapping[str, Any]], Sequence[Condition]]
-SOURCES: tuple[Source, ...] = ()
+SOURCES: tuple[Source, ...] = (
+    system_boot.conditions,
+    system_space.conditions,
+    system_uplinks.conditions,
+)
 
 
 class Watcher:
@@ -68,7 +73,11 @@ class Watcher:
         status, reports = observe(self._runner)
         if not status["running"]:
             self._memory = Memory(since=began)
-        if files.below(self._root, POWERING_OFF).exists():
+        try:
+            system_poweroff.follow(self._runner, self._root, settings.node, status)
+        except (KvmhaError, OSError) as error:
+            log.error("cannot follow the request to power off: %s", error)
+        if files.below(self._root, system_poweroff.FLAG).exists():
             self._state.stopping = BATTERY
         else:
             self._look(settings, status, reports)
@@ -79,6 +88,8 @@ class Watcher:
 
     def _look(self, settings: Settings, status: Mapping[str, Any], reports: str) -> None:
         look, found = Look.of(self._clock(), status, reports), self._ask(status)
+        if any(not it.told for it in self._state.tracker.present(VM_FAILED).values()):
+            look = replace(look, shortages=_shortages(look))
         self._state.keep_fencings(status["fencing_history"])
         for event in self._state.see(settings.node, look, self._memory, found, self._failed):
             try:
@@ -111,6 +122,16 @@ class Watcher:
         if (text := records.text_of(record)) != self._texts.get(path):
             files.write(files.below(self._root, path), text, mode=0o600)
             self._texts[path] = text
+
+
+def _shortages(look: Look) -> dict[str, str]:
+    try:
+        room = system_room.counted()
+    except (KvmhaError, OSError):  # the message then lacks this reason
+        return {}
+    places = {f"vm-{vm}": hosts for vm, hosts in look.places.items()}
+    hosts = [host for host in look.online if host not in look.parked]
+    return {vm: room.shortage(f"vm-{vm}", places, hosts) for vm in look.down}
 
 
 def observe(runner: Runner) -> tuple[dict[str, Any], str]:
