@@ -1,4 +1,4 @@
-"""Install kvmha's resource agents, VirtualDomain, Filesystem and StorageWatch, on a node.
+"""Install kvmha's resource agents on a node.
 
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """

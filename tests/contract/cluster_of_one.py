@@ -15,7 +15,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import filesystem, storage_watch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, storage_watch, uplink_watch, virtual_domain
 from kvmha.pacemaker.cib.document import EMPTY
 
 CONF = """\
@@ -56,6 +56,7 @@ for place in /run /dev/shm /var/lib/pacemaker /var/lib/corosync /etc/corosync /v
 done
 printf '%s' "$VIRTUAL_DOMAIN" > $AGENTS/VirtualDomain
 printf '%s' "$STORAGE_WATCH" > $AGENTS/StorageWatch
+printf '%s' "$UPLINK_WATCH" > $AGENTS/UplinkWatch
 [ -z "$FILESYSTEM" ] || printf '%s' "$FILESYSTEM" > $AGENTS/Filesystem
 chmod 755 $AGENTS/*
 hostname "$NAME"
@@ -70,7 +71,7 @@ cat > /etc/corosync/corosync.conf
 corosync -f > /var/log/corosync.log 2>&1 &
 until corosync-cmapctl -g totem.version; do sleep 0.2; done > /dev/null 2>&1
 eval "$FIRST"
-unset VIRTUAL_DOMAIN STORAGE_WATCH FILESYSTEM
+unset VIRTUAL_DOMAIN STORAGE_WATCH FILESYSTEM UPLINK_WATCH
 pacemakerd > /var/log/pacemakerd.log 2>&1 &
 wait $!  # and for whatever else loses its parent
 """
@@ -139,7 +140,12 @@ def booting(
     spaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--fork", "--mount-proc"]
     argv = ["unshare", *spaces, "--kill-child", "sh", "-c", START]
     environment = os.environ | {"CIB": cib, "FIRST": first}
-    environment |= {"NAME": "ha-host1", "USR": "", "PREPARE": ""}
+    environment |= {
+        "NAME": "ha-host1",
+        "USR": "",
+        "PREPARE": "",
+        "UPLINK_WATCH": uplink_watch.SCRIPT,
+    }
     environment |= {"VIRTUAL_DOMAIN": virtual_domain.SCRIPT, "STORAGE_WATCH": storage_watch.SCRIPT}
     with running(argv, stdin=subprocess.PIPE, text=True, env=environment | variables) as process:
         assert process.stdin

@@ -15,6 +15,8 @@ from kvmha.core import printable
 from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.deployment.cluster_plan import CLUSTER, Line, brief
+from kvmha.pacemaker.cib.document import UPLINK
+from kvmha.pacemaker.resources.uplink_watch import WATCH
 
 _MOST_NAMES = 6
 _OF_NEW_OBJECT = ("", "autostart", "build", "start", "stop")
@@ -88,6 +90,7 @@ class _Things:
         plain = replace(line, change=replace(change, disruption=Disruption.NONE))
         return (
             self._removal(change)
+            or (self._of_uplinks(change) if is_harmless else "")
             or (self._addition(line) if is_harmless else "")
             or self._of_vm(plain)
             or plain.text(self._nodes)
@@ -96,6 +99,28 @@ class _Things:
     def _has(self, kind: str, name: str, action: Action = Action.CREATE) -> bool:
         change = self._changes.get(Address(kind, name))
         return change is not None and change.action is action
+
+    def _of_uplinks(self, change: Change) -> str:
+        """Return the line for uplink-watch and its rules, which list VMs and their networks."""
+        at = change.at
+        is_watch = at.name.removesuffix("-clone") == WATCH and at.key in ("", "param/networks")
+        if at.system != "cib" or not (is_watch or at.name.startswith(UPLINK)):
+            return ""
+        if self._is_new:
+            return self._joining
+        if self._has(PRIMITIVE, WATCH):
+            added = self._changes[Address(PRIMITIVE, WATCH)]
+            if _word(added.new, "timeout") == "0":
+                return "uplinks: watched; a loss is reported"
+            return "uplinks: watched; a host that loses one hands its VMs over, live where possible"
+        if at.key in ("", "@rsc-pattern", "param/networks"):
+            return self._vm_that_comes_or_goes() or "uplinks: list of VMs and networks updated"
+        return ""
+
+    def _vm_that_comes_or_goes(self) -> str:
+        vms = (each for each in self._changes.values() if _resource(each).startswith("vm-"))
+        harmless = (replace(each, disruption=Disruption.NONE) for each in vms)
+        return next((self._removal(each) or self._of_new_resource(each) for each in harmless), "")
 
     def _removal(self, change: Change) -> str:
         for name, title in self._removed(change):

@@ -16,6 +16,7 @@ from kvmha.health import guests, queueing
 from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
+from kvmha.health import problems_uplinks as uplinks
 from kvmha.health import problems_vms as vms
 from kvmha.health.snapshot import ADOPTED, EVERYTHING, SCHEDULED, slots_of, storage_at
 from kvmha.spec.cluster import ClusterSpec
@@ -43,6 +44,7 @@ ASPECTS = {
     "nodelist": Aspect((cluster.unlisted,)),
     "fencing": Aspect((cluster.fencing,), ("sbd",)),
     "reserve": Aspect((cluster.links,), ("links",)),
+    "uplinks": Aspect((uplinks.links_down,)),
     "past": Aspect((cluster.fencing_failed,)),
     "disks": Aspect((storage.disks,), ("disks",)),
     "storage": Aspect((storage.unreachable, storage.storage), ("mounts", "lockspaces")),

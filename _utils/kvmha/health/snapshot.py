@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.corosync.quorum import Partition
+from kvmha.health.uplinks import LinkFault
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
@@ -142,6 +143,7 @@ class ObservedNode:
     power_cuts: Mapping[str, int] = field(default_factory=dict)
     failed_migrations: Mapping[str, int] = field(default_factory=dict)
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
+    link_faults: tuple[LinkFault, ...] = ()
     paths: Mapping[str, Paths] = field(default_factory=dict)
     used: Mapping[str, float] = field(default_factory=dict)
     adopted: Mapping[str, str] = field(default_factory=dict)

@@ -31,6 +31,7 @@ from kvmha.fencing import system_fencer as fencer
 from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.health import system_backups as backups
+from kvmha.health import system_uplinks as uplinks
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import (
     ADOPTED,
@@ -175,6 +176,7 @@ def observe(
         power_cuts=results.get(POWER_CUTS, {}),
         failed_migrations=results.get(FAILED_MIGRATIONS, {}),
         unreachable=results.get("storage-watch", {}),
+        link_faults=uplinks.reported().get(name, ()),
         paths=results.get("multipath", {}),
         used={mount: share for mount, share in used.items() if share is not None},
         adopted=results.get(ADOPTED, {}),

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from kvmha.core.plan import Change, Disruption
 from kvmha.pacemaker.cib.about import object_id
 from kvmha.pacemaker.format_crm_simulate import Action
+from kvmha.pacemaker.resources import uplink_watch
 from kvmha.pacemaker.resources.storage_watch import WATCH
 from kvmha.pacemaker.services import Service
 
@@ -63,6 +64,8 @@ class Consequence:
 
 def _is_harmless(action: Action) -> bool:
     """Return True for the restart of a fencing resource or of the watch; a stop is not harmless."""
+    if action.resource == uplink_watch.WATCH:  # it stops when no VM has an uplink any more
+        return True
     return (action.fencer or action.resource == WATCH) and bool(action.target)
 
 

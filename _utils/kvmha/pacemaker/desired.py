@@ -13,7 +13,7 @@ from dataclasses import replace
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.plan import Change
 from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.cib.document import DesiredCib, Former
+from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, Former
 from kvmha.pacemaker.cib.ids import repeated
 from kvmha.pacemaker.cib.nodes import with_ids
 from kvmha.pacemaker.cib.types import Exact, Types
@@ -27,6 +27,7 @@ from kvmha.pacemaker.resources import (
     placement,
     shorthand,
     tiers,
+    uplink_watch,
     vm_monitor,
     vms,
 )
@@ -62,8 +63,10 @@ def build(
         secrets=secrets,
         types=types,
     )
+    has_watch = desired.tree.find(f"resources/*[@id='{uplink_watch.CLONE}']") is not None
     return replace(
         desired,
+        gone=(uplink_watch.CLONE,) if whole and not has_watch else (),
         owners=owners(spec),
         aside=former(spec),
         initial=initial(spec),
@@ -157,4 +160,4 @@ def _families(spec: ClusterSpec) -> tuple[str, ...]:
     bases = [f"lockspace-vm-{vm.name}" for vm in spec.vms if spec.libvirt.locking != "auto"]
     bases += [f"device-{filesystem.resource}" for filesystem in spec.storage.filesystems]
     after = (f"{kind}-{base}" for base in bases for kind in ("order", "colocation"))
-    return (*wishes, *after, *vms.FAMILIES, *placement.FAMILIES, *tiers.FAMILIES)
+    return (*wishes, *after, *vms.FAMILIES, *placement.FAMILIES, *tiers.FAMILIES, UPLINK)

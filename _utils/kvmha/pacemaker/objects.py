@@ -61,6 +61,7 @@ class Objects:
         for resource in ("dlm", "dlm-clone"):
             places.setdefault(resource, "storage.filesystems")
         places |= dict.fromkeys(("storage-watch", "storage-watch-clone"), "storage.failover")
+        places |= dict.fromkeys(("uplink-watch", "uplink-watch-clone"), "libvirt.uplink_timeout")
         places |= lvm.places(spec)
         for index, vm in enumerate(spec.vms):
             for resource in (f"vm-{vm.name}", f"up-{vm.name}"):

@@ -45,6 +45,14 @@ class Libvirt:
         example="vmstore",
     )
     networks: tuple[Network, ...] = parts("libvirt networks on all nodes.", Network)
+    uplink_timeout: int = field(
+        "duration",
+        "How long a host may lack the uplink of a VM's network before the VM moves to a host that "
+        "has it. With `0s`, the loss is only reported.",
+        default=30_000,
+        example="2min",
+        minimum=0,
+    )
     pools: tuple[Pool, ...] = parts("libvirt storage pools on all nodes.", Pool)
 
 

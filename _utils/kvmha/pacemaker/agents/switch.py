@@ -18,7 +18,7 @@ from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.values import utc
 from kvmha.pacemaker.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
 from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import DesiredCib, parse
+from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, parse
 from kvmha.pacemaker.cib.marks import HOLD
 
 OURS, STOCK = "kvmha", "heartbeat"
@@ -196,11 +196,14 @@ def upgrade(saved: Any, current: Any) -> None:
             primitive.set("provider", OURS)
             if primitive.get("type") == "VirtualDomain":
                 _upgrade_vm(primitive, ours[name])
-    watch = "resources/clone[primitive/@type='StorageWatch']"
-    if not saved.xpath(watch):
-        saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch)))
-    known = set(saved.xpath(".//@id"))
     rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
+    watch = "resources/clone[primitive/@type=$kind]"
+    if not saved.xpath(watch, kind="UplinkWatch"):
+        rules += f" | constraints/rsc_location[starts-with(@id, '{UPLINK}')]"
+    for kind in ("StorageWatch", "UplinkWatch"):
+        if not saved.xpath(watch, kind=kind):
+            saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch, kind=kind)))
+    known = set(saved.xpath(".//@id"))
     for location in current.xpath(rules):
         if location.get("id") not in known and known.issuperset(location.xpath("@rsc")):
             saved.find("constraints").append(copy.deepcopy(location))

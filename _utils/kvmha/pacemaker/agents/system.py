@@ -8,7 +8,7 @@ from kvmha.core import files
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import filesystem, storage_watch, switch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, storage_watch, switch, uplink_watch, virtual_domain
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.resources.storage_watch import watched
 from kvmha.spec.cluster import ClusterSpec
@@ -18,6 +18,7 @@ _SCRIPTS = {
     "VirtualDomain": virtual_domain.SCRIPT,
     "StorageWatch": storage_watch.SCRIPT,
     "Filesystem": filesystem.SCRIPT,
+    "UplinkWatch": uplink_watch.SCRIPT,
 }
 
 

@@ -31,6 +31,7 @@ KEPT = "kvmha-kept"
 SECRET = "kvmha-secret"
 
 KEEP = "location-keep-vms"  # keeps a VM on its host after a failed migration
+UPLINK = "location-uplink-"  # begins the ids of the rules that draw VMs to hosts with their uplinks
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import canonical_name
-from kvmha.pacemaker.cib.document import KEEP
+from kvmha.pacemaker.cib.document import KEEP, UPLINK
 from kvmha.pacemaker.options import META_ATTRIBUTES, PROPERTIES
 
 _ROLES = {"master": "Promoted", "slave": "Unpromoted"}
@@ -106,8 +106,9 @@ class Spelling:
             pair.set("name", self.option(pair.get("name")))
         for master in [] if self.has_master else list(tree.iter("master")):
             _as_promotable(master)
-        for keep in [] if self.has_patterns else tree.findall(f"constraints/*[@id='{KEEP}']"):
-            _for_each_resource(keep, tree.xpath("resources//primitive/@id"))
+        ours = f"constraints/*[@rsc-pattern][@id='{KEEP}' or starts-with(@id, '{UPLINK}')]"
+        for location in [] if self.has_patterns else tree.xpath(ours):
+            _for_each_resource(location, tree.xpath("resources//primitive/@id"))
 
 
 def _for_each_resource(location: Any, resources: list[str]) -> None:

@@ -1,8 +1,9 @@
 """What VMs, filesystems and fencing mean in Pacemaker's words, one file for each.
 
 Resource names are ``fencing-sbd``, ``fencing-<name>``, ``dlm``, ``lvmlockd``, ``lv-<vg>-<lv>``,
-``fs-<name>``, ``storage-watch``, ``vm-<name>``, and ``up-<vm>`` and ``vip-<tier>`` for tiers with
-an address; a clone is called like its primitive with ``-clone`` behind.
+``fs-<name>``, ``storage-watch``, ``uplink-watch``, ``vm-<name>``, and ``up-<vm>`` and
+``vip-<tier>`` for tiers with an address; a clone is called like its primitive with ``-clone``
+behind.
 """
 
 from __future__ import annotations
@@ -10,7 +11,16 @@ from __future__ import annotations
 from collections.abc import Collection
 from itertools import chain
 
-from kvmha.pacemaker.resources import fencing, lvm, placement, storage, storage_watch, tiers, vms
+from kvmha.pacemaker.resources import (
+    fencing,
+    lvm,
+    placement,
+    storage,
+    storage_watch,
+    tiers,
+    uplink_watch,
+    vms,
+)
 from kvmha.pacemaker.resources.parts import clone, values
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pacemaker.schema_resources import Resource
@@ -52,6 +62,8 @@ def shorthand(
             constraints.append(vms.keep_in_place())
         resources += tiers.resources(spec)
         constraints += [*placement.constraints(spec), *tiers.constraints(spec)]
+        resources += uplink_watch.resources(spec)
+        constraints += uplink_watch.constraints(spec, (*constraints, *spec.cib.constraints))
     return Cib(
         properties=values(
             (fencing.properties(spec) if fences else {})
