@@ -78,7 +78,7 @@ _ACTIONS = r"""
 # -- The other hosts -----------------------------------------------------------------------------
 
 read_reports() { # sets `reports`, `heard` and `own_report`
-    local text line host pattern='host="([^"]+)" value="([0-9][^"]*)"' IFS=$'\n'
+    local text line host pattern='host="([^"]+)" value="([0-9][^"]*)"'
     local -A before
     for host in "${!reports[@]}"; do before[$host]=${reports[$host]}; done
     reports=()
@@ -86,6 +86,7 @@ read_reports() { # sets `reports`, `heard` and `own_report`
         unset OCF_RESKEY_CRM_meta_on_node # or Pacemaker 2.1.5 ignores --all
         attribute $REPORT --query --all
     ) || return
+    local IFS=$'\n'
     for line in $text; do
         [[ $line =~ $pattern ]] || continue
         host=${BASH_REMATCH[1]}

@@ -27,7 +27,9 @@ WATCH = "uplink-watch"
 CLONE = f"{WATCH}-clone"
 # Above stickiness, ``prefer`` and the wishes of placement; below the target of a job, and the pin
 # of a failed migration. It is a bonus, because Pacemaker takes any negative sum for a ban.
-BONUS = 10_000
+# For a wish to stay apart, Pacemaker rounds a thousandth of the other VM's scores. Just below a
+# half, the stickiness still shows in that, and a VM that moves does not push the other one aside.
+BONUS = 10_490
 _INFINITY = 1_000_000
 _NAME = re.compile(r"(network:)?[A-Za-z0-9_.-]+")
 

@@ -1,0 +1,152 @@
+"""The rules for uplinks: where the real scheduler puts VMs, and how a cluster gets the rules."""
+
+from __future__ import annotations
+
+import pytest
+from lxml.builder import E
+
+from kvmha.core.plan import Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.core.xml_text import text_of
+from kvmha.deployment import outline
+from kvmha.deployment.cluster_plan import CLUSTER, Line
+from kvmha.pacemaker import format_crm_simulate, steering
+from kvmha.pacemaker.agents import switch
+from kvmha.pacemaker.cib import document, merge
+from kvmha.pacemaker.desired import build
+from kvmha.pacemaker.resources.uplink_watch import networks
+from kvmha.pacemaker.system_impact import with_impact
+from kvmha.pacemaker.system_simulation import played, simulate, with_down, with_up
+from kvmha.pillar import load
+from tests.contract.uplink_hosts import HOSTS, A, B, C, Hosts
+
+LOST = "kvmha-no-uplink-eth0"
+
+
+def vm(name, *prefer, bridge="eth0", **more):
+    cards = [{"bridge": bridge}] if bridge else []
+    return {"name": name, "memory": "1GiB", "prefer": list(prefer), "interfaces": cards, **more}
+
+
+@pytest.fixture
+def pillar(example):
+    return lambda *vms, **more: load(example("lab") | {"vms": list(vms), "validate": {}, **more})
+
+
+def deployed(spec):
+    root = document.parse(document.EMPTY)
+    for number, host in enumerate(HOSTS, 1):
+        root.find("configuration/nodes").append(E.node(id=str(number), uname=host))
+        root.find("status").append(E.node_state(id=str(number), uname=host))
+    root.set("have-quorum", "1")
+    text = merge.edit(text_of(root), build(spec, "fence_sbd"))[0]
+    for host in HOSTS:
+        text = with_up(text, host)
+    return played(Runner(), text)
+
+
+def marked(text, *hosts, name=LOST):
+    root = document.parse(text)
+    for host in hosts:
+        pair = E.nvpair(id=f"{host}-{name}", name=name, value="1")
+        root.find(f".//node[@uname='{host}']").append(
+            E.instance_attributes(pair, id=f"{host}-{name}-set")
+        )
+    return text_of(root)
+
+
+def moves(text):
+    actions = format_crm_simulate.actions(simulate(Runner(), text))
+    return {it.resource[3:]: (it.verb, it.target) for it in actions if it.resource[:3] == "vm-"}
+
+
+def test_only_the_vms_of_that_network_move_and_none_stops(pillar):
+    other = vm("web2", A, bridge="eth1")
+    text = deployed(pillar(vm("web", A, B), vm("cold", A, C, migrate=False), other))
+    lost = marked(text, A)
+    assert moves(lost) == {"web": ("migrate", B), "cold": ("move", C)}
+    assert moves(played(Runner(), lost).replace(f'name="{LOST}"', 'name="healed"')) == {}
+    assert moves(marked(text, *HOSTS)) == {}
+    assert moves(with_down(marked(text, B), A))["web"] == ("start", C)
+    assert moves(with_down(marked(text, B, C), A))["web"] == ("start", B)
+    held = document.parse(marked(lost, A, name="kvmha-keep-vm-web"))
+    steering.hold(held, {"vm-cold": A}, 4e9)
+    assert moves(text_of(held)) == {}
+
+
+@pytest.mark.parametrize("strict", [True, False])
+@pytest.mark.parametrize("bridge", ["eth0", "eth1", ""])
+def test_vms_that_are_kept_apart(pillar, bridge, strict):
+    apart = {"apart": [{"vms": ["one", "two"], "strict": strict}]}
+    text = deployed(pillar(vm("one", A, bridge=bridge), vm("two", B), placement=apart))
+    assert moves(marked(text, A)) == ({"one": ("migrate", C)} if bridge == "eth0" else {})
+    assert moves(marked(text, B)) == {"two": ("migrate", C)}
+    assert moves(marked(text, C)) == {}
+
+
+def test_vms_that_need_a_host_each_do_not_swap(pillar):
+    apart = {"apart": [{"vms": ["one", "two", "three"], "strict": True}]}
+    text = deployed(pillar(vm("one", A), vm("two", B), vm("three", C), placement=apart))
+    assert moves(marked(text, A)) == {}
+
+
+@pytest.mark.parametrize(("memory", "lost"), [("2GiB", set()), ("4GiB", {A})])
+def test_no_vm_is_stopped_to_make_room(pillar, example, tmp_path, memory, lost):
+    nodes = [node | {"capacity": {"memory": memory}} for node in example("lab")["nodes"]]
+    vms = vm("web", A, priority=9), vm("db", B, avoid=[A], memory="2GiB")
+    spec = pillar(*vms, nodes=nodes, placement={"strategy": "utilization"})
+    (tmp_path / "cib.xml").write_text(with_down(deployed(spec), C))
+    hosts = Hosts(tmp_path)
+    hosts.link(0, A)
+    assert hosts.wait(80, step=20) == lost
+    assert ("Stop vm-db" in (tmp_path / A / "log").read_text()) == (not lost)
+
+
+def test_a_cluster_gets_and_loses_the_watch_without_a_restart(pillar):
+    without = pillar(vm("web", bridge=""))
+    text = deployed(without)
+    for spec, line in (
+        (pillar(vm("web")), "uplinks: watched; a host that loses one hands its VMs over"),
+        (pillar(vm("web"), vm("db"), vm("far", bridge="eth1", migrate=False)), "VM "),
+        (without, ("resource uplink-watch: removed", "uplinks: list")),
+    ):
+        new, changes, _ = merge.edit(text, build(spec, "fence_sbd"))
+        plan = with_impact(Runner(), Plan(changes), text, new, {}).plan
+        assert max(change.disruption for change in plan.changes) <= Disruption.RELOAD
+        lines = outline.lines([Line((CLUSTER,), change) for change in plan.changes], HOSTS, {})
+        assert [each for each in lines if not each.startswith(line)] == []
+        text = played(Runner(), new)
+        assert not merge.edit(text, build(spec, "fence_sbd"))[1]
+    assert "uplink" not in text_of(document.parse(text).find("configuration"))
+
+
+def test_an_older_backup_is_restored_with_the_watch(pillar):
+    old, new = (build(pillar(vm("web", bridge=name)), "fence_sbd") for name in ("", "eth0"))
+    saved, current = (document.parse(merge.edit(document.EMPTY, each)[0]) for each in (old, new))
+    switch.upgrade(saved.find("configuration"), current.find("configuration"))
+    assert not merge.edit(text_of(saved), new)[1]
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [{"libvirt": {"uplink_timeout": "0s"}}, {"cib": {"properties": {"symmetric-cluster": False}}}],
+)
+def test_no_rule_where_it_is_not_wanted(pillar, keys):
+    assert LOST not in text_of(build(pillar(vm("web"), **keys), "fence_sbd").tree)
+
+
+def test_the_networks_of_a_vm(pillar):
+    known = [
+        {"name": "lan", "type": "bridge", "bridge": "br0"},
+        {"name": "tap", "type": "direct", "dev": "eth1"},
+        {"name": "out", "type": "nat", "dev": "eth2", "address": "192.0.2.1/24"},
+        {"name": "inner", "type": "isolated", "bridge": "virbr9"},
+    ]
+    own = [
+        {"type": "network", "mac": "52:54:00:00:00:01", "source": {"network": "old"}},
+        {"type": "direct", "mac": "52:54:00:00:00:02", "source": {"dev": "eth3.7"}},
+    ]
+    cards = [{"network": network["name"]} for network in known]
+    web = vm("web", interfaces=cards, domain={"devices": {"interfaces": own}})
+    spec = pillar(web, libvirt={"networks": known})
+    assert networks(spec, spec.vms[0]) == ("br0", "eth1", "eth3.7", "network:old")

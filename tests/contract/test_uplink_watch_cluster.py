@@ -1,0 +1,53 @@
+"""UplinkWatch as a clone in three real Pacemakers, with real bridges and a stand-in for the VM."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.xml_text import text_of
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document
+from kvmha.pacemaker.resources import uplink_watch
+from kvmha.pacemaker.schema import Cib
+from kvmha.pillar import load
+from tests.contract.cluster_of_three import VERSIONS, cib_with, started, until
+from tests.contract.uplink_hosts import HOSTS, A, B, C
+
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
+
+NETWORK = """mount -t sysfs sysfs /sys; ip link add br0 up type bridge
+ip link add card up master br0 type veth peer name port; ip link set port up"""
+
+
+@pytest.mark.parametrize("version", VERSIONS, ids="pacemaker{}".format)
+def test_a_vm_goes_straight_to_the_host_with_the_link(version, example, changed, tmp_path):
+    keys = {"vms[0].prefer": [A, B], "vms[0].interfaces": [{"bridge": "br0"}]}
+    keys |= {"vms[0].migrate": True, "libvirt": {"uplink_timeout": "10s"}}
+    spec = load(changed(example("lab"), keys))
+    rules = tuple(uplink_watch.constraints(spec, ()))
+    watch = document.parse(
+        cib_with(Cib(resources=tuple(uplink_watch.resources(spec)), constraints=rules))
+    )
+
+    def has_verdicts(number):
+        found = pacemaker.require_cib(three.on()).count('name="kvmha-no-uplink-br0" value="1"')
+        assert found != 1, "the two hosts' attributes were not written together"
+        return found == number
+
+    with started(tmp_path, spec, version) as three:
+        three.set_role("web1", "Started")
+        for host in HOSTS:
+            three.on(host).run(["sh", "-ec", NETWORK])
+        for item in watch.xpath("//clone | //rsc_location"):
+            argv = ["cibadmin", "--create", f"--scope={item.getparent().tag}", "--xml-pipe"]
+            three.on().run(argv, stdin=text_of(item))
+        three.settle()
+        assert three.vm("web1").hosts() == [A]
+        for state, verdicts in (("down", 2), ("up", 0)):
+            for host in (A, B):
+                three.run(f"ip link set port {state}", host)
+            until(lambda number=verdicts: has_verdicts(number), f"no verdict on {state}")
+            three.settle()
+            assert three.vm("web1").hosts() == [C]
+        assert 'name="kvmha-no-uplink' not in pacemaker.require_cib(three.on())
+        assert not pacemaker.status(three.on())["failures"]
