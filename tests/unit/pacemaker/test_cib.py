@@ -188,5 +188,8 @@ def test_a_vm_that_left_the_pillar_is_found(example, changed):
     text, _, _ = cib_merge.edit(cib.EMPTY, build.build(load(example("three_node")), "external/sbd"))
     fewer = load(changed(example("three_node"), {"vms[0]": None}))
     _, changes, notes = cib_merge.edit(text, build.build(fewer, "external/sbd"))
-    assert [change.address for change in changes] == ["cib:property/shutdown-escalation"]
+    assert [change.address for change in changes] == [
+        "cib:property/shutdown-escalation",
+        "cib:constraint/location-uplink-br0@rsc-pattern",
+    ]
     assert "cib:primitive/vm-db1 is in the cluster but not in the pillar: kept" in notes
