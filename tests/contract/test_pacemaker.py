@@ -260,7 +260,7 @@ def test_a_vm_that_left_the_pillar_is_named_and_kept(example, changed, cib_file)
         "constraint/location-vm-db1-prefer-ha-host1",
     )
     assert ([change.address for change in plan.changes], plan.notes) == (
-        ["cib:property/shutdown-escalation"],
+        ["cib:property/shutdown-escalation", "cib:constraint/location-uplink-br0@rsc-pattern"],
         tuple(f"cib:{address} is in the cluster but not in the pillar: kept" for address in left),
     )
 
