@@ -17,6 +17,7 @@ from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
 from kvmha.health import problems_units as units
+from kvmha.health import problems_uplinks as uplinks
 from kvmha.health import problems_vms as vms
 from kvmha.health.problems_notifications import undelivered
 from kvmha.health.snapshot import ADOPTED, EVERYTHING, SCHEDULED, slots_of, storage_at
@@ -45,6 +46,7 @@ ASPECTS = {
     "nodelist": Aspect((cluster.unlisted,)),
     "fencing": Aspect((cluster.fencing,), ("sbd",)),
     "reserve": Aspect((cluster.links,), ("links",)),
+    "uplinks": Aspect((uplinks.links_down,)),
     "past": Aspect((cluster.fencing_failed,)),
     "disks": Aspect((storage.disks,), ("disks",)),
     "storage": Aspect((storage.unreachable, storage.storage), ("mounts", "lockspaces")),
