@@ -238,7 +238,7 @@ def export(cib_file: str | None = None, text: str = "") -> dict[str, Any]:
 def status(cib_file: str | None = None) -> dict[str, Any]:
     """Return the cluster status: dc, quorate, nodes, resources, failures and options.
 
-    ``given_up`` lists the resources that Pacemaker no longer retries, with the nodes where they
+    ``given_up`` lists the resources that are banned after failures, with the nodes where they
     failed. ``limits`` shows where constraints allow them to run, and whether their failures
     expire. Changes nothing.
 

@@ -23,6 +23,7 @@ EXCEPTIONS = {
     "pacemaker/system.py:_apply_to_file": "a CIB in a file",
     "pacemaker/system_migrations.py:_attribute": "private attributes, which are not in the CIB",
     "pacemaker/agents/migration.py": "an agent, which Pacemaker runs",
+    "pacemaker/agents/retry.py": "an agent, which Pacemaker runs",
     "pacemaker/agents/storage_watch.py": "an agent, which Pacemaker runs",
     "pacemaker/agents/system_switch.py": "detached, so that its holds end if the minion dies",
     "pacemaker/agents/system.py:apply": "repeats the probes that found no agent",

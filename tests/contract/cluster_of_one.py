@@ -15,7 +15,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import filesystem, storage_watch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, retry, storage_watch, virtual_domain
 from kvmha.pacemaker.cib.document import EMPTY
 
 CONF = """\
@@ -57,6 +57,7 @@ done
 printf '%s' "$VIRTUAL_DOMAIN" > $AGENTS/VirtualDomain
 printf '%s' "$STORAGE_WATCH" > $AGENTS/StorageWatch
 [ -z "$FILESYSTEM" ] || printf '%s' "$FILESYSTEM" > $AGENTS/Filesystem
+printf '%s' "$RETRY" > $AGENTS/Retry
 chmod 755 $AGENTS/*
 hostname "$NAME"
 eval "$PREPARE"
@@ -139,7 +140,7 @@ def booting(
     spaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--fork", "--mount-proc"]
     argv = ["unshare", *spaces, "--kill-child", "sh", "-c", START]
     environment = os.environ | {"CIB": cib, "FIRST": first}
-    environment |= {"NAME": "ha-host1", "USR": "", "PREPARE": ""}
+    environment |= {"NAME": "ha-host1", "USR": "", "PREPARE": "", "RETRY": retry.SCRIPT}
     environment |= {"VIRTUAL_DOMAIN": virtual_domain.SCRIPT, "STORAGE_WATCH": storage_watch.SCRIPT}
     with running(argv, stdin=subprocess.PIPE, text=True, env=environment | variables) as process:
         assert process.stdin

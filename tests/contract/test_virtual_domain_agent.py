@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import subprocess
+import sys
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -49,7 +51,11 @@ class Host:
         environment |= {"KVMHA_RUN": str(self.folder / "run"), "PATH": os.environ["PATH"]}
         alone = ["unshare", "--mount", "sh", "-c", AS_SYSTEM, self.folder]
         argv = [*alone, self.folder / "agents/VirtualDomain", action]
-        return subprocess.run(argv, env=environment, check=False, timeout=120).returncode
+        with (self.folder / "errors").open("w") as errors:
+            done = subprocess.run(argv, env=environment, check=False, timeout=120, stderr=errors)
+        sys.stderr.write(text := (self.folder / "errors").read_text())
+        self.reason = text.rpartition("ocf-exit-reason:")[2].partition("\n")[0][:128]
+        return done.returncode
 
     @property
     def runs(self):
@@ -100,6 +106,30 @@ def test_a_vm_is_monitored_and_powered_off_without_libvirt(host, fault):
     assert host.act("monitor", CRM_meta_timeout=8000) == 0
     assert host.act("stop", shutdown_timeout=1, CRM_meta_timeout=12000) == 0
     assert (host.runs, host.power_was_cut) == (False, True)
+
+
+def test_a_failed_start_gives_the_reason_of_libvirt_or_qemu(host):
+    assert host.act("stop", shutdown_timeout=0) == 0
+    host.xml.write_text(re.sub("type=.raw.", "type='vdi'", host.xml.read_text()))
+    assert host.act("start") == 1
+    assert host.reason.startswith("Image not in VDI format")
+    (host.xml.parent / "disk0.raw").unlink()
+    assert host.act("start") == 1
+    assert re.fullmatch("Cannot access storage .*disk0.raw.*No such file or directory", host.reason)
+    host.xml.unlink()
+    assert host.act("start") == 1
+    assert host.reason.endswith("does not exist or not readable.")
+    assert host.act("stop") == 0
+
+
+@pytest.mark.slow
+def test_a_guest_that_fails_its_check_is_the_reason(host):
+    (check := host.folder / "check").write_text("#!/bin/sh\necho no route; exit 1\n")
+    check.chmod(0o755)
+    for action in ("monitor", "start"):
+        assert host.act(action, monitor_scripts=check, CRM_meta_timeout=30000) == 1
+        assert host.reason == "guest check: no route"
+        assert host.act("stop", shutdown_timeout=0) == 0
 
 
 def test_a_stop_fails_while_libvirt_may_still_start_the_vm(host):

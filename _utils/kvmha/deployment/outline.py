@@ -15,8 +15,11 @@ from kvmha.core import printable
 from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.deployment.cluster_plan import CLUSTER, Line, brief
+from kvmha.pacemaker.cib.thresholds import THRESHOLD
+from kvmha.pacemaker.resources.retry import RETRY
 
 _MOST_NAMES = 6
+_RETRIES = "retries: VMs, mounts and volumes that fail to start are tried again"
 _OF_NEW_OBJECT = ("", "autostart", "build", "start", "stop")
 _OF_NEW_VM = ("folder", "file", "install", "monitor", "seed", "tpm", "uefi")
 _OF_MIGRATION = ("op/migrate_", "param/migrat")
@@ -143,11 +146,23 @@ class _Things:
     def _of_new_resource(self, change: Change) -> str:
         if change.action is not Action.CREATE:
             return ""
+        if title := self._of_retries(change):
+            return title
         if change.at in self._filesystems:
             return self._new_resource(self._filesystems[change.at])
         for resource in _resources(change, change.new, ("rsc", "then")):
             if self._has(PRIMITIVE, resource):
                 return self._new_resource(resource)
+        return ""
+
+    def _of_retries(self, change: Change) -> str:
+        if _resource(change) == RETRY:
+            return self._joining if self._is_new else _RETRIES
+        if change.at.key == "meta/migration-threshold" and change.at.name.startswith("vm-"):
+            if self._has(PRIMITIVE, change.at.name):
+                return self._new_resource(change.at.name)
+            if self._has(PRIMITIVE, RETRY) and change.new == str(THRESHOLD):
+                return f"retries: a VM that fails {THRESHOLD} times on a host tries another one"
         return ""
 
     def _new_resource(self, resource: str) -> str:

@@ -9,6 +9,7 @@ from kvmha.core.typed_values import INFINITY, score_text
 from kvmha.pacemaker.cib.document import KEEP
 from kvmha.pacemaker.cib.read import Pair, Reading, Wish, number
 from kvmha.pacemaker.format_scores import Scores
+from kvmha.pacemaker.retries import retried
 
 _CLEAR = "crm_resource --clear --resource"
 
@@ -94,7 +95,10 @@ def _failures(reading: Reading, name: str, node: str) -> Iterator[str]:
     until = f"for {end}, or until" if end and end != "0" else "until"
     limit = "" if threshold >= INFINITY else f", migration-threshold is {threshold}"
     clean = f"crm_resource --cleanup --resource {name} --node {node}"
-    yield f"{name} failed there {often}{reason}{limit}: no retry {until} you run {clean}"
+    outlook = f"no retry {until} you run {clean}"
+    if name in retried(reading.root):
+        outlook = "the cluster lifts this ban after a pause, unless that would disturb a running VM"
+    yield f"{name} failed there {often}{reason}{limit}: {outlook}"
 
 
 def _missing(reading: Reading, scores: Scores, name: str, node: str) -> Iterator[str]:

@@ -101,7 +101,7 @@ GATES = {
 
 
 def is_final(problems: Iterable[Problem]) -> bool:
-    """Tell whether a gate with these ``problems`` stays closed until somebody acts."""
+    """Tell whether a gate with these ``problems`` should fail now: no node is left to try."""
     return any(problem.code == GIVEN_UP for problem in problems)
 
 

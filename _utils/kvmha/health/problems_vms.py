@@ -109,7 +109,7 @@ def _on(nodes: tuple[str, ...]) -> str:
     return f"on {' and '.join(nodes)}" if nodes else "not running"
 
 
-def resources(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+def resources(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield what has failed, and does not run well by now."""
     for node in status.snapshot.trusted:
         for name, states in node.troubles.items():
@@ -117,19 +117,29 @@ def resources(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             if bad:
                 text = f"resource {name} is {' and '.join(bad)}"
                 yield Problem("", text, "", "RESOURCE_FAILED", _if_service(status, name))
-    outlooks = _outlooks(status)
+    outlooks, vms = _outlooks(status), {f"vm-{vm.name}": vm.name for vm in spec.vms}
     for failure in status.failures:
         name, outlook = outlooks.get(failure, ("", ACTION_FAILED))
         hint = f"fix the cause, then crm_resource --cleanup{f' --resource {name}' if name else ''}"
+        hosts = ", ".join(status.snapshot.active_on(name))
+        if name in vms and not hosts and not status.snapshot.is_stopped(name):
+            hint = f"fix the cause; to try at once, run salt-run kvmha.start_vm {vms[name]}"
+        elif _is_retried(status, name):
+            hint = "fix the cause"
         if outlook == ACTION_FAILED:
             yield Problem("", f"failed: {failure}", hint, ACTION_FAILED, _if_service(status, name))
         elif outlook == GIVEN_UP:
-            hosts = ", ".join(status.snapshot.active_on(name))
             limit = f"it runs on {hosts}, but cannot fail over"
             end = limit if hosts else "Pacemaker will not retry"
+            if _is_retried(status, name):
+                end = f"{limit} until the next retry" if hosts else "the cluster tries again"
             yield Problem(
                 "", f"failed: {failure}; {end}", hint, GIVEN_UP, _if_service(status, name)
             )
+
+
+def _is_retried(status: Status, resource: str) -> bool:
+    return any(resource in node.retried for node in status.snapshot.trusted)
 
 
 def _if_service(status: Status, resource: str) -> str:

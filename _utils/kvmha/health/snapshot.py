@@ -119,6 +119,7 @@ class ObservedNode:
     failures: tuple[str, ...] = ()
     failed: Mapping[str, str] = field(default_factory=dict)
     outlook: Mapping[str, str] = field(default_factory=dict)
+    retried: tuple[str, ...] = ()  # the resources whose bans the cluster lifts by itself
     fencing_history: tuple[Mapping[str, str], ...] = ()
     fenced: tuple[Mapping[str, Any], ...] = ()
     options: Mapping[str, Any] = field(default_factory=dict)

@@ -343,6 +343,7 @@ def of_crm_mon(status: Mapping[str, Any]) -> dict[str, Any]:
         "outlook": {
             _failure_text(action): retries.outlook(status, action) for action in status["failures"]
         },
+        "retried": tuple(status.get("retried", ())),
         "fencing_history": tuple(status["fencing_history"]),
         "options": status["options"],
     }

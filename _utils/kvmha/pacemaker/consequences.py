@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from kvmha.core.plan import Change, Disruption
 from kvmha.pacemaker.cib.about import object_id
 from kvmha.pacemaker.format_crm_simulate import Action
+from kvmha.pacemaker.resources.retry import RETRY
 from kvmha.pacemaker.resources.storage_watch import WATCH
 from kvmha.pacemaker.services import Service
 
@@ -63,7 +64,7 @@ class Consequence:
 
 def _is_harmless(action: Action) -> bool:
     """Return True for the restart of a fencing resource or of the watch; a stop is not harmless."""
-    return (action.fencer or action.resource == WATCH) and bool(action.target)
+    return (action.fencer or action.resource in (WATCH, RETRY)) and bool(action.target)
 
 
 def compare(after: Iterable[Action], before: Iterable[Action]) -> tuple[Consequence, ...]:

@@ -25,6 +25,7 @@ from kvmha.pacemaker.resources import (
     former,
     owners,
     placement,
+    retry,
     shorthand,
     tiers,
     vm_monitor,
@@ -68,6 +69,7 @@ def build(
         aside=former(spec),
         initial=initial(spec),
         defaults=vms.defaults(spec),
+        leavers=retry.leavers(spec) if whole else {},
     )
 
 

@@ -62,6 +62,7 @@ class Objects:
             places.setdefault(resource, "storage.filesystems")
         places |= dict.fromkeys(("storage-watch", "storage-watch-clone"), "storage.failover")
         places |= lvm.places(spec)
+        places |= dict.fromkeys(("kvmha-retry", "kvmha-retry-clone"), "storage")
         for index, vm in enumerate(spec.vms):
             for resource in (f"vm-{vm.name}", f"up-{vm.name}"):
                 places.setdefault(resource, f"vms[{index}]")

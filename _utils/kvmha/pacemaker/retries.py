@@ -1,7 +1,7 @@
 """Whether Pacemaker tries again what has failed, and where else it may run.
 
 After a failed start, or as many failures as ``migration-threshold``, a node is closed to a resource
-until somebody clears that, or ``failure-timeout`` has passed.
+until the agent Retry or somebody clears that, or ``failure-timeout`` has passed.
 """
 
 from __future__ import annotations
@@ -11,10 +11,11 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from kvmha.core.typed_values import INFINITY
+from kvmha.pacemaker.agents.retry import RETRIED
 from kvmha.pacemaker.cib.read import Reading
 from kvmha.pacemaker.format_crm_mon import RUNS
 
-# What comes of a failure, as codes: it is tried again; it is not, until somebody clears it; the
+# What comes of a failure, as codes: Pacemaker is still at it; no node is left to try; the
 # resource runs elsewhere, and may not return; it runs well again where it failed.
 ACTION_FAILED = "ACTION_FAILED"
 GIVEN_UP = "GIVEN_UP"
@@ -42,6 +43,12 @@ def limits(cib: Any, resources: Iterable[str]) -> dict[str, dict[str, Any]]:
     }
 
 
+def retried(cib: Any) -> set[str]:
+    """Return the resources whose failures the agent Retry clears."""
+    has_agent = cib.xpath("configuration/resources//primitive[@provider='kvmha'][@type='Retry']")
+    return set(map(str, cib.xpath(f"{RETRIED}/@id"))) if has_agent else set()
+
+
 def outlook(status: Mapping[str, Any], failure: Mapping[str, Any]) -> str:
     """Return the code for what comes of ``failure``, one of those in ``status``."""
     if failure.get("recovered"):
@@ -52,7 +59,7 @@ def outlook(status: Mapping[str, Any], failure: Mapping[str, Any]) -> str:
 
 
 def _is_over(status: Mapping[str, Any], failure: Mapping[str, Any]) -> bool:
-    """Tell whether nothing changes about ``failure`` until somebody clears it.
+    """Tell whether nothing changes about ``failure`` until it is cleared.
 
     That is when its resource was given up on that node, and no other is left where it could start.
     While the cluster still starts or stops something, that is not known.

@@ -247,12 +247,14 @@ def status_and_limits(
 ) -> dict[str, Any]:
     """Return the same with ``limits`` of what was given up, which cost a second program.
 
-    See ``retries.limits``.
+    See ``retries.limits``; ``retried`` lists those that the agent Retry looks after.
     """
     answer = status(runner, cib_file, timeout=timeout)
     text = query(runner, cib_file) if answer["given_up"] else None
-    limits = retries.limits(cib.parse(text), answer["given_up"]) if text else {}
-    return answer | {"limits": limits}
+    if not text:
+        return answer | {"limits": {}}
+    limits = retries.limits(root := cib.parse(text), answer["given_up"])
+    return answer | {"limits": limits, "retried": sorted(retries.retried(root) & limits.keys())}
 
 
 def verify(runner: Runner, cib_file: str | None = None) -> list[str]:

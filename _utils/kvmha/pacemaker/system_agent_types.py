@@ -9,7 +9,7 @@ from kvmha.core import typed_values
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Change
 from kvmha.pacemaker import options as pacemaker_options
-from kvmha.pacemaker.agents import filesystem, storage_watch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, retry, storage_watch, virtual_domain
 from kvmha.pacemaker.cib.types import Judgement
 from kvmha.pacemaker.options import FENCING_DEVICE, META_ATTRIBUTES, PROPERTIES, Vocabulary
 from kvmha.pacemaker.system_agents import AgentUse, Catalogue
@@ -17,6 +17,7 @@ from kvmha.pacemaker.system_agents import AgentUse, Catalogue
 _PRIMITIVES = ("primitive", "template")
 # kvmha's agents are planned before they are installed: what describes their parameters instead.
 _DESCRIBED_BY = {
+    retry.AGENT: "",
     virtual_domain.AGENT: virtual_domain.STOCK,
     filesystem.AGENT: filesystem.STOCK,
     storage_watch.AGENT: "",

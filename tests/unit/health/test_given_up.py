@@ -81,6 +81,15 @@ def test_storage_fails_at_once_where_dlm_was_given_up_and_names_it_first(healthy
     ]
 
 
+def test_a_vm_that_is_retried_says_so_and_names_start_vm(given_up):
+    final, (line, *_) = given_up("vm-web1", NAMES, [stopped("vm-web1")], "vms", retried=["vm-web1"])
+    assert final
+    assert line == (
+        "failed: vm-web1_start_0 on ha-host1: not running; the cluster tries again"
+        " (hint: fix the cause; to try at once, run salt-run kvmha.start_vm web1)"
+    )
+
+
 def test_a_clone_has_to_run_on_each_node(given_up):
     running = [resource("dlm", [node], clone="dlm-clone") for node in NAMES[1:]]
     final, (line, *_) = given_up("dlm", NAMES[:1], [*running, DLM[0]], "storage")

@@ -133,7 +133,7 @@ def test_leaving_is_refused_while_mounted_and_then_stops_and_forgets(part):
 def test_the_cluster_needs_neither_dlm_nor_freeze(spec):
     cib = shorthand(spec, "external/sbd")
     ids = [resource.id for resource in cib.resources]
-    assert ids == ["fencing-sbd", "fs-vmstore-clone", "storage-watch-clone"]
+    assert ids == ["fencing-sbd", "fs-vmstore-clone", "storage-watch-clone", "kvmha-retry-clone"]
     assert cib.property("no-quorum-policy") == "stop"
     assert not cib.constraints
 

@@ -8,13 +8,14 @@ from kvmha.core import files
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import filesystem, storage_watch, switch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, retry, storage_watch, switch, virtual_domain
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.resources.storage_watch import watched
 from kvmha.spec.cluster import ClusterSpec
 
 FOLDER = Path("/usr/lib/ocf/resource.d/kvmha")
 _SCRIPTS = {
+    "Retry": retry.SCRIPT,
     "VirtualDomain": virtual_domain.SCRIPT,
     "StorageWatch": storage_watch.SCRIPT,
     "Filesystem": filesystem.SCRIPT,

@@ -142,18 +142,37 @@ storage_has_stalled() {
 _ACTIONS = r"""
 # -- Actions -------------------------------------------------------------------------------------
 
+# Sets `reason` from the stock agent's output in the file $1: the words of libvirt, QEMU or the
+# guest check, or else its own. Pacemaker keeps 128 characters, and the cause is often at the end.
+find_reason() {
+    reason=$(sed -nE 's/^ocf-exit-reason:Monitor command .* with output:/error: guest check:/
+        s/^(.* )?[^ ]*(qemu-system-[^ ]*|kvm): (-[a-z]+ (\{.*\}|[^ ]*): )?/error: /
+        /^error: warning: /d; s/^error: (internal error: )?//p' "$1" | tail -n 1)
+    : "${reason:=$(sed -n 's/^ocf-exit-reason://p' "$1" | tail -n 1)}"
+    reason=${reason//[^[:print:]]/?}
+    ((${#reason} <= 128)) || reason="${reason::45}...${reason: -80}"
+}
+
+# Ends before Pacemaker's timeout, which would hide the reason. No error is a hard one: a missing
+# XML file may return.
 start() {
+    local status reason errors=$run/vms/$name.start
     mkdir -p "$run/vms" && : > "$starting"
     prepare_state "$shared_xml" || fail "cannot prepare the UEFI or TPM state of $name in $folder"
-    KVMHA_STARTING=$starting "$stock" start # for the guest check
-    local status=$?
-    rm -f "$starting"
-    return $status
+    # The variable is for the guest check.
+    KVMHA_STARTING=$starting within $((limit - SECONDS - 3)) "$stock" start 2> "$errors"
+    status=$?
+    ((status == HUNG)) || rm -f "$starting"
+    ((status)) || return 0
+    tail -n 20 "$errors" >&2
+    find_reason "$errors"
+    ((status != HUNG)) || : "${reason:=$name did not start in $limit s; see start_timeout}"
+    fail "${reason:-libvirt gave no reason}"
 }
 
 # A restart of libvirt cuts its connections, so a bad answer about a live QEMU is asked for again.
 ask_until_sure() {
-    local status began errors=$run/vms/$name.monitor
+    local status began reason errors=$run/vms/$name.monitor
     [[ -d $run/vms ]] || mkdir -p "$run/vms"
     now
     began=$now
@@ -166,6 +185,8 @@ ask_until_sure() {
         ((now - began < (limit < 45 ? limit / 3 : 15))) || break
     done
     cat "$errors" >&2
+    find_reason "$errors"
+    [[ $reason != 'guest check:'* ]] || echo "ocf-exit-reason:$reason" >&2
     return $status
 }
 

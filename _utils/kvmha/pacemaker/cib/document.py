@@ -61,6 +61,7 @@ class DesiredCib:
     each resource that is there for one VM alone. ``initial`` are parameters, each with its resource
     before it, that only a new resource gets: one that is there keeps what it has.
     ``defaults`` are properties, each with the values that kvmha gives it: any other value stays.
+    ``leavers`` says of each VM whether it gets a default threshold: see ``thresholds``.
     """
 
     tree: Any
@@ -75,6 +76,7 @@ class DesiredCib:
     owners: Mapping[str, str] = field(default_factory=dict)
     initial: tuple[tuple[str, str], ...] = ()
     defaults: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    leavers: Mapping[str, bool] = field(default_factory=dict)
 
 
 def anything_started(text: str) -> bool:

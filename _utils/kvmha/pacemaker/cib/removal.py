@@ -6,6 +6,7 @@ import functools
 from collections.abc import Iterator
 from typing import Any
 
+from kvmha.pacemaker.cib import thresholds
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address
 from kvmha.pacemaker.cib.document import DesiredCib
@@ -43,8 +44,13 @@ class Removal(Edits):
         self.drop_families()
         for identity in self.desired.gone:
             self.drop_gone(identity)
-        if self.desired.unmanaged == "keep":
-            return
+        defaults = thresholds.claim(self)
+        if self.desired.unmanaged != "keep":
+            self.clear_unmanaged()
+        thresholds.apply(self, defaults)  # only now is it known which other values stay
+
+    def clear_unmanaged(self) -> None:
+        """Report or remove the elements that the pillar does not describe."""
         for extra in list(extras(self.configuration, self.claims)):
             if not self.is_aside(extra.element):
                 self.extra(extra)

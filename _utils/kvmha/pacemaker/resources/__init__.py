@@ -10,7 +10,16 @@ from __future__ import annotations
 from collections.abc import Collection
 from itertools import chain
 
-from kvmha.pacemaker.resources import fencing, lvm, placement, storage, storage_watch, tiers, vms
+from kvmha.pacemaker.resources import (
+    fencing,
+    lvm,
+    placement,
+    retry,
+    storage,
+    storage_watch,
+    tiers,
+    vms,
+)
 from kvmha.pacemaker.resources.parts import clone, values
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pacemaker.schema_resources import Resource
@@ -51,6 +60,7 @@ def shorthand(
         if spec.moves:
             constraints.append(vms.keep_in_place())
         resources += tiers.resources(spec)
+        resources += retry.resources(spec)
         constraints += [*placement.constraints(spec), *tiers.constraints(spec)]
     return Cib(
         properties=values(

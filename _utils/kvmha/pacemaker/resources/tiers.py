@@ -125,7 +125,7 @@ def _where_one_is_up(tier: Tier, members: Sequence[Vm]) -> Constraint:
 def _ops(interval: str) -> tuple[Op, ...]:
     """Return the operations of small agents.
 
-    They need a second. But a start that takes too long keeps an address away for good, and a
+    They need a second. But a start that takes too long bans an address from the host, and a
     stop that does fences the node, so a busy host is given time.
     """
     return op("start", "60s"), op("stop", "60s"), op("monitor", "60s", interval=interval)

@@ -1,0 +1,193 @@
+"""``ocf:kvmha:Retry``: lifts the bans that failures leave, so that Pacemaker tries again.
+
+See docs/adr/0066-no-failure-is-final.md.
+"""
+
+from __future__ import annotations
+
+AGENT = "ocf:kvmha:Retry"
+
+_HELPERS = ("fs-", "lv-", "vg-", "fencing-", "up-", "vip-")
+_IS_OURS = " or ".join(
+    [
+        "@provider='kvmha'",
+        *(f"@id='{name}'" for name in ("dlm", "lvmlockd", "clvmd")),
+        *(f"starts-with(@id, '{prefix}')" for prefix in ("vm-", *_HELPERS)),
+    ]
+)
+# XPath of kvmha's resources, except those for which somebody has chosen how long a failure lasts.
+RETRIED = (
+    f"/cib/configuration/resources//primitive[{_IS_OURS}]"
+    "[not((ancestor-or-self::* | /cib/configuration/rsc_defaults)"
+    "/meta_attributes/nvpair[@name='failure-timeout'])]"
+    "[not(operations/op[@on-fail='stop' or @on-fail='standby'])]"
+)
+
+SCRIPT = f"""#!/bin/bash
+# Clears the failures that Pacemaker has recovered from, unless that would disturb a running VM.
+# Installed by kvmha, which overwrites changes.
+export LC_ALL=C
+readonly retried="{RETRIED}"
+readonly helpers='{"|".join(_HELPERS)}' # these may move: the VMs on them show the harm
+"""
+SCRIPT += r"""readonly pause=${OCF_RESKEY_pause:-60} memory=${OCF_RESKEY_memory:-3600}
+readonly run=${KVMHA_RUN:-/run/kvmha}/retry here=$OCF_RESKEY_CRM_meta_on_node
+
+readonly members="/cib/status/node_state[@join='member']" histories='lrm/*/lrm_resource'
+readonly values='transient_attributes/*/nvpair'
+readonly failure="*[contains(@id, '_last_failure_0')][@rc-code != 0]"
+readonly last="*[@id = concat(../@id, '_last_0')]"
+readonly slow="$members/${histories}[${failure}[@exec-time > 30000]][@id = /cib/*/resources/*/@id]"
+
+meta_data() {
+    cat << END
+<?xml version="1.0"?>
+<resource-agent name="Retry" version="1.0">
+<version>1.1</version>
+<longdesc lang="en">Has Pacemaker try kvmha's resources again where they have failed.</longdesc>
+<shortdesc lang="en">Retries failed resources</shortdesc>
+<parameters>
+<parameter name="pause"><longdesc lang="en">Seconds between two rounds of starts.</longdesc>
+<shortdesc lang="en">Pause</shortdesc><content type="integer" default="60"/></parameter>
+<parameter name="memory"><longdesc lang="en">Seconds that a resource must run until its failures
+on that host no longer count.</longdesc>
+<shortdesc lang="en">Memory</shortdesc><content type="integer" default="3600"/></parameter>
+</parameters>
+<actions>
+<action name="start" timeout="60s"/>
+<action name="stop" timeout="60s"/>
+<action name="monitor" timeout="60s" interval="15s"/>
+<action name="meta-data" timeout="5s"/>
+</actions>
+</resource-agent>
+END
+}
+
+log() { logger -t Retry -p daemon.notice -- "$*"; }
+
+limited() { timeout --signal=KILL 60 "$@"; }
+
+query() { limited cibadmin --query --no-children --xpath "$1" 2> /dev/null; }
+
+cib_has() { query "$1" > /dev/null; }
+
+list() { query "$2" | sed -n "s/.* $1=\"\([^\"]*\)\".*/\1/p"; } # an attribute of each match
+
+history_on() { echo "${members}[@uname='$1']/${histories}[@id='$resource']"; }
+
+# Prints the resources with failures, on the first of the hosts that run this agent. A migration
+# is left in peace: Pacemaker would plan again, and starts nothing before its end anyway.
+failed_resources() {
+    local own="${histories}[@type='Retry']/*[@interval > 0][@call-id > ../$last/@call-id]"
+    local is_first="${members}[@uname='$here'][not(@id > ${members}[$own]/@id)]"
+    local migrates="$members/$histories/*[@migrate_target][@op-status = -1]"
+    local hosts="/cib[$is_first][not($migrates)]/status/node_state[@join='member']"
+    query "$hosts/${histories}[$failure] | $hosts/${values}[starts-with(@name, 'fail-count-')]" |
+        sed -nE 's/.*(<lrm_resource.* id="| name="fail-count-)([^"#]*).*/\2/p' | sort -u
+}
+
+# Sets `rest` to the seconds since the last action; fails during one. Slow failures share their
+# pause, so that the cluster comes to rest.
+measure_rest() {
+    local subjects="@id='$resource'" actions since before
+    [[ ! $is_slow ]] || subjects="@id = $slow/@id"
+    actions=$(query "$members/${histories}[$subjects]/$last") || return
+    [[ $actions != *' op-status="-1"'* ]] || return
+    actions=$(printf '%s\n' "$actions" | grep -o ' transition-key="[^"]*"' | sort | cksum)
+    [[ ! -e $run/$resource.rest ]] || read -r since before < "$run/$resource.rest"
+    if [[ $actions != "$before" ]]; then
+        since=$now
+        echo "$since $actions" > "$run/$resource.rest"
+    fi
+    rest=$((now - since))
+}
+
+# Prints the hosts whose failures may go, the oldest first. Pacemaker must have stopped the resource
+# since, or a probe has said that it cannot run there.
+due_hosts() {
+    local own="${histories}[@id='$resource']" node
+    local count="${values}[starts-with(@name, 'fail-count-$resource#')]"
+    local is_absent="$own/${last}[@operation='monitor'][@rc-code = 2 or @rc-code = 5]"
+    local is_over="$own/${last}[@rc-code = 0 or (@rc-code = 7 and @operation='monitor')]"
+    is_over+="[not(@call-id <= ../$failure/@call-id)]"
+    ((rest >= memory)) || is_over+="[@operation='stop' or @rc-code = 7 or not(../../../../$count)]"
+    for node in $(list uname "${members}[$count or $own/$failure][$is_over or $is_absent]"); do
+        echo "$(list last-rc-change "$(history_on "$node")/$failure") $node"
+    done | sort -n | cut -d' ' -f2
+}
+
+plan_without() { # the failures on the host $1
+    local name=${resource//./\\.}
+    printf '%s\n' "$cib" | sed "/<node_state .*uname=\"$1\"/,/<\/node_state>/ {
+        / name=\"fail-count-$name#/d; / id=\"${name}_last_/ { / rc-code=\"0\"/!d } }" |
+        limited crm_simulate --xml-pipe --run 2> /dev/null | tr -s ' '
+}
+
+harm_in() { printf '%s\n' "$1" | grep -oE "\* ($verbs) [^ ]+" | grep -vE " ($helpers)"; }
+
+# Storage that returns to a host may attract VMs live, as a host that returns does.
+is_harmless() { # to lift the ban from the host $1; sets `plan`
+    local verbs='Stop|Restart|Move' harm
+    ((rest >= memory)) || [[ $resource != vm-* ]] || verbs+='|Migrate'
+    plan=$(plan_without "$1")
+    [[ $plan == *'Node List'* ]] || return
+    harm=$(harm_in "$plan") || return 0
+    harm=$(printf '%s\n' "$harm" | grep -vxF -e "$(harm_in "$(plan_without '')")") || return 0
+    ((rest >= 3 * pause)) || log "$resource stays banned from $1, to avoid: ${harm//$'\n'/ }"
+    return 1
+}
+
+# A cleanup has Pacemaker probe, and would race with the start. Only a hard error needs one: that
+# ban is in the controller's memory, and would return with the next election.
+forget() {
+    local record name
+    record="$(history_on "$1")/$failure"
+    log "clearing the failures of $resource on $1"
+    if cib_has "${record}[@rc-code >= 2][@rc-code <= 6]"; then
+        limited crm_resource --cleanup --force --resource "$resource" --node "$1"
+        return
+    fi
+    limited cibadmin --delete --xpath "${record}[@call-id < ../${last}[@rc-code = 0]/@call-id]"
+    for name in last-failure fail-count; do
+        list name "${members}[@uname='$1']/${values}[starts-with(@name, '$name-$resource#')]"
+    done | while read -r name; do limited attrd_updater --name "$name" --node "$1" --delete; done
+}
+
+# A start holds up all other work of Pacemaker, so a slow one gets one host in each round.
+retry() {
+    local resource=$1 rest=$2 is_slow=$3 cib plan node nodes=()
+    [[ -e $run/active ]] && cib_has "${retried}[@id='$resource']" || return
+    for node in $(due_hosts); do
+        : "${cib:=$(limited cibadmin --query)}"
+        is_harmless "$node" || continue
+        nodes+=("$node")
+        [[ $is_slow && $plan == *" Start $resource ("* ]] && break
+    done
+    for node in "${nodes[@]}"; do forget "$node" & done
+    wait
+}
+
+# All are measured first: the start of one slow resource would end the pause of the next.
+round() {
+    local now resource rest is_slow i due=()
+    IFS=. read -r now _ < /proc/uptime # the clock may jump after a blackout
+    for resource in $(failed_resources); do
+        is_slow=
+        ! cib_has "${slow}[@id='$resource']" || is_slow=1
+        measure_rest && ((rest >= pause)) && due+=("$resource" "$rest" "$is_slow")
+    done
+    for ((i = 0; i < ${#due[@]}; i += 3)); do retry "${due[@]:i:3}"; done
+}
+
+case $1 in
+    meta-data) meta_data ;;
+    start) mkdir -p "$run" && : > "$run/active" ;;
+    stop) rm -f "$run/active" ;;
+    monitor)
+        [[ -e $run/active ]] || exit 7
+        setsid --fork flock --nonblock "$run/lock" "$0" round < /dev/null &> /dev/null ;;
+    round) round ;;
+    validate-all) ;;
+    *) exit 3 ;;
+esac
+"""
