@@ -15,7 +15,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import filesystem, storage_watch, uplink_watch, virtual_domain
+from kvmha.pacemaker.agents import filesystem, retry, storage_watch, uplink_watch, virtual_domain
 from kvmha.pacemaker.cib.document import EMPTY
 
 CONF = """\
@@ -58,6 +58,7 @@ printf '%s' "$VIRTUAL_DOMAIN" > $AGENTS/VirtualDomain
 printf '%s' "$STORAGE_WATCH" > $AGENTS/StorageWatch
 printf '%s' "$UPLINK_WATCH" > $AGENTS/UplinkWatch
 [ -z "$FILESYSTEM" ] || printf '%s' "$FILESYSTEM" > $AGENTS/Filesystem
+printf '%s' "$RETRY" > $AGENTS/Retry
 chmod 755 $AGENTS/*
 hostname "$NAME"
 eval "$PREPARE"
@@ -144,6 +145,7 @@ def booting(
         "NAME": "ha-host1",
         "USR": "",
         "PREPARE": "",
+        "RETRY": retry.SCRIPT,
         "UPLINK_WATCH": uplink_watch.SCRIPT,
     }
     environment |= {"VIRTUAL_DOMAIN": virtual_domain.SCRIPT, "STORAGE_WATCH": storage_watch.SCRIPT}

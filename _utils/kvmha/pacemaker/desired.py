@@ -25,6 +25,7 @@ from kvmha.pacemaker.resources import (
     former,
     owners,
     placement,
+    retry,
     shorthand,
     tiers,
     uplink_watch,
@@ -75,6 +76,7 @@ def build(
         aside=former(spec),
         initial=initial(spec),
         defaults=vms.defaults(spec),
+        leavers=retry.leavers(spec) if whole else {},
     )
 
 

@@ -63,6 +63,7 @@ class Objects:
         places |= dict.fromkeys(("storage-watch", "storage-watch-clone"), "storage.failover")
         places |= dict.fromkeys(("uplink-watch", "uplink-watch-clone"), "libvirt.uplink_timeout")
         places |= lvm.places(spec)
+        places |= dict.fromkeys(("kvmha-retry", "kvmha-retry-clone"), "storage")
         for index, vm in enumerate(spec.vms):
             for resource in (f"vm-{vm.name}", f"up-{vm.name}"):
                 places.setdefault(resource, f"vms[{index}]")

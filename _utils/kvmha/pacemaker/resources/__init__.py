@@ -15,6 +15,7 @@ from kvmha.pacemaker.resources import (
     fencing,
     lvm,
     placement,
+    retry,
     storage,
     storage_watch,
     tiers,
@@ -61,6 +62,7 @@ def shorthand(
         if spec.moves:
             constraints.append(vms.keep_in_place())
         resources += tiers.resources(spec)
+        resources += retry.resources(spec)
         constraints += [*placement.constraints(spec), *tiers.constraints(spec)]
         resources += uplink_watch.resources(spec)
         constraints += uplink_watch.constraints(spec, (*constraints, *spec.cib.constraints))
