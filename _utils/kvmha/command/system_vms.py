@@ -11,13 +11,10 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.health.text import table
-from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.pacemaker import domains
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.reader import read_cluster
 from kvmha.spec.rule_helpers import known
 
 
@@ -46,25 +43,12 @@ def start(runner: Runner, node: str, vm: str, tell: Callable[[str], None]) -> li
         raise Refused(f"kvmha has deployed no VM {vm!r}", hint=known(vm, names))
     if reason := obstacle(runner, node, status):
         raise Refused(reason)
-    here = Here(runner, _outline(node, vm, configs[f"vm-{vm}"]), node, tell)
-    todo = vm_power.plan_start(here, (vm,))
+    todo = vm_power.plan_start_in(runner, {vm: str(PurePath(configs[f"vm-{vm}"]).parent)})
     if any(change.disruption > Disruption.RELOAD for change in todo.changes):
         hint = f"to accept that: crm_resource -r vm-{vm} --meta -d target-role"
         raise Refused(f"{todo.text()}\nrefused, because it would interrupt another VM", hint=hint)
-    return [vm_power.start(here, (vm,), todo).text()]
+    return [vm_power.start_with(runner, (vm,), todo, tell).text()]
 
 
 def _configs(runner: Runner) -> dict[str, str]:
     return domains.configs(cib.parse(pacemaker.require_cib(runner)))
-
-
-def _outline(node: str, vm: str, config: str) -> ClusterSpec:
-    """Stand in for the pillar, of which a start needs only the VM's folder."""
-    mount = str(PurePath(config).parent.parent)
-    document = {
-        "cluster": {"name": "unknown"},
-        "nodes": [{"name": node, "id": 1, "links": ["192.0.2.1"]}],
-        "storage": {"filesystems": [{"name": "store", "device": "/dev/null", "mount": mount}]},
-        "vms": [{"name": vm, "memory": "1GiB"}],
-    }
-    return read_cluster(document)[0]

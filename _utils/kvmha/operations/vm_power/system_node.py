@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -23,9 +23,7 @@ from kvmha.pacemaker.proposal import Proposal, allowing, no_worse_than
 from kvmha.pacemaker.system_transition import transition
 from kvmha.vms import stop_time
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
-from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.format_catalogue import REVERT
 from kvmha.vms.system_lock import refuse_busy
@@ -106,21 +104,33 @@ def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYS
 @looks
 def plan_start(here: Here, vms: tuple[str, ...]) -> Plan:
     """Return the start of ``vms``; raise Refused where Pacemaker would not start one."""
-    proposal = _propose_start(here, vms, pacemaker.require_cib(here.runner))
-    for vm in (here.vm(resource.removeprefix("vm-")) for resource in proposal.subjects):
-        refuse_busy(here.cluster.folder_of(vm))
-        _refuse_half_done(here, vm)
-        if not proposal.after.get(f"vm-{vm.name}"):
-            hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm.name}"
-            raise Refused(f"Pacemaker would not start {vm.name}", hint=hint)
+    folders = {vm: here.cluster.folder_of(here.vm(vm)) for vm in vms}
+    return plan_start_in(here.runner, folders)
+
+
+def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
+    """Do the same without the pillar, given the folder of each VM."""
+    proposal = _propose_start(runner, tuple(folders), pacemaker.require_cib(runner))
+    for vm in (resource.removeprefix("vm-") for resource in proposal.subjects):
+        refuse_busy(folders[vm])
+        _refuse_half_done(folders[vm], vm)
+        if not proposal.after.get(f"vm-{vm}"):
+            hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm}"
+            raise Refused(f"Pacemaker would not start {vm}", hint=hint)
     return proposal.plan
 
 
 @acts
 def start(here: Here, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
     """Let ``vms`` run, and wait until they do; raise KvmhaError for one that does not start."""
-    edit = partial(_propose_start, here, vms)
-    done = transition(here.runner, edit, no_worse_than(approved), here.tell)
+    return start_with(here.runner, vms, approved, here.tell)
+
+
+def start_with(
+    runner: Runner, vms: tuple[str, ...], approved: Plan, tell: Callable[[str], None]
+) -> Plan:
+    """Do the same without the pillar."""
+    done = transition(runner, partial(_propose_start, runner, vms), no_worse_than(approved), tell)
     places = {vm: done.placement.get(f"vm-{vm}") for vm in vms}
     if down := [vm for vm, nodes in places.items() if nodes and not nodes[1]]:
         text = "; ".join(f"{vm} has not started" for vm in down)
@@ -128,8 +138,8 @@ def start(here: Here, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
     return done.noted(*(f"{vm} runs already" for vm, nodes in places.items() if not nodes))
 
 
-def _propose_start(here: Here, vms: tuple[str, ...], base: str) -> Proposal:
-    root, status = cib.parse(base), pacemaker.status(here.runner)
+def _propose_start(runner: Runner, vms: tuple[str, ...], base: str) -> Proposal:
+    root, status = cib.parse(base), pacemaker.status(runner)
     # A VM that migrates, or that a failed migration blocks, runs too.
     running = {item.resource for item in history.under_way(root, time.time()) if item.target}
     running |= {resource for resource, _ in history.pins(root)}
@@ -142,7 +152,7 @@ def _propose_start(here: Here, vms: tuple[str, ...], base: str) -> Proposal:
     if not due:
         return Proposal(base)
     failed = tuple(f"vm-{vm}" for vm in due if _forget_failures(root, vm))
-    proposal, changes = simulation.preview(here.runner, base, xml_text.text_of(root)), []
+    proposal, changes = simulation.preview(runner, base, xml_text.text_of(root)), []
     for vm in due:
         first = "clear its failures, and " if f"vm-{vm}" in failed else ""
         host = ", ".join(proposal.after.get(f"vm-{vm}", ())) or "no node"
@@ -152,14 +162,14 @@ def _propose_start(here: Here, vms: tuple[str, ...], base: str) -> Proposal:
     )
 
 
-def _refuse_half_done(here: Here, vm: Vm) -> None:
+def _refuse_half_done(folder: str, vm: str) -> None:
     """Raise KvmhaError if a restore or a revert was interrupted while it changed the VM's files."""
-    path = xml_path(here.cluster, vm)
+    path = f"{folder}/{vm}.xml"
     if domain.is_unfinished(text := files.read(path) or ""):
         domain.parse(text, where=path)  # says how to finish it
-    begun = catalogues.read(here.cluster, vm).begun
+    begun = catalogues.read_in(folder).begun
     if begun and begun.command == REVERT:
-        raise Refused(f"the revert of {vm.name} has not finished", hint=begun.command_line(vm.name))
+        raise Refused(f"the revert of {vm} has not finished", hint=begun.command_line(vm))
 
 
 def primitive(root: Any, vm: str) -> Any:

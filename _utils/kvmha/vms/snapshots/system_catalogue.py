@@ -22,9 +22,17 @@ def names(cluster: ClusterSpec, vm: Vm) -> tuple[str, ...]:
     return tuple(saved.name for saved in read(cluster, vm).snapshots)
 
 
+_FILE = ".snapshots.json"
+
+
 def read(cluster: ClusterSpec, vm: Vm) -> Catalogue:
     """Return the catalogue of ``vm``; raise KvmhaError if it is damaged."""
-    path = _path(cluster, vm)
+    return read_in(cluster.folder_of(vm))
+
+
+def read_in(folder: str) -> Catalogue:
+    """Return the catalogue in the ``folder`` of a VM."""
+    path = Path(folder, _FILE)
     if (text := files.read(path)) is None:
         return Catalogue()
     hint = "repair it: see docs/how-to/snapshots.md#files"
@@ -67,4 +75,4 @@ def _used(path: str) -> int:
 
 
 def _path(cluster: ClusterSpec, vm: Vm) -> Path:
-    return Path(cluster.folder_of(vm), ".snapshots.json")
+    return Path(cluster.folder_of(vm), _FILE)
