@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 
 from kvmha.pacemaker import retries
@@ -13,6 +15,7 @@ from tests.contract.commands_on_three import site, spec, three  # noqa: F401
 
 pytestmark = pytest.mark.timeout(900)
 
+REPORTED_TO_A_NEW_DC = "[@crm-debug-origin='build_active_RAs']"
 # Its start ends with the code in the file /run/RESOURCE.code.
 STANDIN_STORAGE = """#!/bin/sh
 [ "$1" = start ] && code=$(cat "/run/$OCF_RESOURCE_INSTANCE.code") && exit "$code"
@@ -68,8 +71,10 @@ def test_a_vm_starts_when_the_cause_has_ended_and_drags_no_partner_along(site):
     assert pacemaker.status_and_limits(site.runner)["retried"] == ["vm-ap1"]
     assert site.db1.log() == []
     site.three.release_all()
-    until(lambda: not pacemaker.status(site.runner)["failures"], "failures remain")
+    until(lambda: not banned(site, "vm-ap1"), "bans remain")
     site.until_protected("ap1", "ha-host1")
+    until(lambda: len(pacemaker.status(site.runner)["failures"]) == 1, "other hosts keep failures")
+    assert not site.cib().xpath(f"//*[@id='vm-ap1_last_failure_0']{REPORTED_TO_A_NEW_DC}")
     assert site.db1.log() == []
 
 
@@ -120,16 +125,16 @@ def test_a_vm_that_keeps_dying_moves_and_stays_when_its_ban_ends(site):
 
 @pytest.mark.slow
 def test_a_slow_start_gets_one_host_in_a_round_unless_a_failure_timeout_is_set(site):
-    fail_everywhere(site)
-    site.run(
-        "cibadmin --modify --xpath \"//node_state[@id='2']//*[@id='vm-ap1_last_failure_0']\""
-        " --xml-text '<lrm_rsc_op exec-time=\"117000\"/>'"
-    )
-    site.three.settle()
+    site.ap1.hold("start", "ha-host1")
+    failing = site.background(fail_everywhere, site)
+    site.ap1.until_begun("start")
+    time.sleep(31)  # makes it a slow one
+    site.ap1.release("start")
+    failing.result()
     site.three.release_all()
     site.run("crm_attribute --type rsc_defaults --name failure-timeout --update 0")
     one_round(site)
-    assert len(pacemaker.status(site.runner)["failures"]) == 3
+    assert banned(site, "vm-ap1") == list(HOSTS)
     site.run("crm_attribute --type rsc_defaults --name failure-timeout --delete")
     one_round(site)
     site.until_protected("ap1", "ha-host1")

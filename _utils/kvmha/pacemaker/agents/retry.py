@@ -37,6 +37,9 @@ readonly members="/cib/status/node_state[@join='member']" histories='lrm/*/lrm_r
 readonly values='transient_attributes/*/nvpair'
 readonly failure="*[contains(@id, '_last_failure_0')][@rc-code != 0]"
 readonly last="*[@id = concat(../@id, '_last_0')]"
+readonly ended="@operation='stop' and @rc-code = 0"
+readonly absent="@operation='monitor' and (@rc-code = 2 or @rc-code = 5 or @rc-code = 7)"
+readonly stopped="${last}[$ended or $absent][not(../*/@call-id > @call-id)]"
 readonly slow="$members/${histories}[${failure}[@exec-time > 30000]][@id = /cib/*/resources/*/@id]"
 
 meta_data() {
@@ -82,7 +85,8 @@ failed_resources() {
     local is_first="${members}[@uname='$here'][not(@id > ${members}[$own]/@id)]"
     local migrates="$members/$histories/*[@migrate_target][@op-status = -1]"
     local hosts="/cib[$is_first][not($migrates)]/status/node_state[@join='member']"
-    query "$hosts/${histories}[$failure] | $hosts/${values}[starts-with(@name, 'fail-count-')]" |
+    local counts="$hosts/${values}[starts-with(@name, 'fail-count-')]"
+    query "$hosts/${histories}[$failure][$stopped] | $counts" |
         sed -nE 's/.*(<lrm_resource.* id="| name="fail-count-)([^"#]*).*/\2/p' | sort -u
 }
 
@@ -107,11 +111,10 @@ measure_rest() {
 due_hosts() {
     local own="${histories}[@id='$resource']" node
     local count="${values}[starts-with(@name, 'fail-count-$resource#')]"
-    local is_absent="$own/${last}[@operation='monitor'][@rc-code = 2 or @rc-code = 5]"
-    local is_over="$own/${last}[@rc-code = 0 or (@rc-code = 7 and @operation='monitor')]"
-    is_over+="[not(@call-id <= ../$failure/@call-id)]"
-    ((rest >= memory)) || is_over+="[@operation='stop' or @rc-code = 7 or not(../../../../$count)]"
-    for node in $(list uname "${members}[$count or $own/$failure][$is_over or $is_absent]"); do
+    local is_due="($count or $own/$failure) and $own/$stopped"
+    local restarted="${last}[@rc-code = 0][not(@call-id <= ../$failure/@call-id)]"
+    ((rest < memory)) || is_due+=" or $count and $own/$restarted"
+    for node in $(list uname "${members}[$is_due]"); do
         echo "$(list last-rc-change "$(history_on "$node")/$failure") $node"
     done | sort -n | cut -d' ' -f2
 }
@@ -137,20 +140,20 @@ is_harmless() { # to lift the ban from the host $1; sets `plan`
     return 1
 }
 
-# A cleanup has Pacemaker probe, and would race with the start. Only a hard error needs one: that
-# ban is in the controller's memory, and would return with the next election.
+# A refresh deletes the fail count first, and its second half could meet the start. So it comes in a
+# later round, unless the ban is that of a hard error. A change by cibadmin would cause an election.
 forget() {
-    local record name
-    record="$(history_on "$1")/$failure"
+    local counts name inactive
+    inactive="$(history_on "$1")[$stopped]/$failure"
+    counts=$(list name "${members}[@uname='$1']/$values" | grep "^fail-count-${resource//./\\.}#")
     log "clearing the failures of $resource on $1"
-    if cib_has "${record}[@rc-code >= 2][@rc-code <= 6]"; then
-        limited crm_resource --cleanup --force --resource "$resource" --node "$1"
+    if cib_has "$inactive${counts:+[@rc-code >= 2][@rc-code <= 6]}"; then
+        limited crm_resource --refresh --force --resource "$resource" --node "$1"
         return
     fi
-    limited cibadmin --delete --xpath "${record}[@call-id < ../${last}[@rc-code = 0]/@call-id]"
-    for name in last-failure fail-count; do
-        list name "${members}[@uname='$1']/${values}[starts-with(@name, '$name-$resource#')]"
-    done | while read -r name; do limited attrd_updater --name "$name" --node "$1" --delete; done
+    for name in ${counts//fail-count-/last-failure-} $counts; do
+        limited attrd_updater --name "$name" --node "$1" --delete
+    done
 }
 
 # A start holds up all other work of Pacemaker, so a slow one gets one host in each round.

@@ -148,7 +148,7 @@ find_reason() {
     reason=$(sed -nE 's/^ocf-exit-reason:Monitor command .* with output:/error: guest check:/
         s/^(.* )?[^ ]*(qemu-system-[^ ]*|kvm): (-[a-z]+ (\{.*\}|[^ ]*): )?/error: /
         /^error: warning: /d; s/^error: (internal error: )?//p' "$1" | tail -n 1)
-    : "${reason:=$(sed -n 's/^ocf-exit-reason://p' "$1" | tail -n 1)}"
+    : "${reason:=$(sed -n 's/^ocf-exit-reason://p' "$1" | head -n 1)}"
     reason=${reason//[^[:print:]]/?}
     ((${#reason} <= 128)) || reason="${reason::45}...${reason: -80}"
 }
