@@ -27,6 +27,7 @@ from kvmha.health import system_explain
 from kvmha.health.guests import stopped_by_pillar
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
+from kvmha.health.system_thorough import examine
 from kvmha.host import platforms
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PillarDiffers, own_document, with_locking
@@ -252,7 +253,7 @@ def _node(
     name = cluster.name_of_minion(__opts__["id"])
     node = health.observe(Runner(), cluster, name, light=light, seconds=seconds)
     if thorough:
-        node = health.examine(Runner(), cluster, node, _platform().shared_files)
+        node = examine(Runner(), cluster, node, _platform().shared_files)
     observed = to_dict(node) if light else _with_marks(node, document)
     if differs:
         observed["errors"]["pillar"] = differs

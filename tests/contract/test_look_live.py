@@ -22,6 +22,7 @@ from kvmha.corosync import system as corosync
 from kvmha.health import fencing_history
 from kvmha.health import system as look
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.system_thorough import examine
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar import load
 from kvmha.vm_backup.format_records import History
@@ -195,7 +196,7 @@ def test_corosync_conf_is_compared_by_its_settings(node, spec):
 
     def digest(text: str) -> str:
         corosync.CONF.write_text(text)
-        observed = look.examine(node, spec, ObservedNode("ha-host2"), [str(corosync.CONF)])
+        observed = examine(node, spec, ObservedNode("ha-host2"), [str(corosync.CONF)])
         return observed.files[str(corosync.CONF)]
 
     ours = digest("totem {\n\ttoken: 3000\n\tversion: 2\n}\n")

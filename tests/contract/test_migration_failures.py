@@ -7,13 +7,11 @@ import time
 
 import pytest
 
-from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.notifications.events import Memory
 from kvmha.notifications.look import Look
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_power import system_node as vm_power
-from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.outcome import MigrationFailed
@@ -320,34 +318,6 @@ def test_a_block_that_nobody_ends_holds_up_no_other_vm(site):
 
 
 @pytest.mark.slow
-def test_earlier_migrations_on_the_same_way_do_not_confuse_pacemaker(site):
-    for host in ("ha-host2", "ha-host1", "ha-host2", "ha-host1"):
-        site.move("db1", host)
-    site.db1.fail("migrate_to")
-    with pytest.raises(MigrationFailed):
-        site.move("db1", "ha-host2")
-    site.three.release_all()
-    for host in ("ha-host3", "ha-host1"):
-        site.move("db1", host)
-    test_a_new_choice_of_pacemaker_does_not_restart_a_migrating_vm(site)
-
-
-@pytest.mark.slow
-def test_a_failure_from_before_an_upgrade_blocks_nothing(site):
-    change = f'cibadmin -M -X \'<op id="{op_id(site, "migrate_to")}" on-fail="%s"/>\''
-    site.run(change % "restart")
-    site.db1.fail("migrate_to")
-    with pytest.raises(KvmhaError, match="db1 was restarted"):
-        site.move("db1", "ha-host2")
-    site.three.release_all()
-    site.run(change % "block")
-    site.until_protected("db1", "ha-host2")
-    for host in ("ha-host1", "ha-host2"):
-        site.move("db1", host)
-    assert site.db1.starts() == ["ha-host2"]
-
-
-@pytest.mark.slow
 def test_a_long_migration_gives_way_to_the_recovery_from_a_failed_one(site):
     site.start_ap1()
     site.ap1.hold("migrate_to")
@@ -364,18 +334,6 @@ def test_a_long_migration_gives_way_to_the_recovery_from_a_failed_one(site):
     stayed(site, command, "the test has made")
     assert "it gave way" in str(command.exception())
     assert site.ap1.log() == TRIED_ONCE
-
-
-@pytest.mark.slow
-def test_the_target_of_a_killed_job_draws_no_vm_back_after_a_failure(site):
-    steering.send(root := site.cib(), {"vm-db1": "ha-host1"}, time.time() + 3600)
-    (rule,) = steering.leftovers(root, "vm-db1")
-    site.run(f"cibadmin --create --scope constraints -X '{xml_text.text_of(rule)}'")
-    site.db1.fail("start", "ha-host1")
-    site.db1.crash()
-    site.run("crm_resource --fail --resource vm-db1 --node ha-host1")
-    site.until_protected("db1", "ha-host2")
-    assert not steering.leftovers(site.cib(), "vm-db1")
 
 
 @pytest.mark.slow

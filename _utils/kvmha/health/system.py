@@ -8,7 +8,7 @@ from __future__ import annotations
 import ipaddress
 import os
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
@@ -20,19 +20,15 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
-from kvmha.core.values import canonical
 from kvmha.core.wait import eventually
-from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import format_tools as corosync_tools
 from kvmha.corosync import system as corosync
 from kvmha.disks import system_identity as identity
 from kvmha.fencing import format_log as fencing_log
-from kvmha.fencing import system_fencer as fencer
 from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.health import system_backups as backups
 from kvmha.health import system_uplinks as uplinks
-from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import (
     ADOPTED,
     FAILED_MIGRATIONS,
@@ -47,7 +43,6 @@ from kvmha.health.snapshot import (
 from kvmha.health.system_incidents import failed_migrations, power_cuts
 from kvmha.health.system_scheduled import scheduled
 from kvmha.health.system_units import failed_units
-from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.host import system_boot as boot
 from kvmha.host import system_services as services
@@ -74,12 +69,10 @@ from kvmha.vms.system_paused import by_io_error
 from kvmha.vms.system_processes import guest_processes, guests
 
 _POLL_SECONDS = 5.0
-_EXAMINE_SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
 _IF_LATE = (
     "; if the host is only busy, raise deadlines.check in the pillar, and for a status or a drill "
     "also silent="
 )
-_VERIFY, _FENCING = "crm_verify", "fencing devices"
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
 LOG = Path("/var/log/pacemaker/pacemaker.log")
 _TAIL = 4 << 20  # bytes
@@ -98,7 +91,7 @@ def observe(
 
     ``light`` touches no shared disk: no slots of SBD, heartbeats from serial lines, and proofs;
     else a block is written on each mounted filesystem, to see whether that answers, and the DC
-    adds what it has scheduled. See ``examine`` for what takes longer. With ``planned`` a VM's
+    adds what it has scheduled. ``system_thorough`` has the slow rest. With ``planned`` a VM's
     ``pending`` changes are those after a deployment.
     No program and no disk is waited for longer than ``seconds``; by default ``deadlines.check``, or
     5 with ``light``. Safe at any time.
@@ -234,47 +227,6 @@ def _with_scheduled(runner: Runner, spec: ClusterSpec, dc: ObservedNode) -> Obse
         transitions={**results.get(SCHEDULED, {}), **dc.transitions},
         errors={**dc.errors, **errors},
     )
-
-
-def examine(
-    runner: Runner, spec: ClusterSpec, observed: ObservedNode, shared_files: Iterable[str]
-) -> ObservedNode:
-    """Return ``observed`` with what takes longer to see: all of a thorough look.
-
-    ``shared_files`` are the paths of those that all nodes have. The leader asks the fencing
-    devices: many programs, one answer for the whole cluster.
-    """
-    readers: dict[str, Callable[[], Any]] = {
-        "files": lambda: {path: _content(path) for path in shared_files},
-        "test files": lambda: marks.read(spec),
-        _VERIFY: lambda: pacemaker.verify(runner),
-    }
-    if observed.name == seen_by(spec, observed):
-        names = [node.name for node in spec.nodes]
-        readers[_FENCING] = lambda: fencer.answers(runner, names)["problems"]
-    results, errors = at_once(readers, _EXAMINE_SECONDS)
-    return replace(
-        observed,
-        files=results.get("files", {}),
-        test_files=results.get("test files", {}),
-        faults={name: tuple(results[name]) for name in (_VERIFY, _FENCING) if name in results},
-        errors={**observed.errors, **errors},
-    )
-
-
-def _content(path: str) -> str:
-    """Return a digest of what has to be equal on all nodes; pcs names each node in ``SBD_OPTS``."""
-    text = files.read(path) if Path(path).name in ("sbd", "corosync.conf") else None
-    if text is None:
-        return host.fingerprint(path)
-    if Path(path).name == "corosync.conf":  # each tool has its own layout
-        flat = corosync_conf.flatten(corosync_conf.parse(text))
-        settings = {key: canonical(value) for key, value in flat.items()}
-    else:
-        settings = sysconfig.parse(text)
-        settings["SBD_OPTS"] = re.sub(r"-n\s*\S+", "", settings.get("SBD_OPTS", "")).strip()
-        settings.pop("SBD_WATCHDOG_DEV", None)  # it depends on each host's hardware
-    return corosync.sha256(repr(sorted(settings.items())))
 
 
 def addresses(root: Path = Path("/")) -> tuple[str, ...]:

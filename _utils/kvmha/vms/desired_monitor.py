@@ -164,14 +164,14 @@ def changes(spec: ClusterSpec, vm: Vm, observed: str | None) -> list[Change]:
 def _calls(spec: ClusterSpec, vm: Vm, monitor: Monitor) -> Iterator[list[str]]:
     if monitor.guest_agent:
         yield ["agent", vm.name]
-    if monitor.serial:
-        age = whole_seconds(monitor.serial.max_age)
-        yield ["serial", f"{spec.folder_of(vm)}/serial.log", str(age)]
     if monitor.tcp:
         yield ["tcp", monitor.tcp.host, str(monitor.tcp.port)]
     if monitor.http and (place := place_of(monitor.http.url)):
         host, port, path_there = place
         yield ["http", host, str(port), path_there, monitor.http.expect]
+    if monitor.serial:  # last, since the agent may excuse its failure
+        age = whole_seconds(monitor.serial.max_age)
+        yield ["serial", f"{spec.folder_of(vm)}/serial.log", str(age)]
 
 
 def _describe_checks(monitor: Monitor) -> Iterator[str]:

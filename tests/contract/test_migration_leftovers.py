@@ -1,0 +1,82 @@
+"""What earlier migrations and jobs have left in the CIB harms no VM, on three Pacemakers."""
+# ruff: noqa: F811 - the fixtures are imported
+
+from __future__ import annotations
+
+import time
+
+import pytest
+
+from kvmha.core import xml_text
+from kvmha.core.errors import KvmhaError
+from kvmha.core.wait import pause
+from kvmha.pacemaker import steering
+from kvmha.pacemaker.outcome import MigrationFailed
+from tests.contract import test_migration_failures as failures
+from tests.contract.commands_on_three import site, spec, three  # noqa: F401
+
+pytestmark = pytest.mark.timeout(900)
+
+
+@pytest.mark.slow
+def test_earlier_migrations_on_the_same_way_do_not_confuse_pacemaker(site):
+    for host in ("ha-host2", "ha-host1", "ha-host2", "ha-host1"):
+        site.move("db1", host)
+    site.db1.fail("migrate_to")
+    with pytest.raises(MigrationFailed):
+        site.move("db1", "ha-host2")
+    site.three.release_all()
+    for host in ("ha-host3", "ha-host1"):
+        site.move("db1", host)
+    failures.test_a_new_choice_of_pacemaker_does_not_restart_a_migrating_vm(site)
+
+
+@pytest.mark.slow
+def test_a_failure_from_before_an_upgrade_blocks_nothing(site):
+    change = f'cibadmin -M -X \'<op id="{failures.op_id(site, "migrate_to")}" on-fail="%s"/>\''
+    site.run(change % "restart")
+    site.db1.fail("migrate_to")
+    with pytest.raises(KvmhaError, match="db1 was restarted"):
+        site.move("db1", "ha-host2")
+    site.three.release_all()
+    site.run(change % "block")
+    site.until_protected("db1", "ha-host2")
+    for host in ("ha-host1", "ha-host2"):
+        site.move("db1", host)
+    assert site.db1.starts() == ["ha-host2"]
+
+
+@pytest.mark.slow
+def test_the_target_of_a_killed_job_draws_no_vm_back_after_a_failure(site):
+    steering.send(root := site.cib(), {"vm-db1": "ha-host1"}, time.time() + 3600)
+    (rule,) = steering.leftovers(root, "vm-db1")
+    site.run(f"cibadmin --create --scope constraints -X '{xml_text.text_of(rule)}'")
+    site.db1.fail("start", "ha-host1")
+    site.db1.crash()
+    site.run("crm_resource --fail --resource vm-db1 --node ha-host1")
+    site.until_protected("db1", "ha-host2")
+    assert not steering.leftovers(site.cib(), "vm-db1")
+
+
+@pytest.mark.slow
+def test_their_deletion_makes_pacemaker_forget_no_start(site):
+    for host in ("ha-host2", "ha-host1", "ha-host2", "ha-host1"):
+        site.move("db1", host)
+    site.ap1.hold("start")
+    site.db1.hold("migrate_to")
+    site.db1.fail("migrate_to")
+    site.run("crm_attribute --name maintenance-mode --update true")  # both in one transition
+    site.three.set_role("ap1", "Started")
+    site.run(f"{failures.BY_HAND}; crm_attribute --name maintenance-mode --delete")
+    site.until_shown("starting")
+    site.until_shown("migrating")
+    start = "//*[@id='vm-ap1']/*[@op-status='-1']/@transition-key"
+    first = site.cib().xpath(start)
+    site.three.weaken_dc()
+    site.db1.release("migrate_to")
+    pause(10)  # in which an election would end
+    assert site.cib().xpath(start) == first
+    site.ap1.release("start")
+    failures.until_pinned(site)
+    site.until_protected("db1", "ha-host1")
+    assert (site.db1.starts(), len(site.ap1.starts())) == ([], 1)
