@@ -166,7 +166,11 @@ send() { # sets `reason` if it fails
 forget_old_migrations() {
     local halves="*[@operation='migrate_to' or @operation='migrate_from'][@call-id > 0]"
     local old="$members/$history/${halves}[@call-id < ../*[@interval=0]/@call-id]"
-    ! cib_has "$old" || within 10 cibadmin --delete-all --force --xpath "$old"
+    cib_has "$old" || return 0
+    # The deletion causes an election, and a new DC could repeat a start on a second host.
+    local starts="$members/lrm/*/*/*[@operation='start'][@op-status='-1']"
+    while ((SECONDS < limit - 20)) && cib_has "$starts"; do sleep 1; done
+    within 10 cibadmin --delete-all --force --xpath "$old"
 }
 
 scheduler_inputs() { # a change of any of these makes Pacemaker plan again
