@@ -666,6 +666,13 @@ kvmha:
           - absent
           $default: present
           $help: '''absent'' removes the network, unless a running VM uses it.'
+    uplink_timeout:
+      $name: Uplink timeout
+      $type: text
+      $default: 30s
+      $match: (\d+(\.\d+)? *(ms|s|min|h))?
+      $help: How long a host may lack the uplink of a VM's network before the VM moves to a host that
+        has it. With '0s', the loss is only reported. At least 0s. For example 2min.
     pools:
       $name: Pools
       $type: edit-group

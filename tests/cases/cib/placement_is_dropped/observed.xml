@@ -87,6 +87,7 @@
         <meta_attributes id="vm-erp-meta_attributes">
           <nvpair id="vm-erp-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-erp-meta_attributes-priority" name="priority" value="100"/>
+          <nvpair id="vm-erp-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-erp-utilization">
           <nvpair id="vm-erp-utilization-memory" name="memory" value="32768"/>
@@ -111,6 +112,7 @@
         <meta_attributes id="vm-erp-cache-meta_attributes">
           <nvpair id="vm-erp-cache-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-erp-cache-meta_attributes-priority" name="priority" value="100"/>
+          <nvpair id="vm-erp-cache-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-erp-cache-utilization">
           <nvpair id="vm-erp-cache-utilization-memory" name="memory" value="8192"/>
@@ -135,6 +137,7 @@
         <meta_attributes id="vm-dns1-meta_attributes">
           <nvpair id="vm-dns1-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-dns1-meta_attributes-priority" name="priority" value="50"/>
+          <nvpair id="vm-dns1-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-dns1-utilization">
           <nvpair id="vm-dns1-utilization-memory" name="memory" value="1024"/>
@@ -159,6 +162,7 @@
         <meta_attributes id="vm-dns2-meta_attributes">
           <nvpair id="vm-dns2-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-dns2-meta_attributes-priority" name="priority" value="50"/>
+          <nvpair id="vm-dns2-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-dns2-utilization">
           <nvpair id="vm-dns2-utilization-memory" name="memory" value="1024"/>
@@ -183,6 +187,7 @@
         <meta_attributes id="vm-build-meta_attributes">
           <nvpair id="vm-build-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-build-meta_attributes-priority" name="priority" value="1"/>
+          <nvpair id="vm-build-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-build-utilization">
           <nvpair id="vm-build-utilization-memory" name="memory" value="16384"/>
@@ -208,6 +213,21 @@
             <op id="storage-watch-start-0s" name="start" interval="0s" timeout="60s"/>
             <op id="storage-watch-stop-0s" name="stop" interval="0s" timeout="60s"/>
             <op id="storage-watch-monitor-5s" name="monitor" interval="5s" timeout="60s"/>
+          </operations>
+        </primitive>
+      </clone>
+      <clone id="kvmha-retry-clone">
+        <meta_attributes id="kvmha-retry-clone-meta_attributes">
+          <nvpair id="kvmha-retry-clone-meta_attributes-interleave" name="interleave" value="true"/>
+        </meta_attributes>
+        <primitive id="kvmha-retry" class="ocf" provider="kvmha" type="Retry">
+          <meta_attributes id="kvmha-retry-meta_attributes">
+            <nvpair id="kvmha-retry-meta_attributes-failure-timeout" name="failure-timeout" value="120s"/>
+          </meta_attributes>
+          <operations>
+            <op id="kvmha-retry-start-0s" name="start" interval="0s" timeout="60s"/>
+            <op id="kvmha-retry-stop-0s" name="stop" interval="0s" timeout="60s"/>
+            <op id="kvmha-retry-monitor-15s" name="monitor" interval="15s" timeout="60s"/>
           </operations>
         </primitive>
       </clone>
