@@ -101,8 +101,11 @@ def survive(night: Night, outage: Outage) -> None:
     night.until_told(outage.told)
 
 
-def blackout(order: Sequence[str], gaps: Sequence[float]) -> Outage:
-    """The PARTS return in ``order``, each after its gap. Cuts stand in for the switch."""
+def blackout(order: Sequence[str], gaps: Sequence[float], awaited: str = "") -> Outage:
+    """The PARTS return in ``order``, each after its gap. Cuts stand in for the switch.
+
+    The SAN also waits for a message of the kind ``awaited``.
+    """
 
     def cause(night: Night) -> None:
         lab = night.story.lab
@@ -114,6 +117,8 @@ def blackout(order: Sequence[str], gaps: Sequence[float]) -> Outage:
         _all_disks(night, lab.disk_fail)
         for part, gap in zip(order, gaps, strict=True):
             pause(gap)
+            if awaited and part == "san":
+                night.until_told(awaited)
             print(f"# {time.strftime('%T')} {part} returns", flush=True)
             if part == "switch":
                 lab.heal()
@@ -151,10 +156,11 @@ def battery(host: str, seconds: int) -> Outage:
 
         night.story.until(all_off)
         print(f"# all hosts were off after {time.monotonic() - began:.0f} s", flush=True)
+        assert not night.messages("fencing")
         for node in lab.nodes:
             lab.on(node.name, wait=False)
 
-    return Outage("on battery", cause, "powering_off", Disruptions(hosts=3, vms=["*"]))
+    return Outage("on battery", cause, "powering_off", Disruptions(hosts=4, vms=["*"]))
 
 
 def missing_disk(seconds: float) -> Outage:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from kvmha.core.wait import pause
@@ -70,23 +72,26 @@ def test_nothing_moves_when_all_hosts_lose_the_uplink(night):
     assert night.host.name == host.name
 
 
-@pytest.mark.disrupts(hosts=3)
+@pytest.mark.disrupts(hosts=4)  # see outages.blackout
 def test_a_blackout_after_which_the_san_returns_last(night):
     for node in night.story.nodes:  # what saltutil.clear_cache does
         node.run("rm -r /var/cache/salt/minion/extmods && sync")
-    survive(night, outages.blackout(PARTS, (0, 0, 0, 60, 120)))
+    survive(night, outages.blackout(PARTS, (0, 0, 0, 60, 120), "cluster_waiting"))
     night.until_resolved("blackout", "cluster_waiting")
     assert "SBD" in night.messages("cluster_waiting")[0]
     sessions = "iscsiadm --mode session | wc -l"
     night.story.until(lambda: set(night.story.everywhere(sessions).values()) == {"2"})
-
-
-@pytest.mark.disrupts(hosts=3, vms=["*"])
-def test_on_battery_all_hosts_power_off_in_order(night):
     night.story.until(night.story.is_whole)
+
+
+@pytest.mark.disrupts(hosts=4, vms=["*"])
+def test_on_battery_all_hosts_power_off_in_order(night):
     survive(night, outages.battery("ha-host2", 240))
     night.until_resolved("blackout")
-    assert not night.messages("fencing") and not night.messages("blackout")
+    assert not night.messages("blackout")
+    night.story.until(night.story.is_whole)
+    for log in night.story.everywhere("journalctl -u kvmha-poweroff -o cat").values():
+        assert "powering off" in log.splitlines() and "by force" not in log, log
     assert "web1" in night.host.run("/usr/local/sbin/kvmha vms").stdout
 
 
@@ -100,7 +105,7 @@ def test_a_blackout_from_which_the_guests_host_does_not_return(night):
         lambda: not story.lab.master.run(f"salt -L {','.join(others)} test.ping").returncode
     )
     run(story, "plan")
-    assert "fenced" in run(story, f"status {SLOW}", status=1)
+    assert re.search(rf"^ +{dead} +.* ago", run(story, f"status {SLOW}", status=1), re.MULTILINE)
     before = story.guest("web1").wait()
     run(story, "stop confirm=alpha")
     run(story, "start confirm=alpha")
