@@ -12,10 +12,11 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import desired, system_room
+from kvmha.pacemaker import desired, format_crm_simulate, system_room
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge, room, versions
+from kvmha.pacemaker.system_simulation import simulate, with_down
 from kvmha.pillar import load
 from tests.contract.cluster_of_three import HOSTS, _usr
 from tests.contract.simulated import Simulated
@@ -188,3 +189,13 @@ def test_the_pillar_overrides_the_reserve_or_switches_counting_off(site):
     assert new.deploy() == []
     del new.pillar["placement"]
     assert new.deploy() == [] and new.room() == room.Room()
+
+
+BRIDGED = {"interfaces": [{"bridge": "br0"}]}
+
+
+def test_the_rule_for_uplinks_takes_no_memory_from_a_running_vm(site):
+    vms = vm("a", 40, 1, **BRIDGED), vm("b", 40, 2, **BRIDGED), vm("c", 40, 3)
+    cluster = site(*vms, placement={"apart": [{"vms": ["a", "b"], "strict": False}]})
+    actions = format_crm_simulate.actions(simulate(Runner(), with_down(cluster.text, "ha-host1")))
+    assert [action.verb for action in actions if action.resource == "vm-c"] == []

@@ -20,7 +20,7 @@ from kvmha.pacemaker.system_simulation import played, simulate, with_down, with_
 from kvmha.pillar import load
 from tests.contract.uplink_hosts import HOSTS, A, B, C, Hosts
 
-LOST = "kvmha-no-uplink-eth0"
+LINKED = "kvmha-has-uplink-eth0"
 
 
 def vm(name, *prefer, bridge="eth0", **more):
@@ -45,7 +45,11 @@ def deployed(spec):
     return played(Runner(), text)
 
 
-def marked(text, *hosts, name=LOST):
+def marked(text, *lost):
+    return with_attribute(text, LINKED, *(host for host in HOSTS if host not in lost))
+
+
+def with_attribute(text, name, *hosts):
     root = document.parse(text)
     for host in hosts:
         pair = E.nvpair(id=f"{host}-{name}", name=name, value="1")
@@ -65,11 +69,11 @@ def test_only_the_vms_of_that_network_move_and_none_stops(pillar):
     text = deployed(pillar(vm("web", A, B), vm("cold", A, C, migrate=False), other))
     lost = marked(text, A)
     assert moves(lost) == {"web": ("migrate", B), "cold": ("move", C)}
-    assert moves(played(Runner(), lost).replace(f'name="{LOST}"', 'name="healed"')) == {}
+    assert moves(played(Runner(), lost).replace(f'name="{LINKED}"', 'name="healed"')) == {}
     assert moves(marked(text, *HOSTS)) == {}
     assert moves(with_down(marked(text, B), A))["web"] == ("start", C)
     assert moves(with_down(marked(text, B, C), A))["web"] == ("start", B)
-    held = document.parse(marked(lost, A, name="kvmha-keep-vm-web"))
+    held = document.parse(with_attribute(lost, "kvmha-keep-vm-web", A))
     steering.hold(held, {"vm-cold": A}, 4e9)
     assert moves(text_of(held)) == {}
 
@@ -90,12 +94,14 @@ def test_vms_that_need_a_host_each_do_not_swap(pillar):
     assert moves(marked(text, A)) == {}
 
 
+@pytest.mark.parametrize("drawing", [(), (A, B)])
 @pytest.mark.parametrize(("memory", "lost"), [("2GiB", set()), ("4GiB", {A})])
-def test_no_vm_is_stopped_to_make_room(pillar, example, tmp_path, memory, lost):
+def test_no_vm_is_stopped_to_make_room(pillar, example, tmp_path, *, memory, lost, drawing):
     nodes = [node | {"capacity": {"memory": memory}} for node in example("lab")["nodes"]]
     vms = vm("web", A, priority=9), vm("db", B, avoid=[A], memory="2GiB")
     spec = pillar(*vms, nodes=nodes, placement={"strategy": "utilization"})
-    (tmp_path / "cib.xml").write_text(with_down(deployed(spec), C))
+    text = with_attribute(with_down(deployed(spec), C), LINKED, *drawing)
+    (tmp_path / "cib.xml").write_text(text)
     hosts = Hosts(tmp_path)
     hosts.link(0, A)
     assert hosts.wait(80, step=20) == lost
@@ -132,7 +138,7 @@ def test_an_older_backup_is_restored_with_the_watch(pillar):
     [{"libvirt": {"uplink_timeout": "0s"}}, {"cib": {"properties": {"symmetric-cluster": False}}}],
 )
 def test_no_rule_where_it_is_not_wanted(pillar, keys):
-    assert LOST not in text_of(build(pillar(vm("web"), **keys), "fence_sbd").tree)
+    assert LINKED not in text_of(build(pillar(vm("web"), **keys), "fence_sbd").tree)
 
 
 def test_the_networks_of_a_vm(pillar):
@@ -150,3 +156,19 @@ def test_the_networks_of_a_vm(pillar):
     web = vm("web", interfaces=cards, domain={"devices": {"interfaces": own}})
     spec = pillar(web, libvirt={"networks": known})
     assert networks(spec, spec.vms[0]) == ("br0", "eth1", "eth3.7", "network:old")
+
+
+def test_getting_the_rule_moves_no_vm_that_has_to_share_a_host(pillar):
+    vms = [vm(name, avoid=[C]) for name in "abcd"]
+    apart = {"apart": [{"vms": list("abcd"), "strict": False}]}
+    old = deployed(pillar(*vms, placement=apart, libvirt={"uplink_timeout": "0s"}))
+    old = played(Runner(), old)
+    assert moves(old) == {}
+    assert moves(merge.edit(old, build(pillar(*vms, placement=apart), "fence_sbd"))[0]) == {}
+
+
+def test_a_small_negative_score_stays_a_ban(pillar):
+    root = document.parse(with_down(with_down(deployed(pillar(vm("web", A))), A), B))
+    assert moves(text_of(root)) == {"web": ("start", C)}
+    root.find(".//constraints").append(E.rsc_location(id="own", rsc="vm-web", node=C, score="-100"))
+    assert moves(text_of(root)) == {}

@@ -37,10 +37,10 @@ def test_a_link_that_flaps_after_its_loss_is_one_verdict_and_one_message(hosts):
         hosts.link(carrier, A)
         hosts.wait(20)
         assert [text.partition(".")[0] for text in told(hosts)] == [f"{A} lost the uplink of eth0"]
-    assert (hosts.folder / A / "kvmha-no-uplink-eth0").read_text() == "1\n"
+    assert (hosts.folder / B / "kvmha-has-uplink-eth0").read_text() == "1\n"
     assert (hosts.folder / A / "log").read_text().count("\n") == 1
     hosts.wait(40)
-    assert (hosts.lost(), told(hosts)) == (set(), [])
+    assert (hosts.lost(), hosts.drawing(), told(hosts)) == (set(), set(), [])
 
 
 def test_a_switch_may_return_unevenly_but_not_leave_a_host_out(hosts):
@@ -64,6 +64,25 @@ def test_two_hosts_give_up_together_and_return_together(hosts):
         assert hosts.lost() == before
         hosts.wait(20)
         assert hosts.lost() == after
+        assert hosts.drawing() == ({C} if after else set())
+
+
+def test_healthy_hosts_draw_alike_while_hosts_rest_rejoin_and_die(hosts):
+    hosts.link(0, A)
+    hosts.wait(30, [A, B])
+    assert not hosts.drawing()
+    hosts.wait(10, [A])
+    assert hosts.drawing() == {B, C}
+    for host, interval in ((B, 5000), (C, 0)):  # another host's monitor, or its own probe
+        (hosts.folder / C / "kvmha-has-uplink-eth0").unlink()
+        hosts.act("monitor", host, interval)
+        assert hosts.drawing() == {B, C}
+    hosts.act("stop", A)
+    hosts.wait(20, [B])
+    assert hosts.drawing() == {B, C}
+    hosts.names = (B, C)
+    hosts.wait(10, [B])
+    assert not hosts.drawing()
 
 
 def test_a_host_whose_monitors_rest_is_no_witness(hosts):

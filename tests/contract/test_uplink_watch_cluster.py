@@ -29,10 +29,11 @@ def test_a_vm_goes_straight_to_the_host_with_the_link(version, example, changed,
         cib_with(Cib(resources=tuple(uplink_watch.resources(spec)), constraints=rules))
     )
 
-    def has_verdicts(number):
-        found = pacemaker.require_cib(three.on()).count('name="kvmha-no-uplink-br0" value="1"')
-        assert found != 1, "the two hosts' attributes were not written together"
-        return found == number
+    def has_changed(before, after):
+        root = document.parse(pacemaker.require_cib(three.on()))
+        found = set(root.xpath("status/*[.//nvpair[@name='kvmha-has-uplink-br0']]/@uname"))
+        assert found in (before, after), "the hosts' attributes were not written together"
+        return found == after
 
     with started(tmp_path, spec, version) as three:
         three.set_role("web1", "Started")
@@ -43,10 +44,15 @@ def test_a_vm_goes_straight_to_the_host_with_the_link(version, example, changed,
             three.on().run(argv, stdin=text_of(item))
         three.settle()
         assert three.vm("web1").hosts() == [A]
-        for state, verdicts in (("down", 2), ("up", 0)):
-            for host in (A, B):
+        for state, hosts, *change in (
+            ("down", (A, B), set(), {C}),
+            ("up", (A, B), {C}, set()),
+            ("down", (A,), set(), {B, C}),
+            ("up", (A,), {B, C}, set()),
+        ):
+            for host in hosts:
                 three.run(f"ip link set port {state}", host)
-            until(lambda number=verdicts: has_verdicts(number), f"no verdict on {state}")
+            until(lambda change=change: has_changed(*change), f"no verdict on {state}")
             three.settle()
             assert three.vm("web1").hosts() == [C]
         assert 'name="kvmha-no-uplink' not in pacemaker.require_cib(three.on())

@@ -7,13 +7,14 @@ asked. test_uplink_watch_cluster.py uses the real programs.
 from __future__ import annotations
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.agents.uplink_watch import LOST_PREFIX, SCRIPT
+from kvmha.pacemaker.agents.uplink_watch import LINKED_PREFIX, LOST_PREFIX, SCRIPT
 
 STANDINS = r"""
 timeout() { "${@:2}"; }
 logger() { echo "${*: -1}" >> "$KVMHA_ROOT/log"; }
 cibadmin() { [[ ! -e $SITE/cib.xml ]] || cat "$SITE/cib.xml"; }
 crm_simulate() { [[ ! -e $SITE/cib.xml ]] || command crm_simulate "$@"; }
+crm_node() { echo "$HOSTS"; }
 attrd_updater() {
     local host value
     case $* in
@@ -22,9 +23,10 @@ attrd_updater() {
                 read -r value < "$SITE/$host/$2" || continue
                 echo "name=\"$2\" host=\"$host\" value=\"$value\""
             done ;;
+        *--node*--delete*) rm -f "$SITE/$4/$2" ;;
+        *--node*) echo "$6" >> "$SITE/$4/$2" ;;
         *--delete*) rm -f "$KVMHA_ROOT/$2" ;;
         *--private*) echo "$5" > "$KVMHA_ROOT/$2" ;;
-        *) echo "$4" >> "$KVMHA_ROOT/$2" ;;
     esac
 }
 """
@@ -53,16 +55,17 @@ class Hosts:
         for host in hosts:
             self.write(host, f"sys/class/net/{card}/carrier", carrier)
 
-    def act(self, action, host):
+    def act(self, action, host, interval=5000):
         self.write(host, "proc/uptime", f"{self.now}.00 0.00")
         env = {"SITE": self.folder, "OVS_RUNDIR": self.folder, "HOSTS": " ".join(self.names)}
         env |= {"KVMHA_ROOT": self.folder / host, "OCF_RESKEY_CRM_meta_on_node": host}
         env |= {"OCF_RESKEY_networks": self.networks, "OCF_RESKEY_timeout": self.timeout}
+        env |= {"OCF_RESKEY_CRM_meta_interval": interval}
         argv = [*self.inside, "bash", str(self.folder / "agent"), action]
         assert not Runner().run(argv, env={key: str(it) for key, it in env.items()}).stderr
 
     def wait(self, seconds, hosts=(), step=10):
-        """Run monitors; return the hosts that have had an attribute after any of them."""
+        """Run monitors; return the hosts that have had a verdict after any of them."""
         lost = set()
         for _ in range(seconds // step):
             self.now += step
@@ -70,6 +73,9 @@ class Hosts:
                 self.act("monitor", host)
             lost |= self.lost()
         return lost
+
+    def drawing(self):
+        return {file.parent.name for file in self.folder.glob(f"*/{LINKED_PREFIX}*")}
 
     def lost(self, group="*"):
         return {file.parent.name for file in self.folder.glob(f"*/{LOST_PREFIX}{group}")}

@@ -8,16 +8,17 @@ from __future__ import annotations
 from kvmha.pacemaker.agents import uplink_devices
 
 AGENT = "ocf:kvmha:UplinkWatch"
-LOST_PREFIX = "kvmha-no-uplink-"  # of the node attribute that is set while VMs should leave
+LOST_PREFIX = "kvmha-no-uplink-"  # of the private node attribute of a host that VMs should leave
+LINKED_PREFIX = "kvmha-has-uplink-"  # of the public one that all other hosts have meanwhile
 REPORT = "kvmha-uplinks"  # the private node attribute in which each host reports
 
 _WATCH = r"""#!/bin/bash
 # Watches groups of networks; a group is all networks of some VM. On each host, a group is:
 #   up     it has had all its links for `timeout` seconds; until then it is `fresh`
 #   down   it lacks one; `due` once that has lasted `timeout` seconds and another host is `up`
-#   lost   the node attribute is set, which hands the VMs over
+#   lost   its verdict is set; all hosts without one get the attribute that draws the VMs
 #   back   it is still set, but the links have returned; `ready` after `timeout` seconds
-# Hosts that are `due` or `ready` wait for those that soon will be, and Pacemaker writes their
+# Hosts that are `due` or `ready` wait for those that soon will be, and Pacemaker writes all
 # attributes together. Otherwise VMs would move between two hosts that are equally well off.
 #
 # Each host reports through a private node attribute: `TIME,STATE:GROUP,card=NETWORK,...`, and for
@@ -26,8 +27,8 @@ _WATCH = r"""#!/bin/bash
 # Installed by kvmha, which overwrites changes.
 export LC_ALL=C
 set -o noglob -o pipefail
-readonly NOT_RUNNING=7 UNIMPLEMENTED=3
-readonly REPORT=@REPORT@ LOST=@LOST_PREFIX@
+readonly NOT_RUNNING=7 UNIMPLEMENTED=3 TIMED_OUT=124
+readonly REPORT=@REPORT@ LOST=@LOST_PREFIX@ LINKED=@LINKED_PREFIX@
 # In seconds:
 readonly SILENCE=20 # for which a report proves something
 readonly UNEVEN=180 # by which a switch may return later to one host than to another
@@ -39,8 +40,8 @@ readonly dir=$KVMHA_ROOT/run/kvmha/uplinks
 readonly timeout=${OCF_RESKEY_timeout:-0}
 
 # Kept between monitors. By group: its state, when its links last came or went, when all hosts last
-# lacked them, and whether Pacemaker has the attribute.
-declare -A state since shared marked
+# lacked them, whether Pacemaker has the verdict, and whether no host has a verdict or draws VMs.
+declare -A state since shared marked quiet
 declare -A reports heard # by host: its report, and when that last changed
 declare -A had below bond_of # by device
 declare -A began seen # by fault
@@ -51,7 +52,7 @@ meta_data() {
 <resource-agent name='UplinkWatch' version='1.0'>
 <version>1.1</version>
 <longdesc lang='en'>Detects that this host lacks an uplink that another host has, and sets the
-node attribute ${LOST}NAME.</longdesc>
+node attribute ${LINKED}NAME on the other hosts.</longdesc>
 <shortdesc lang='en'>Watches the uplinks of VMs</shortdesc>
 <parameters>
 <parameter name='networks'><shortdesc lang='en'>networks</shortdesc><content type='string'/>
@@ -77,15 +78,24 @@ attribute() { ((SECONDS < 90)) && timeout 10 attrd_updater --name "$@" 2> /dev/n
 _ACTIONS = r"""
 # -- The other hosts -----------------------------------------------------------------------------
 
+query() (
+    unset OCF_RESKEY_CRM_meta_on_node # or Pacemaker 2.1.5 ignores --all
+    attribute "$1" --query --all
+)
+
+hosts_with() { # an attribute, which need not exist
+    query "$1" | sed -n 's/.*host="\([^"]*\)" value="1".*/ \1 /p'
+    ((PIPESTATUS[0] != TIMED_OUT))
+}
+
+members() { ((SECONDS < 90)) && timeout 10 crm_node --partition 2> /dev/null; }
+
 read_reports() { # sets `reports`, `heard` and `own_report`
     local text line host pattern='host="([^"]+)" value="([0-9][^"]*)"'
     local -A before
     for host in "${!reports[@]}"; do before[$host]=${reports[$host]}; done
     reports=()
-    text=$(
-        unset OCF_RESKEY_CRM_meta_on_node # or Pacemaker 2.1.5 ignores --all
-        attribute $REPORT --query --all
-    ) || return
+    text=$(query $REPORT) || return
     local IFS=$'\n'
     for line in $text; do
         [[ $line =~ $pattern ]] || continue
@@ -110,16 +120,20 @@ has_witness() {
 
 # Sets `harm` if Pacemaker would stop a VM or push one aside to make room for those that leave.
 find_harm() { # groups
-    local host group pairs script='' leaving=' ' count=0 actions line
+    local hosts host group pairs script='' leaving=' ' count=0 actions line
     local move=' (Move|Migrate) vm-[^ ]+ \( ([^ ]+) -> ([^ ]+) \)'
-    for host in "$me" "${!reports[@]}"; do
+    hosts=$(members) || harm='crm_node has failed'
+    for group; do script+="s|name=\"$LINKED$group\"|name=\"$REPORT\"|;"; done # as if deleted
+    for host in $hosts; do
         pairs=''
         for group; do
-            [[ $host == "$me" || ${reports[$host]} =~ ,(due|lost):"$group", ]] || continue
-            pairs+="<nvpair id='$REPORT-$((++count))' name='$LOST$group' value='1'/>"
+            if [[ $host == "$me" || ${reports[$host]} =~ ,(due|lost|back|ready):"$group", ]]; then
+                leaving+="$host "
+            else
+                pairs+="<nvpair id='$REPORT-$((++count))' name='$LINKED$group' value='1'/>"
+            fi
         done
         [[ $pairs ]] || continue
-        leaving+="$host "
         pairs="<instance_attributes id='$REPORT-$((++count))'>$pairs</instance_attributes>"
         script+="/<node .*uname=\"$host\"/ { s|/>|></node>|; s|>|>$pairs| };"
     done
@@ -182,27 +196,49 @@ hand_over() { # groups
     fi
 }
 
-mark() { # brings the attribute of a group in line with its state
+mark() { # brings the verdict on a group in line with its state
     if [[ ${state[$1]} =~ lost|back|ready ]]; then
         # Pacemaker forgets all attributes of a host that leaves the cluster.
         [[ ${marked[$1]} == yes && $own_report ]] && return
         marked[$1]=perhaps
-        attribute "$LOST$1" --update 1 --delay $TOGETHER && marked[$1]=yes &&
+        attribute "$LOST$1" --private --update 1 && marked[$1]=yes &&
             log "handing over the VMs on $1: only other hosts have the uplink"
     elif [[ ${marked[$1]} ]]; then
-        attribute "$LOST$1" --delete --delay $TOGETHER && unset "marked[$1]" &&
+        attribute "$LOST$1" --private --delete && unset "marked[$1]" &&
             log "taking VMs on $1 again"
     fi
+}
+
+# Gives the attribute to all hosts without a verdict, or to none if there is no verdict. Each host
+# does so for all: one in maintenance runs no monitor, and one may die halfway.
+draw() { # group
+    local drawing lost host hosts wanted
+    # In this order, a change that another host is making is never undone.
+    drawing=$(hosts_with "$LINKED$1") && lost=$(hosts_with "$LOST$1") || return
+    [[ $drawing$lost ]] || { quiet[$1]=1 && return; }
+    [[ ! $lost ]] || hosts=$(members) || return
+    for host in $hosts; do [[ $lost == *" $host "* ]] || wanted+=" $host "; done
+    for host in $wanted $drawing; do
+        if [[ $wanted != *" $host "* ]]; then
+            attribute "$LINKED$1" --node "$host" --delete --delay $TOGETHER
+        elif [[ $drawing != *" $host "* ]]; then
+            attribute "$LINKED$1" --node "$host" --update 1 --delay $TOGETHER
+        fi
+    done
 }
 
 # -- Actions -------------------------------------------------------------------------------------
 
 monitor() {
     [[ -e $dir/started ]] || return $NOT_RUNNING
-    [[ $OCF_RESKEY_CRM_meta_interval != 0 ]] || return 0 # a probe
-    source "$dir/state"
     local entry group network decide now own_report report was_away is_witness overdue=()
     local -A lacks
+    if [[ $OCF_RESKEY_CRM_meta_interval == 0 ]]; then
+        # A probe. If Pacemaker was restarted in maintenance, this host has VMs and no attributes.
+        for entry in $OCF_RESKEY_networks; do draw "${entry%%=*}"; done
+        return 0
+    fi
+    source "$dir/state"
     read -r now _ < "$KVMHA_ROOT/proc/uptime"
     now=${now%.*}
     ((now - previous <= 2 * CALM)) || was_away=1
@@ -222,6 +258,9 @@ monitor() {
     for group in "${!state[@]}"; do
         [[ " $OCF_RESKEY_networks" == *" $group="* ]] || state[$group]=''
         mark "$group"
+        [[ $own_report && ! $was_away && ! ${marked[$group]} ]] || quiet[$group]=''
+        [[ ${quiet[$group]} ]] || draw "$group"
+        another_is 'down|due|lost|back|ready' "$group" && quiet[$group]=''
     done
     for entry in $OCF_RESKEY_networks; do report+=",${state[${entry%%=*}]}:${entry%%=*}"; done
     report_faults
@@ -229,7 +268,7 @@ monitor() {
         attribute $REPORT --private --update "$now$report"
     fi
     previous=$now
-    declare -p state since shared marked reports heard had below bond_of began seen \
+    declare -p state since shared marked quiet reports heard had below bond_of began seen \
         answer previous next_try > "$dir/state"
     return 0
 }
@@ -252,7 +291,9 @@ esac
 """
 
 SCRIPT = (
-    _WATCH.replace("@LOST_PREFIX@", LOST_PREFIX).replace("@REPORT@", REPORT)
+    _WATCH.replace("@LOST_PREFIX@", LOST_PREFIX)
+    .replace("@LINKED_PREFIX@", LINKED_PREFIX)
+    .replace("@REPORT@", REPORT)
     + uplink_devices.FUNCTIONS
     + _ACTIONS
 )

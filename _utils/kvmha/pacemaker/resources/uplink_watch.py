@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from kvmha.core import typed_values
 from kvmha.core.values import whole_seconds
-from kvmha.pacemaker.agents.uplink_watch import AGENT, LOST_PREFIX
+from kvmha.pacemaker.agents.uplink_watch import AGENT, LINKED_PREFIX
 from kvmha.pacemaker.cib.document import UPLINK
 from kvmha.pacemaker.resources.parts import clone, op, values
 from kvmha.pacemaker.schema import Constraint
@@ -27,6 +27,7 @@ WATCH = "uplink-watch"
 CLONE = f"{WATCH}-clone"
 # Above stickiness, ``prefer`` and the wishes of placement; below the target of a job, and the pin
 # of a failed migration. It is a bonus, because Pacemaker takes any negative sum for a ban.
+# It counts only during a loss: even a bonus on all hosts changes how Pacemaker places VMs.
 # For a wish to stay apart, Pacemaker rounds a thousandth of the other VM's scores. Just below a
 # half, the stickiness still shows in that, and a VM that moves does not push the other one aside.
 BONUS = 10_490
@@ -128,6 +129,6 @@ def _without_spare_host(spec: ClusterSpec, apart: Iterable[tuple[str, str, str, 
 
 
 def _bonus(name: str, group: str, score: int) -> Constraint:
-    linked = Condition(attribute=f"{LOST_PREFIX}{group}", operation="not_defined")
+    linked = Condition(attribute=f"{LINKED_PREFIX}{group}", operation="defined")
     rule = Rule(score=str(score), conditions=(linked,))
     return Constraint(kind="location", id=f"{UPLINK}{name}", rules=(rule,))
