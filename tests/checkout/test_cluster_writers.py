@@ -22,6 +22,7 @@ EXCEPTIONS = {
     "pacemaker/system_cib.py": "the programs of the one way",
     "pacemaker/system.py:_apply_to_file": "a CIB in a file",
     "pacemaker/system_migrations.py:_attribute": "private attributes, which are not in the CIB",
+    "notifications/system_space.py:_update": "a private attribute, which is not in the CIB",
     "pacemaker/agents/migration.py": "an agent, which Pacemaker runs",
     "pacemaker/agents/retry.py": "an agent, which Pacemaker runs",
     "pacemaker/agents/storage_watch.py": "an agent, which Pacemaker runs",

@@ -70,10 +70,10 @@ def test_every_code_of_the_status_is_on_its_page():
     """Codes are the constants in capitals where problems and notes are made."""
     library = ROOT / "_utils/kvmha"
     makers = (
-        *("health/problems.py", "health/problems_cluster.py", "health/problems_storage.py"),
-        *("health/problems_vms.py", "health/disks.py", "pacemaker/retries.py"),
+        *library.glob("health/problems*.py"),
+        *("health/disks.py", "pacemaker/retries.py"),
         *("health/failover_result.py", "health/queueing.py"),
-        *("health/guests.py", "health/problems_backups.py", "vms/snapshots/listing.py"),
+        *("health/guests.py", "vms/snapshots/listing.py"),
         "pacemaker/cib/marks.py",
         "status/system_master.py",
         "jobs/system_silence.py",

@@ -18,7 +18,7 @@ from tests.conftest import ROOT
 # Phrases that are values: they are shown as they are.
 VALUES = {
     "not predicted",  # a verdict in the records of drills
-    "shut off",  # a state of libvirt's
+    *("shut off", "paused (user)", "paused (I/O error)"),  # states of libvirt's
     "unknown data",  # a type of signature, beside those that blkid names
     " and ",  # between the hosts of a sample in the records of drills
     "none: ",  # in the documentation of keys, before what an empty list means

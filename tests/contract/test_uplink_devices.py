@@ -11,7 +11,7 @@ import subprocess
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.health.system_uplinks import reported
+from kvmha.host.system_uplinks import reported
 from tests.contract.cluster_of_one import running
 from tests.contract.uplink_hosts import A, Hosts
 

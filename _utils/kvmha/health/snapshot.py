@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.corosync.quorum import Partition
-from kvmha.health.uplinks import LinkFault
+from kvmha.host.uplinks import LinkFault
 from kvmha.notifications.format_message import Delay
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.pacemaker.cib.room import Room

@@ -28,7 +28,6 @@ from kvmha.fencing import format_log as fencing_log
 from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.health import system_backups as backups
-from kvmha.health import system_uplinks as uplinks
 from kvmha.health.snapshot import (
     ADOPTED,
     FAILED_MIGRATIONS,
@@ -46,6 +45,7 @@ from kvmha.health.system_units import failed_units
 from kvmha.host import system as host
 from kvmha.host import system_boot as boot
 from kvmha.host import system_services as services
+from kvmha.host import system_uplinks as uplinks
 from kvmha.notifications.system_state import for_status
 from kvmha.pacemaker import retries, transitions
 from kvmha.pacemaker import system as pacemaker

@@ -68,7 +68,7 @@ def failed_storage(look: Look, tracker: Tracker, new: Sequence[Failure]) -> Iter
     found = _unfinished(look, tracker, STORAGE_FAILED)
     for failure in new:
         if not failure.is_vm:
-            place = f"{failure.name} on {failure.host}"
+            place = f"{failure.name}@{failure.host}"
             subject = place if look.storage[failure.name].is_clone else failure.name
             text = f"Storage {failure.name} has failed on {failure.host} ({failure.text})."
             _add(found, Condition(STORAGE_FAILED, subject, text, ""), failure)
@@ -103,14 +103,14 @@ def ending(look: Look, condition: Condition) -> str:
             return f"{condition.ended} VMs running: {len(running)}. Down: {listed(look.down)}."
         return f"{condition.ended} All VMs that should run are running again."
     if kind in (VM_FAILED, STORAGE_FAILED):
-        name = f"{'VM' if kind == VM_FAILED else 'Storage'} {subject.partition(' on ')[0]}"
+        name = f"{'VM' if kind == VM_FAILED else 'Storage'} {subject.partition('@')[0]}"
         return f"{name} {_outcome(look, condition)}."
     return condition.ended
 
 
 def _outcome(look: Look, condition: Condition) -> str:
     """Return why a resource is no longer missed; nothing while it is."""
-    name, _, host = condition.subject.partition(" on ")
+    name, _, host = condition.subject.partition("@")
     resource = (look.vms if condition.kind == VM_FAILED else look.storage).get(name)
     if not resource:
         return "was removed from the cluster"
@@ -148,7 +148,7 @@ def _timed(look: Look, condition: Condition) -> Condition:
 def _is_busy(look: Look, tracker: Tracker) -> bool:
     """Tell whether a stopped VM may just wait for its turn. Retries do not count."""
     entries = (tracker.present(VM_FAILED) | tracker.present(STORAGE_FAILED)).items()
-    failing = {name.partition(" on ")[0] for name, it in entries if it.condition.severity}
+    failing = {name.partition("@")[0] for name, it in entries if it.condition.severity}
     changing = {name for name, it in {**look.vms, **look.storage}.items() if it.is_changing}
     return bool(look.unclean or changing - failing)
 

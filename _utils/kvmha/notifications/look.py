@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.core.values import timestamp
+from kvmha.pacemaker import format_attrd as attrd
 from kvmha.pacemaker.cib.history import FailedMigration
 
-_REPORT = re.compile(r'host="([^"]*)" value="([^"]*)"')
 _UNREACHABLE = re.compile(r",(stalled|lost):([^,]+)")
 _STORAGE = (":Filesystem", ":LVM-activate", ":LVM", ":controld", ":lvmlockd", ":clvmd")  # agents
 _CHANGING = ("Starting", "Stopping", "Migrating")
@@ -186,7 +186,7 @@ def _failures(
 
 def _unreachable(reports: str) -> dict[str, dict[str, str]]:
     storage: dict[str, dict[str, str]] = {}
-    for host, report in sorted(_REPORT.findall(reports)):
+    for host, report in sorted(attrd.reports(reports).items()):
         for state, name in _UNREACHABLE.findall(report):
             storage.setdefault(name, {})[host] = state
     return storage

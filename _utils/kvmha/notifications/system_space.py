@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import re
 import threading
 import time
 from collections.abc import Collection, Iterator, Mapping
@@ -17,6 +16,7 @@ from kvmha.health.problems_storage import FILLING
 from kvmha.host import system as host
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
+from kvmha.pacemaker import format_attrd as attrd
 from kvmha.storage.system_health import used_share
 from kvmha.vms import system_paused
 
@@ -29,7 +29,6 @@ _FILLING = "/run/kvmha/filling"  # for each resource: "SHARE MOUNT"
 _PAUSED = "/run/kvmha/io-paused"  # for each VM: when it was last seen paused
 _CLOSED = "/run/kvmha/serial-log-closed"  # written by the agent VirtualDomain
 _DIRECTORY = "string(//primitive[@id=$id]/instance_attributes/nvpair[@name='directory']/@value)"
-_REPORT = re.compile(r'host="([^"]*)" value="([\d.]+)"')
 _RELIEVED = 0.85  # used share
 MEASURE_SECONDS = 30.0
 STEADY_SECONDS = 60.0  # a VM that pauses again sooner has the same problem still
@@ -110,7 +109,7 @@ def _survey(runner: Runner, root: Path, status: Mapping[str, Any], node: str) ->
 
     busy = {thread.name for thread in threading.enumerate()}
     for resource, hosts in mounted.items():
-        if hosts and (name := f"space of {resource} on {node}") not in busy:
+        if hosts and (name := f"space:{resource}@{node}") not in busy:
             threading.Thread(target=look, args=(resource, hosts), name=name, daemon=True).start()
 
 
@@ -120,8 +119,8 @@ def _update(runner: Runner, root: Path, resource: str, node: str, hosts: Collect
     mount = str(cib.xpath(_DIRECTORY, id=resource))
     attribute = ["attrd_updater", "--name", f"kvmha-used-{resource}"]
     if node not in hosts:
-        reports = _REPORT.findall(runner.run([*attribute, "--query", "--all"], timeout=30).stdout)
-        if shares := [float(share) for name, share in reports if name in hosts]:
+        reports = attrd.reports(runner.run([*attribute, "--query", "--all"], timeout=30).stdout)
+        if shares := [float(share) for name, share in reports.items() if name in hosts]:
             _record(root, resource, mount, max(shares))
         return
     share = round(used_share(mount), 2)

@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.health.system_uplinks import reported
-from kvmha.health.uplinks import LinkFault, faults
+from kvmha.host.system_uplinks import reported
+from kvmha.host.uplinks import LinkFault, faults
 from kvmha.notifications.condition import Condition
 from kvmha.pacemaker.agents.uplink_watch import REPORT
 from kvmha.pacemaker.resources.uplink_watch import CLONE

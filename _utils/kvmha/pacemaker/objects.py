@@ -14,7 +14,7 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import boolean
-from kvmha.pacemaker.cib.document import KEEP
+from kvmha.pacemaker.cib.document import KEEP, UPLINK
 from kvmha.pacemaker.overlay import merge
 from kvmha.pacemaker.resources import lvm, shorthand, tiers
 from kvmha.pacemaker.schema import Cib, Constraint
@@ -71,7 +71,8 @@ class Objects:
             for resource in (f"vip-{tier.name}", *tiers.orders(tier)):
                 places.setdefault(resource, f"tiers[{index}]")
         for constraint in self.own.constraints:
-            maker = constraint.rsc or constraint.then or ""
+            is_uplink = constraint.id.startswith(UPLINK)
+            maker = "uplink-watch" if is_uplink else constraint.rsc or constraint.then or ""
             places.setdefault(constraint.id, places.get(maker, "cib"))
         return places
 

@@ -96,7 +96,8 @@ def _run_simulation(
     if done.returncode not in ok:
         raise CommandFailed(argv, done.returncode, _error_message(done))
     root = crm_simulate.parse(done.stdout)
-    if root.find("cluster_status/nodes/node") is None and "<node " in text:
+    sees_none = root.find("cluster_status/nodes/node") is None
+    if sees_none and cib.parse(text).find("configuration/nodes/node") is not None:
         raise KvmhaError(
             "crm_simulate sees no nodes: the CIB needs a newer Pacemaker than this node has"
         )

@@ -6,7 +6,7 @@ import pytest
 from lxml.builder import E
 
 from kvmha.pacemaker.agents import switch
-from kvmha.pacemaker.cib import document, merge
+from kvmha.pacemaker.cib import document, merge, versions
 from kvmha.pacemaker.desired import build
 from kvmha.pacemaker.resources.storage_watch import Watched, needed_by, watched
 from kvmha.pillar import load
@@ -100,7 +100,8 @@ def test_a_backup_from_before_the_agents_is_restored_with_them(example):
     current = document.parse(merge.edit(RELEASED.read_text(), desired)[0]).find("configuration")
     saved = document.parse(RELEASED.read_text())
     switch.upgrade(saved.find("configuration"), current)
-    changes = merge.edit(document.xml_text.text_of(saved), desired)[1]
+    versions.restore(current, saved.find("configuration"))
+    changes = merge.edit(document.xml_text.text_of(current.getparent()), desired)[1]
     assert [change for change in changes if "fencing" not in change.address] == []
 
 

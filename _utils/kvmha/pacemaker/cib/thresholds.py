@@ -14,18 +14,14 @@ from kvmha.pacemaker.cib.read import Reading
 THRESHOLD = 3
 _NAME = "migration-threshold"
 _SUFFIX = "-default-threshold"  # tells ours from an administrator's equal value
-_OURS = f"meta_attributes/nvpair[@id=concat(../../@id, '{_SUFFIX}')][@value='{THRESHOLD}']"
-_ALL = (
-    "(ancestor-or-self::*[@id] | ancestor::configuration/rsc_defaults)"
-    f"/meta_attributes/nvpair[@name='{_NAME}']"
-)
+_PAIRS = f"meta_attributes/nvpair[@name='{_NAME}']"
 _HOME = "meta_attributes[@id][not(rule)]"
 
 
 def claim(edits: Edits) -> set[Any]:
     """Mark the defaults in the CIB as ours, and return those that the pillar does not repeat."""
     vms = (edits.ids[name] for name in edits.desired.leavers if name in edits.ids)
-    pairs = {pair for vm in vms for pair in vm.xpath(_OURS) if pair not in edits.claims}
+    pairs = {pair for vm in vms for pair in _ours(vm) if pair not in edits.claims}
     edits.claims |= {pair: pair for pair in pairs}
     return pairs
 
@@ -35,7 +31,7 @@ def apply(edits: Edits, ours: set[Any]) -> None:
     for name, leaves in edits.desired.leavers.items():
         if (vm := edits.ids.get(name)) is None:
             continue
-        pairs = vm.xpath(_ALL)
+        pairs = _applicable(vm)
         if not leaves or len(pairs) > 1:
             for pair in ours.intersection(pairs):
                 edits.delete(pair)
@@ -52,10 +48,23 @@ def upgrade(saved: Any, current: Any) -> None:
     if saved.xpath(clone):
         return
     saved.find("resources").extend(map(copy.deepcopy, current.xpath(clone)))
-    for pair in current.xpath(f"resources//primitive/{_OURS}"):
-        path = f"resources//primitive[@id=$id][not({_ALL})]/{_HOME}[1]"
-        for home in saved.xpath(path, id=pair.get("id").removesuffix(_SUFFIX)):
-            home.append(copy.deepcopy(pair))
+    ours = {vm.get("id"): _ours(vm) for vm in current.iterfind("resources//primitive")}
+    for vm in saved.findall("resources//primitive"):
+        if (pairs := ours.get(vm.get("id"))) and not _applicable(vm):
+            for home in vm.xpath(_HOME)[:1]:
+                home.extend(map(copy.deepcopy, pairs))
+
+
+def _ours(vm: Any) -> list[Any]:
+    default = (vm.get("id") + _SUFFIX, str(THRESHOLD))
+    return [pair for pair in vm.iterfind(_PAIRS) if (pair.get("id"), pair.get("value")) == default]
+
+
+def _applicable(vm: Any) -> list[Any]:
+    """Return the thresholds of ``vm``, of the resources that hold it, and of ``rsc_defaults``."""
+    holders = [vm, *vm.iterancestors()]
+    holders += next(vm.iterancestors("configuration")).iterfind("rsc_defaults")
+    return [pair for holder in holders for pair in holder.iterfind(_PAIRS)]
 
 
 def _would_leave(root: Any, name: str) -> bool:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-_REPORT = re.compile(r'host="([^"]+)" value="([0-9][^"]*)"')
+from kvmha.pacemaker import format_attrd as attrd
+
 _FAULT = re.compile(r",(?:down|member)=([^,=]+)(?:=([^,]+))?")
 
 
@@ -28,5 +29,5 @@ def faults(reports: str) -> dict[str, tuple[LinkFault, ...]]:
     """Return the faults of each host in the output of ``attrd_updater --query --all``."""
     return {
         host: tuple(sorted(LinkFault(*fault) for fault in _FAULT.findall(report)))
-        for host, report in _REPORT.findall(reports)
+        for host, report in attrd.reports(reports).items()
     }
