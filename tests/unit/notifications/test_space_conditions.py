@@ -26,7 +26,7 @@ class StandinAttrd:
 
 
 def measuring():
-    return [thread for thread in threading.enumerate() if thread.name.startswith("space of")]
+    return [thread for thread in threading.enumerate() if thread.name.startswith("space:")]
 
 
 @pytest.fixture
