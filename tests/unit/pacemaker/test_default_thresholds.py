@@ -20,6 +20,7 @@ NAME = "migration-threshold"
 @pytest.fixture
 def deploy(example, changed):
     def run(root=None, **changes):
+        changes = {"tiers[0].spread": False, "tiers[1].spread": False} | changes
         wanted = desired.build(load(changed(example("ap_db"), changes)), "external/sbd")
         result = merge.merge(cib.EMPTY if root is None else text_of(root), wanted)
         assert not merge.merge(result.text, wanted).changes
@@ -62,8 +63,14 @@ def test_a_value_that_was_changed_by_hand_is_unmanaged(deploy, unmanaged, value)
     assert threshold(deploy(root, unmanaged=unmanaged)) == value
 
 
-def test_a_vm_that_would_take_another_along_gets_none(deploy):
-    root = deploy(deploy(), placement={"together": [{"vms": ["db1", "ap1"]}]})
+def test_members_of_a_spread_tier_get_none(deploy):
+    root = deploy(deploy(), **{"tiers[0].spread": True})
+    assert [threshold(root, vm) for vm in ("db1", "db2", "ap1")] == ["", "", "3"]
+
+
+@pytest.mark.parametrize("rule", ["together", "apart"])
+def test_a_vm_that_would_move_another_gets_none(deploy, rule):
+    root = deploy(deploy(), placement={rule: [{"vms": ["db1", "ap1"]}]})
     assert [threshold(root, vm) for vm in ("db1", "ap1", "ap2")] == ["", "", "3"]
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from kvmha.pacemaker.agents.retry import AGENT
+from kvmha.pacemaker.resources import placement, tiers
 from kvmha.pacemaker.resources.parts import clone, op, values
 from kvmha.pacemaker.resources.storage_watch import watched
 from kvmha.pacemaker.schema_resources import Resource
@@ -22,11 +23,15 @@ def resources(spec: ClusterSpec) -> list[Resource]:
 
 
 def leavers(spec: ClusterSpec) -> dict[str, bool]:
-    """Return for each VM's resource whether it can leave a host without taking other VMs along."""
+    """Return for each VM's resource whether it can leave a host without moving other VMs."""
     users = Counter(name for vm in spec.vms for name in _single_mounts(spec, vm))
-    tied = {name for company in spec.placement.together for name in company.vms}
-    tied |= {vm.name for vm in spec.vms for name in _single_mounts(spec, vm) if users[name] > 1}
-    return {f"vm-{vm.name}": vm.name not in tied for vm in spec.vms}
+    vms = {f"vm-{vm.name}": vm for vm in spec.vms}
+    rules = (*placement.constraints(spec), *tiers.constraints(spec))
+    tied = {name for it in rules if it.rsc in vms for name in (it.rsc, it.with_rsc)}
+    return {
+        name: name not in tied and all(users[mount] == 1 for mount in _single_mounts(spec, vm))
+        for name, vm in vms.items()
+    }
 
 
 def _single_mounts(spec: ClusterSpec, vm: Vm) -> set[str]:

@@ -135,7 +135,6 @@
         <meta_attributes id="vm-dns1-meta_attributes">
           <nvpair id="vm-dns1-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-dns1-meta_attributes-priority" name="priority" value="50"/>
-          <nvpair id="vm-dns1-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-dns1-utilization">
           <nvpair id="vm-dns1-utilization-memory" name="memory" value="1024"/>
@@ -160,7 +159,6 @@
         <meta_attributes id="vm-dns2-meta_attributes">
           <nvpair id="vm-dns2-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-dns2-meta_attributes-priority" name="priority" value="50"/>
-          <nvpair id="vm-dns2-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-dns2-utilization">
           <nvpair id="vm-dns2-utilization-memory" name="memory" value="1024"/>
@@ -185,7 +183,6 @@
         <meta_attributes id="vm-build-meta_attributes">
           <nvpair id="vm-build-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
           <nvpair id="vm-build-meta_attributes-priority" name="priority" value="1"/>
-          <nvpair id="vm-build-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <utilization id="vm-build-utilization">
           <nvpair id="vm-build-utilization-memory" name="memory" value="16384"/>

@@ -67,7 +67,6 @@
         </instance_attributes>
         <meta_attributes id="vm-db1-meta_attributes">
           <nvpair id="vm-db1-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
-          <nvpair id="vm-db1-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <operations>
           <op id="vm-db1-start-0s" name="start" interval="0s" timeout="300s"/>
@@ -88,7 +87,6 @@
         </instance_attributes>
         <meta_attributes id="vm-db2-meta_attributes">
           <nvpair id="vm-db2-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
-          <nvpair id="vm-db2-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <operations>
           <op id="vm-db2-start-0s" name="start" interval="0s" timeout="300s"/>
@@ -109,7 +107,6 @@
         </instance_attributes>
         <meta_attributes id="vm-ap1-meta_attributes">
           <nvpair id="vm-ap1-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
-          <nvpair id="vm-ap1-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <operations>
           <op id="vm-ap1-start-0s" name="start" interval="0s" timeout="300s"/>
@@ -130,7 +127,6 @@
         </instance_attributes>
         <meta_attributes id="vm-ap2-meta_attributes">
           <nvpair id="vm-ap2-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
-          <nvpair id="vm-ap2-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <operations>
           <op id="vm-ap2-start-0s" name="start" interval="0s" timeout="300s"/>
