@@ -24,7 +24,8 @@ RETRIED = (
 )
 
 SCRIPT = f"""#!/bin/bash
-# Clears the failures that Pacemaker has recovered from, unless that would disturb a running VM.
+# Clears the failures that Pacemaker has recovered from, unless that would disturb a running VM
+# of the same or a higher priority.
 # Installed by kvmha, which overwrites changes.
 export LC_ALL=C
 readonly retried="{RETRIED}"
@@ -53,7 +54,8 @@ meta_data() {
 <parameter name="pause"><longdesc lang="en">Seconds between two rounds of starts.</longdesc>
 <shortdesc lang="en">Pause</shortdesc><content type="integer" default="60"/></parameter>
 <parameter name="memory"><longdesc lang="en">Seconds that a resource must run until its failures
-on that host no longer count.</longdesc>
+on that host no longer count. Also the least time between two starts that push other VMs aside.
+</longdesc>
 <shortdesc lang="en">Memory</shortdesc><content type="integer" default="3600"/></parameter>
 </parameters>
 <actions>
@@ -128,14 +130,34 @@ plan_without() { # the failures on the host $1
 
 harm_in() { printf '%s\n' "$1" | grep -oE "\* ($verbs) [^ ]+" | grep -vE " ($helpers)"; }
 
+priority_of() { # as XPath; INFINITY is no number there, and so is neither higher nor lower
+    local value="meta_attributes/nvpair[@name='priority']/@value"
+    local own="/cib/*/resources//primitive[@id='$1']/ancestor-or-self::*/$value"
+    echo "sum(($own | /cib/*/rsc_defaults[not($own)]/$value)[last()])"
+}
+
+# A VM that is down may push less important VMs aside. It may be broken, so it does that seldom.
+claim_precedence() { # over the VMs in `harm`
+    local stamp=$run/$resource.pushed other
+    [[ $resource == vm-* && $plan == *" Start $resource ("* ]] || return
+    [[ ! -e $stamp ]] || ((now - $(< "$stamp") >= memory)) || return
+    while read -r _ _ other; do
+        [[ $other == vm-* ]] || return
+        cib_has "/cib/status[$(priority_of "$other") < $(priority_of "$resource")]" || return
+    done < <(printf '%s\n' "$harm")
+    echo "$now" > "$stamp" || return
+    log "$resource has the higher priority, which causes: ${harm//$'\n'/ }"
+}
+
 # Storage that returns to a host may attract VMs live, as a host that returns does.
-is_harmless() { # to lift the ban from the host $1; sets `plan`
+may_lift() { # the ban from the host $1; sets `plan`
     local verbs='Stop|Restart|Move' harm
     ((rest >= memory)) || [[ $resource != vm-* ]] || verbs+='|Migrate'
     plan=$(plan_without "$1")
     [[ $plan == *'Node List'* ]] || return
     harm=$(harm_in "$plan") || return 0
     harm=$(printf '%s\n' "$harm" | grep -vxF -e "$(harm_in "$(plan_without '')")") || return 0
+    claim_precedence && return
     ((rest >= 3 * pause)) || log "$resource stays banned from $1, to avoid: ${harm//$'\n'/ }"
     return 1
 }
@@ -162,7 +184,7 @@ retry() {
     [[ -e $run/active ]] && cib_has "${retried}[@id='$resource']" || return
     for node in $(due_hosts); do
         : "${cib:=$(limited cibadmin --query)}"
-        is_harmless "$node" || continue
+        may_lift "$node" || continue
         nodes+=("$node")
         [[ $is_slow && $plan == *" Start $resource ("* ]] && break
     done

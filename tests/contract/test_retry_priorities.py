@@ -1,0 +1,60 @@
+"""The agent Retry on a CIB file, where VMs have taken the memory of one that failed everywhere."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+
+import pytest
+from lxml.builder import E
+
+from kvmha.core.xml_text import text_of
+from kvmha.pacemaker.agents.retry import SCRIPT
+from kvmha.pacemaker.cib import document as cib
+from tests.contract.test_room import Site, vm
+
+STANDINS = {"logger": "#!/bin/sh\n", "attrd_updater": '#!/bin/sh\necho "$4"\n'}
+
+
+@pytest.mark.parametrize(
+    ("own", "others", "default", "hosts"),
+    [(9, None, None, 1), (10, 9, 20, 1), (9, 9, None, 0), (9, None, 9, 0)],
+)
+def test_only_lower_priorities_give_way_and_only_once(  # noqa: PLR0917
+    example, tmp_path, own, others, default, hosts
+):
+    keys = {"priority": others} if others else {}
+    vms = [vm(f"b{host}", 32, host, **keys) for host in (1, 2, 3)]
+    vms.append(vm("a", 32, 1, priority=own, stopped=True))
+    words = {"cib": {"rsc_defaults": {"priority": default}}} if default else {}
+    root = cib.parse(Site(example("lab"), tmp_path, vms, **words).text)
+    root.find(".//primitive[@id='vm-a']//*[@name='target-role']").set("value", "Started")
+    for state in root.iterfind("status/node_state"):
+        name = state.get("uname")
+        count = E.nvpair(id=f"n-{name}", name="fail-count-vm-a#start_0", value="INFINITY")
+        state.append(E.transient_attributes(E.instance_attributes(count, id=name), id=name))
+    if not hosts:  # at equal priority, only a rule pushes a VM aside
+        rule = {"rsc": "vm-b1", "with-rsc": "vm-a", "score": "-INFINITY"}
+        for host in (1, 2, 3):
+            rule |= {"id": f"apart{host}", "rsc": f"vm-b{host}"}
+            root.find("configuration/constraints").append(E.rsc_colocation(rule))
+    for name, text in {**STANDINS, "Retry": SCRIPT, "cib": text_of(root)}.items():
+        (tmp_path / name).write_text(text)
+        (tmp_path / name).chmod(0o755)
+
+    def lifted(memory=3600):
+        settings = {
+            "PATH": f"{tmp_path}:{os.environ['PATH']}:/usr/sbin",
+            "CIB_file": str(tmp_path / "cib"),
+            "KVMHA_RUN": str(tmp_path / "run"),
+            "OCF_RESKEY_CRM_meta_on_node": "ha-host1",
+            "OCF_RESKEY_pause": "0",
+            "OCF_RESKEY_memory": str(memory),
+        }
+        argv = ["sh", "-c", "Retry start; Retry round; true"]
+        return len(set(subprocess.check_output(argv, env=os.environ | settings).split()))
+
+    assert lifted() == hosts
+    if hosts:
+        assert not lifted()
+        assert lifted(memory=0)
