@@ -52,6 +52,12 @@ class Minion(
 ):
     """A node with all of its stand-ins."""
 
+    def kvmha__services_plan(self, **_: Any) -> dict[str, Any]:
+        return Plan().to_dict()
+
+    def kvmha_memory__plan(self, **_: Any) -> dict[str, Any]:
+        return Plan().to_dict()
+
 
 class Killed(BaseException):
     """The master's process has ended."""

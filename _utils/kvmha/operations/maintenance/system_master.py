@@ -13,6 +13,7 @@ from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
+from kvmha.deployment.node_steps import MEMORY
 from kvmha.deployment.stages import before_start, steps
 from kvmha.health import sickness
 from kvmha.health.migration import moves
@@ -20,16 +21,19 @@ from kvmha.health.problems import problems as problems_of
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.health.stopping import resets
+from kvmha.host.desired_runtime import UPKEEP
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.absence import needs_start_delay
-from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_job import Job, plan_of, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup.system_node import make_way
+
+_SERVICES = "kvmha.services"
 
 
 def apply(
@@ -82,8 +86,11 @@ def _end(job: Job, node: str) -> Work:
         back = job.plan(job.leader(), "standby", hosts=[node], reason="")
     else:
         back = _regaining_quorum(job, node)
+    *joining, serving = return_steps(job, node, _missed(job, node)[0], back)
+    services = Step(Plan(), lambda: _install_services(job, node))
+    memory = Step(Plan(), lambda: _record_memory(job, node))
     return Work(
-        return_steps(job, node, _missed(job, node)[0], back),
+        [*joining, services, memory, serving],
         confirm=node,
         effect=f"ends the maintenance of {node}",
         command=("maintenance", node, "end=True"),
@@ -226,6 +233,29 @@ def _catch_up(job: Job, node: str) -> None:
             require_states(job.master, minions, sls, pillar)
 
 
+def _install_services(job: Job, node: str) -> Plan:
+    """Give the running ``node`` the services that it lacks, such as those for the boot."""
+    todo, others = job.plan(node, _SERVICES), set(job.master.in_service(job.cluster)) - {node}
+    is_deployed = todo and any(not job.plan(name, _SERVICES) for name in sorted(others))
+    return job.apply(node, _SERVICES, todo) if is_deployed else Plan()
+
+
+def _record_memory(job: Job, node: str) -> Plan:
+    """Record the capacity of ``node``, which can tell only after it has joined whether that is due.
+
+    If no host has a capacity yet, placement by memory is not deployed.
+    """
+
+    def due(name: str) -> tuple[Change, ...]:
+        return plan_of(name, job.call([name], MEMORY.function)[name]).changes
+
+    hosts = job.master.in_service(job.cluster)
+    if not due(node) or all(any(it.old is None for it in due(name)) for name in hosts):
+        return Plan()
+    minions = [other.minion_id for other in job.cluster.nodes if other.name == node]
+    return Plan.joined(require_states(job.master, minions, "kvmha.node.memory").values())
+
+
 def _standby(job: Job, node: str, reason: str) -> Plan:
     """Begin or end the standby. VMs may have moved since the preview, so it is planned again."""
     leader = job.leader(without=[node])
@@ -247,4 +277,15 @@ def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
         raise Refused("\n".join(problems))
     parts = cluster_plan.parts(before_start(steps(job.cluster)), seen.answers)
     whole = cluster_plan.joined(parts.values(), Allowance())
-    return whole.missed_by(node, job.snapshot.out_of_service), seen.snapshot
+    away = job.snapshot.out_of_service
+    return whole.missed_by(node, away) or _missed_runtime(whole, node, away), seen.snapshot
+
+
+def _missed_runtime(whole: cluster_plan.ClusterPlan, node: str, away: Collection[str]) -> Plan:
+    """Return the runtime's files that only ``node`` lacks, unless a setting would come along."""
+    own = [line.change for line in whole.lines if node in line.who]
+    if not all(change.address.startswith(UPKEEP) for change in own):
+        return Plan()
+    pending = {line.change.address for line in whole.lines if set(line.who) - {node, *away}}
+    files = (change for change in own if change.address.startswith("file:"))
+    return Plan(tuple(change for change in files if change.address not in pending))
