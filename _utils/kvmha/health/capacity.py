@@ -42,7 +42,8 @@ def of_new_cluster(spec: ClusterSpec, hosts: Mapping[str, HostFacts]) -> list[Pr
     """Return the VMs that a new cluster could not start; a running one asks its scheduler."""
     room = _room(spec, of_hosts(hosts))
     is_new = len(hosts) == len(room) == len(spec.nodes)
-    if not is_new or any(it.was_node for it in hosts.values()) or not placement.is_measured(spec):
+    is_new = is_new and not any(it.was_node for it in hosts.values())
+    if not (is_new and placement.is_measured_if_new(spec)):
         return []
     offered = ", ".join(f"{name} {rounded_size(amount)}" for name, amount in room.items())
     return [

@@ -40,7 +40,8 @@ def plan(runner: Runner, spec: ClusterSpec, name: str, memory: int) -> Plan:
     if base := system_cib.query(runner):
         return propose(runner, spec, name, memory, base).plan
     mib = placement.capacity(spec, name, memory) >> 20
-    return Plan() if host.was_node() else Plan((_change(name, None, mib),))
+    begins = placement.is_measured_if_new(spec) and not host.was_node()
+    return Plan((_change(name, None, mib),) if begins else ())
 
 
 def apply(
@@ -58,8 +59,8 @@ def propose(runner: Runner, spec: ClusterSpec, name: str, memory: int, base: str
     """
     root = cib.parse(base)
     configuration = root.find("configuration")
-    is_new = configuration.find("resources/*") is None
-    is_wanted = is_new or spec.placement.counts or room.is_measured(configuration)
+    begins = configuration.find("resources/*") is None and placement.is_measured_if_new(spec)
+    is_wanted = begins or spec.placement.counts or room.is_measured(configuration)
     nodes = configuration.xpath("nodes/node[@uname=$name]", name=name)
     if not (placement.is_measured(spec) and is_wanted and nodes and memory):
         return Proposal(base)

@@ -31,8 +31,13 @@ def is_measured(spec: ClusterSpec) -> bool:
         return False
     if spec.placement.strategy:
         return spec.placement.counts
+    return "placement-strategy" not in _names(spec.cib.properties)
+
+
+def is_measured_if_new(spec: ClusterSpec) -> bool:
+    """Tell whether a new cluster measures: unasked, it puts no other utilization into effect."""
     has_own = any(resource.utilization for resource in flatten(spec.cib.resources))
-    return not (spec.as_found or has_own or "placement-strategy" in _names(spec.cib.properties))
+    return is_measured(spec) and (spec.placement.counts or not (spec.as_found or has_own))
 
 
 def capacity(spec: ClusterSpec, name: str, memory: int) -> int:
