@@ -20,8 +20,13 @@ from tests.long.day_two import edited
 
 pytestmark = pytest.mark.lab
 
-QEMU = "pgrep -f '[g]uest=db1,' || true"
-MIGRATE_TO = "//primitive[@id='vm-db1']//op[@name='migrate_to']"
+QEMU = "pgrep -f '[g]uest=' || true"
+
+
+@pytest.fixture
+def vm(story):
+    """The VM that the drill migrates."""
+    return next(each["name"] for each in story.spec["vms"] if each.get("migrate", True))
 
 
 @pytest.fixture(autouse=True)
@@ -61,13 +66,13 @@ def released_agent(story, agent):
         install(agent.SCRIPT)
 
 
-def test_an_aborted_migration_keeps_the_process(story):
+def test_an_aborted_migration_keeps_the_process(story, vm):
     before = story.everywhere(QEMU)
     assert_passed(run(story, "abort_migration"))
     print(f"QEMU before: {before}; after: {story.everywhere(QEMU)}")
     assert story.everywhere(QEMU) == before
     assert_nothing_left(story)
-    left = "//*[@id='cli-prefer-vm-db1'] | //status//nvpair[@name='kvmha-keep-vm-db1']"
+    left = f"//*[@id='cli-prefer-vm-{vm}'] | //status//nvpair[@name='kvmha-keep-vm-{vm}']"
     assert not story.succeeds("ha-host1", f'cibadmin --query --xpath "{left}"')
 
 
@@ -76,15 +81,15 @@ def test_an_uneven_return_fences_nobody(story):
     assert_nothing_left(story)
 
 
-@pytest.mark.disrupts(vms=["db1"])
-def test_the_released_agent_restarts_the_vm(story):
-    node = story.nodes[0]
-    node.run(f'cibadmin --query --xpath "{MIGRATE_TO}" > /run/migrate_to.xml')
+@pytest.mark.disrupts(vms=["*"])
+def test_the_released_agent_restarts_the_vm(story, vm):
+    node, migrate_to = story.nodes[0], f"//primitive[@id='vm-{vm}']//op[@name='migrate_to']"
+    node.run(f'cibadmin --query --xpath "{migrate_to}" > /run/migrate_to.xml')
     replace = "cibadmin --replace --scope resources --xml-pipe"
     node.run(f"""sed 's/ on-fail="[a-z]*"/ on-fail="restart"/' /run/migrate_to.xml | {replace}""")
     with edited(story) as pillar:  # Pacemaker's default, as in the release; a drill refuses drift
         restarts = {"name": "migrate_to", "on_fail": "restart"}
-        pillar["cib"] = {"resources": [{"id": "vm-db1", "ops": [restarts]}]}
+        pillar["cib"] = {"resources": [{"id": f"vm-{vm}", "ops": [restarts]}]}
     try:
         with released_agent(story, virtual_domain):
             said = failure(run(story, "abort_migration"))
@@ -92,7 +97,7 @@ def test_the_released_agent_restarts_the_vm(story):
         node.run(f"{replace} < /run/migrate_to.xml")
         with edited(story) as pillar:
             del pillar["cib"]
-    assert any(f"db1 {words}" in said for words in ("was stopped", "was restarted", "moved from"))
+    assert any(f"{vm} {words}" in said for words in ("was stopped", "was restarted", "moved from"))
 
 
 @pytest.mark.disrupts(hosts=4, vms=["*"])
