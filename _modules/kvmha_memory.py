@@ -1,4 +1,4 @@
-"""Tell Pacemaker how much memory this host has for VMs.
+"""Record in Pacemaker how much memory this host has for VMs.
 
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """

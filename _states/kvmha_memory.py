@@ -1,4 +1,4 @@
-"""Tell Pacemaker how much memory this host has for VMs."""
+"""Record in Pacemaker how much memory this host has for VMs."""
 
 from collections.abc import Callable
 from typing import Any

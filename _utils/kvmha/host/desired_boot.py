@@ -129,7 +129,7 @@ start() { # this job mode never cancels a stop that somebody has asked for
 }
 
 # A start is not yet the end: on a host that joins while the others fence it for being absent,
-# Pacemaker exits for good. Once resources run here, failures are a matter for fencing alone.
+# Pacemaker exits permanently. Once resources run here, failures are a matter for fencing alone.
 cluster() {
     until [[ -e $root/run/kvmha/storage/state ]]; do
         if ! systemctl --quiet is-active pacemaker.service; then

@@ -90,7 +90,7 @@ tend_guest() {
     return $status
 }
 
-# virtlogd closes a log for good when a write to it fails.
+# virtlogd closes a log permanently when a write to it fails.
 serial_log_is_stuck() {
     local pid free
     for pid in "${pids[@]}" $(pgrep -x virtlogd); do

@@ -109,7 +109,7 @@ measure_rest() {
 }
 
 # Prints the hosts whose failures may go, the oldest first. Pacemaker must have stopped the resource
-# since, or a probe has said that it cannot run there.
+# since, or a probe has found that it cannot run there.
 due_hosts() {
     local own="${histories}[@id='$resource']" node
     local count="${values}[starts-with(@name, 'fail-count-$resource#')]"
@@ -130,7 +130,7 @@ plan_without() { # the failures on the host $1
 
 harm_in() { printf '%s\n' "$1" | grep -oE "\* ($verbs) [^ ]+" | grep -vE " ($helpers)"; }
 
-priority_of() { # as XPath; INFINITY is no number there, and so is neither higher nor lower
+priority_of() { # as XPath; INFINITY is not a number there, and so is neither higher nor lower
     local value="meta_attributes/nvpair[@name='priority']/@value"
     local own="/cib/*/resources//primitive[@id='$1']/ancestor-or-self::*/$value"
     echo "sum(($own | /cib/*/rsc_defaults[not($own)]/$value)[last()])"

@@ -212,14 +212,14 @@ mark() { # brings the verdict on a group in line with its state
 # Gives the attribute to all hosts without a verdict, or to none if there is no verdict. Each host
 # does so for all: one in maintenance runs no monitor, and one may die halfway.
 draw() { # group
-    local drawing lost host hosts wanted
+    local drawing lost host hosts desired
     # In this order, a change that another host is making is never undone.
     drawing=$(hosts_with "$LINKED$1") && lost=$(hosts_with "$LOST$1") || return
     [[ $drawing$lost ]] || { quiet[$1]=1 && return; }
     [[ ! $lost ]] || hosts=$(members) || return
-    for host in $hosts; do [[ $lost == *" $host "* ]] || wanted+=" $host "; done
-    for host in $wanted $drawing; do
-        if [[ $wanted != *" $host "* ]]; then
+    for host in $hosts; do [[ $lost == *" $host "* ]] || desired+=" $host "; done
+    for host in $desired $drawing; do
+        if [[ $desired != *" $host "* ]]; then
             attribute "$LINKED$1" --node "$host" --delete --delay $TOGETHER
         elif [[ $drawing != *" $host "* ]]; then
             attribute "$LINKED$1" --node "$host" --update 1 --delay $TOGETHER
