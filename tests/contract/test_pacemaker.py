@@ -270,7 +270,7 @@ def test_a_vm_that_left_the_pillar_is_named_and_kept(example, changed, cib_file)
 
 def test_without_a_cluster_the_plan_is_made_from_nothing(example):
     plan = pacemaker.plan(Runner(), wanted_of(example("lab")))
-    assert len(plan.changes) == 17
+    assert len(plan.changes) == 20
     assert plan.notes == ("Pacemaker does not run on this node: planned from an empty CIB",)
     with pytest.raises(KvmhaError, match=r"does not run on this node.*hint"):
         pacemaker.apply(Runner(), wanted_of(example("lab")))
