@@ -59,7 +59,7 @@ class Night:
 
     def print_messages(self) -> None:
         for item in self.servers.got("webhook")[self.earlier :]:
-            print(f"# {item['time']} {item['node']} {item['kind']}: {item['sentence']}", flush=True)
+            print(f"# {item['kind']} from {item['node']}: {item['text']}", flush=True)
 
     @property
     def host(self):
