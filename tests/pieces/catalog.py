@@ -95,6 +95,8 @@ FURTHER = (
           live(coming_back=REST), UNATTENDED),
     Piece("blackouts", "all hosts lose power, or shut down on battery",
           live(coming_back=["a_blackout", "on_battery"]), UNATTENDED),
+    Piece("one-of-two", "one of two hosts returns from a blackout", live(one_of_two=REST),
+          Site(pillars.lived_in(2, linux=True), nodes=2)),
 
     Piece("updates", "updates that fail or hang; stop and start",
           live(maintenance=["trusts_votes", "updates_stop", "that_hangs", "stops_and_starts"]),
