@@ -88,8 +88,9 @@ def volume(disk):
 
 
 @pytest.mark.parametrize("make", [partition, volume], ids=disks.name)
-def test_a_file_that_is_saved_anywhere_on_the_disk_changes_its_stamp(tmp_path, make):
+def test_a_file_that_is_saved_anywhere_on_the_disk_changes_its_stamp(tmp_path, monkeypatch, make):
     """On a disk of 64 GiB nearly nothing of what is written meets a place that is looked at."""
+    monkeypatch.setenv("LVM_SYSTEM_DIR", str(tmp_path))  # for its backups of the metadata
     disk = disks.sparse(tmp_path / "disk", 65536 * MIB)
     begin, size = make(disk)
     assert begin in edges(disk)
