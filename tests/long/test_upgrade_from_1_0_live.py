@@ -9,7 +9,7 @@ from tests.long.upgrading import deploy_release, lives, upgrade
 pytestmark = pytest.mark.lab
 
 NEW = ('on-fail="block"', "location-keep-vms", "migration-limit", 'kvmha" type="Filesystem')
-NEW += ("kvmha-retry",)
+NEW += ("kvmha-retry", "uplink-watch")
 
 
 def test_an_ordinary_deployment_brings_them(story, tmp_path):
