@@ -111,3 +111,4 @@ def test_a_blackout_from_which_the_guests_host_does_not_return(night):
     run(story, "start confirm=alpha")
     story.guest("web1").wait(after=before)
     recover(story)
+    story.lab.master.run(f"salt -t 120 {dead} saltutil.sync_all")  # its cache was cleared
