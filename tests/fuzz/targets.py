@@ -26,6 +26,7 @@ from kvmha.operations.vm_import import format_ovf, format_vmdk, format_vmx
 from kvmha.pacemaker import (
     desired_xml,
     format_agent,
+    format_attrd,
     format_crm_mon,
     format_crm_simulate,
     format_crm_verify,
@@ -344,3 +345,4 @@ target("debugfs.ocfs2", output, "program_output/debugfs.ocfs2/*/output.txt")(ocf
 target("libvirt_object", output, "libvirt_objects/*/defined.xml")(format_objects.read)
 target("grub.cfg", output)(format_grub.first_linux)
 target("screenshot", bytes)(format_screenshot.as_png)
+target("attrd", output)(format_attrd.reports)
