@@ -80,3 +80,17 @@ def test_their_deletion_makes_pacemaker_forget_no_start(site):
     failures.until_pinned(site)
     site.until_protected("db1", "ha-host1")
     assert (site.db1.starts(), len(site.ap1.starts())) == ([], 1)
+
+
+@pytest.mark.slow
+def test_a_guest_that_a_killed_job_holds_does_not_leave_its_hold_behind(site):
+    hold = "/run/kvmha/stalled/.db1.held"
+    site.three.run(f"mkdir -p /run/kvmha/stalled; echo held > {hold}", "ha-host1")
+    (site.three.shared / "ha-host1/active/db1").write_text("paused (I/O error)")
+    try:
+        with pytest.raises(MigrationFailed, match="an unfinished job"):
+            site.move("db1", "ha-host2")
+        site.until_protected("db1", "ha-host1")
+    finally:
+        site.three.run(f"rm -f {hold}", "ha-host1")
+    assert not site.db1.log()

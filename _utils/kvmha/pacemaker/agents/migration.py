@@ -218,6 +218,8 @@ migrate_to() {
     attribute $PROGRESS "$here" --private --update 0
     if storage_is_lost; then
         reason="this host has lost $lost"
+    elif [[ -s $held && $before == 'paused (I/O error)' ]]; then # the target would resume it
+        reason="an unfinished job needs it paused; see salt-run kvmha.status"
     elif abort_jobs; send; then
         if [[ $OCF_RESKEY_CRM_meta_on_fail != block ]] || secure_arrival; then
             rm -f "$migrating"
