@@ -9,10 +9,10 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kvmha.backup import system as backup
-from kvmha.backup import system_history
-from kvmha.backup import system_restore as restore
-from kvmha.backup.system_seal import Keys
+from kvmha.config_backup import system as backup
+from kvmha.config_backup import system_history
+from kvmha.config_backup import system_restore as restore
+from kvmha.config_backup.system_seal import Keys
 from kvmha.core.runner import Runner
 from kvmha.host import platforms
 from kvmha.pillar import inline_secrets, load_own

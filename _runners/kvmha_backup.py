@@ -6,9 +6,9 @@ up to that time.
 
 from typing import Any
 
-from kvmha.backup import system_master as system_backup
+from kvmha.config_backup import system_master as system_backup
 from kvmha.jobs.system_salt_run import answer_of, job
-from kvmha.operations.restore import system_master as system_restore
+from kvmha.operations.config_restore import system_master as system_restore
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, typed
 from kvmha.status import system_drift

@@ -3,10 +3,10 @@
 from typing import Any
 
 from kvmha.jobs.system_salt_run import job
-from kvmha.operations.vm_restore import system_master as vm_restore
-from kvmha.operations.vm_restore.system_survey import Request
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
+from kvmha.vm_backup.restore import system_master as vm_restore
+from kvmha.vm_backup.restore.system_survey import Request
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]

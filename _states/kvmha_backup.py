@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from kvmha.backup import system_master as system_backup
+from kvmha.config_backup import system_master as system_backup
 from kvmha.jobs import system_excuses as excuses
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import user_errors

@@ -16,9 +16,10 @@ import yaml
 from kvmha.core.runner import Runner
 from kvmha.jobs.system_node_calls import Here
 from kvmha.pillar import load
-from kvmha.vm_backup import system_backup, system_running, system_turn
-from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.format_records import History, Manifest
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.take import system as system_backup
+from kvmha.vm_backup.take import system_running, system_turn
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from tests.contract.libvirtd import QEMU_CONF, private
 

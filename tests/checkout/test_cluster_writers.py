@@ -30,7 +30,7 @@ EXCEPTIONS = {
     "pacemaker/agents/system_switch.py": "detached, so that its holds end if the minion dies",
     "pacemaker/agents/system.py:apply": "repeats the probes that found no agent",
     "pacemaker/system_poweroff.py": "transient attributes; a battery cannot wait for anything",
-    "backup/system_restore.py:_clean_up": "clears the failures of orphans in an erased CIB",
+    "config_backup/system_restore.py:_clean_up": "clears the failures of orphans in an erased CIB",
     "operations/cluster_wide/system_node.py:_add_slots": "runs DLM's agent without Pacemaker",
     "operations/node_removal/system_node.py:forget": "only crm_node clears the daemons' caches",
     "drills/faults/system_migration.py": "a drill begins a migration, and cleans up after it",

@@ -10,11 +10,11 @@ from typing import Any
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs.system_node_calls import Here
-from kvmha.operations.vm_restore import system_node
-from kvmha.operations.vm_restore.system_survey import Request
 from kvmha.pillar import load
-from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.format_records import Manifest, SavedDisk
+from kvmha.vm_backup.restore import system_node
+from kvmha.vm_backup.restore.system_survey import Request
+from kvmha.vm_backup.store import system as store
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import system as domain_system

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from kvmha.backup import objects, system_restore
-from kvmha.backup.system import Here, collect, read
-from kvmha.backup.system_seal import Keys
-from kvmha.backup.system_store import Store
+from kvmha.config_backup import objects, system_restore
+from kvmha.config_backup.system import Here, collect, read
+from kvmha.config_backup.system_seal import Keys
+from kvmha.config_backup.system_store import Store
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan

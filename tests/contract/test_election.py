@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
-from kvmha.backup import system_restore as restore
-from kvmha.backup.system import Here
+from kvmha.config_backup import system_restore as restore
+from kvmha.config_backup.system import Here
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused, StalePlan, TimedOut
 from kvmha.core.wait import eventually

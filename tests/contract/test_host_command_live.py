@@ -16,7 +16,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.pillar import load_part
-from kvmha.vm_backup import system_turn
+from kvmha.vm_backup.take import system_turn
 from kvmha.vms.system_lock import vm_lock
 from tests.contract import cluster_of_one
 from tests.contract.cluster_of_three import HOSTS, PATIENCE, cib_with, until

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.backup import system_lvm as lvm_backup
+from kvmha.config_backup import system_lvm as lvm_backup
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.backup import system_restore as restore
-from kvmha.backup.system import Here as Backed
+from kvmha.config_backup import system_restore as restore
+from kvmha.config_backup.system import Here as Backed
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan

@@ -9,8 +9,8 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
-from kvmha.backup import system as backup
-from kvmha.backup import system_restore as restore
+from kvmha.config_backup import system as backup
+from kvmha.config_backup import system_restore as restore
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.operations.maintenance import system_standby as standby

@@ -20,7 +20,7 @@ from kvmha.pacemaker.agents import virtual_domain
 from kvmha.pacemaker.agents.system import install
 from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
-from kvmha.vm_backup import format_libvirt
+from kvmha.vm_backup.take import format_libvirt
 from kvmha.vms import desired_monitor
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.schema_monitor import Monitor, SerialProbe

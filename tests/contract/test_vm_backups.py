@@ -11,7 +11,9 @@ from unittest.mock import Mock
 import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.vm_backup import system_backup, system_images, system_node, system_turn
+from kvmha.vm_backup import system_node
+from kvmha.vm_backup.take import system as system_backup
+from kvmha.vm_backup.take import system_images, system_turn
 from kvmha.vms.system_lock import vm_lock
 from tests.backup_site import run, site
 

@@ -12,9 +12,9 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
-from kvmha.operations.vm_restore import system_node
-from kvmha.vm_backup import system_proof
-from kvmha.vm_backup import system_store as store
+from kvmha.vm_backup.proof import system as system_proof
+from kvmha.vm_backup.restore import system_node
+from kvmha.vm_backup.store import system as store
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import system as domain_system
 from kvmha.vms.domain.desired import domain_uuid

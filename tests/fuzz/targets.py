@@ -42,7 +42,7 @@ from kvmha.storage.lvm import format_filter, format_report
 from kvmha.storage.multipath import format as multipath
 from kvmha.storage.ocfs2 import format as ocfs2
 from kvmha.storage.ocfs2 import format_o2cb
-from kvmha.vm_backup import format_libvirt
+from kvmha.vm_backup.take import format_libvirt
 from kvmha.vms import format_image
 from kvmha.vms.domain import desired_xml as domain_xml
 from kvmha.vms.domain import format as domain

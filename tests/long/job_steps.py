@@ -22,7 +22,7 @@ from kvmha.core.runner import Runner
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.vm_snapshot import system_node as snapshots
 from kvmha.pillar import load
-from kvmha.vm_backup import system_backup
+from kvmha.vm_backup.take import system as system_backup
 
 _COMMANDS = re.compile(
     r"qemu-img (?:create|commit|rebase)|snapshot-create|(?:at|de)tach-device|blockcommit|--pivot"

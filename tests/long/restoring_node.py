@@ -14,9 +14,10 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.vm_backup import system_backup, system_proof
-from kvmha.vm_backup import system_store as store
-from kvmha.vm_backup.system_restore_source import find
+from kvmha.vm_backup.proof import system as system_proof
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store.system_source import find
+from kvmha.vm_backup.take import system as system_backup
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt
 from tests.contract.disks import run

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 import salt.version
 
-from kvmha.backup.system_seal import Keys
-from kvmha.backup.system_store import Store
+from kvmha.config_backup.system_seal import Keys
+from kvmha.config_backup.system_store import Store
 from kvmha.corosync import desired, format_conf
 from kvmha.pillar import load
 from tests.new_master_page import commands, follow

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from lxml import etree
 
-from kvmha.backup.system_seal import Keys
+from kvmha.config_backup.system_seal import Keys
 from kvmha.core import xml_text
 from kvmha.pacemaker.cib import document as cib_document
 from kvmha.pacemaker.cib.marks import marks

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from kvmha.backup import objects as backup_objects
-from kvmha.backup import system_restore
-from kvmha.backup.system import Here
+from kvmha.config_backup import objects as backup_objects
+from kvmha.config_backup import system_restore
+from kvmha.config_backup.system import Here
 from kvmha.core import xml_text
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner

@@ -18,7 +18,7 @@ from typing import Any
 from salt.exceptions import CommandExecutionError
 
 from kvmha import __version__
-from kvmha.backup.system_seal import Keys
+from kvmha.config_backup.system_seal import Keys
 from kvmha.core import fingerprint, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan

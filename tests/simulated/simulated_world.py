@@ -14,8 +14,8 @@ from unittest.mock import patch
 
 from salt.exceptions import CommandExecutionError
 
-from kvmha.backup.system_seal import Keys
-from kvmha.backup.system_store import Store
+from kvmha.config_backup.system_seal import Keys
+from kvmha.config_backup.system_store import Store
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.adoption import desired as adoption
-from kvmha.backup.system_master import key_in
+from kvmha.config_backup.system_master import key_in
 from kvmha.core import files, printable
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey

@@ -25,7 +25,7 @@ from kvmha.pacemaker.format_crm_mon import POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
 from kvmha.storage.system_lockspaces import lockspaces
 from kvmha.vm_backup.desired import TIMER
-from kvmha.vm_backup.system_turn import pause_backups
+from kvmha.vm_backup.take.system_turn import pause_backups
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.system_processes import guest_processes
 

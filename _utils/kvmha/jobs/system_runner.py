@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
-from kvmha.backup.system_master import around_change
+from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan

@@ -35,7 +35,7 @@ _AT_WORK = (
     "kvmha_backup.restore",
 )
 # Steps that may take hours, and need only the lock of their VM: no other job waits for them.
-_BESIDE_OTHERS = ("vm_backup.system_node.back_up", "vm_backup.system_proof.prove")
+_BESIDE_OTHERS = ("vm_backup.system_node.back_up", "vm_backup.proof.system.prove")
 Name = TypeVar("Name", str, str | None)
 
 hide_unclosed()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from contextlib import suppress
 
-from kvmha.backup.system_master import store_of
+from kvmha.config_backup.system_master import store_of
 from kvmha.core.errors import KvmhaError
 from kvmha.health.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master

@@ -15,11 +15,11 @@ from kvmha.health.system_backups import jobs
 from kvmha.jobs.system_node_calls import Here, acts, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents.virtual_domain import STOCK
-from kvmha.vm_backup import system_backup as backup
-from kvmha.vm_backup import system_directory as directory
-from kvmha.vm_backup import system_store as store
-from kvmha.vm_backup import system_turn as turn
-from kvmha.vm_backup.system_running import Running
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store import system_directory as directory
+from kvmha.vm_backup.take import system as backup
+from kvmha.vm_backup.take import system_turn as turn
+from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_lock import vm_lock
 

@@ -22,13 +22,13 @@ from kvmha.host.desired_timer import Settings
 from kvmha.jobs.system_node_calls import Here
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup import desired, schedule
-from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.desired import TIMER
 from kvmha.vm_backup.format_records import BACKUP, PROOF
-from kvmha.vm_backup.system_backup import back_up
+from kvmha.vm_backup.proof.system import prove
+from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.system_node import clean_up
-from kvmha.vm_backup.system_proof import prove
-from kvmha.vm_backup.system_turn import hosts_of
+from kvmha.vm_backup.take.system import back_up
+from kvmha.vm_backup.take.system_turn import hosts_of
 from kvmha.vms.system_lock import holder
 
 _ROOT = Path("/")

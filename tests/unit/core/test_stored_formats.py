@@ -17,8 +17,8 @@ from typing import Any
 
 import pytest
 
-from kvmha.backup.system_seal import Keys
-from kvmha.backup.system_store import Store
+from kvmha.config_backup.system_seal import Keys
+from kvmha.config_backup.system_store import Store
 from kvmha.core import files, records
 from kvmha.core.consent import NO_NOTE, Note
 from kvmha.core.errors import KvmhaError
@@ -47,13 +47,13 @@ from kvmha.operations.node_removal.system_master import retired_ids
 from kvmha.operations.shutdown.system_master import ABSENT, Absent
 from kvmha.operations.vm_deletion import system_master as deletion
 from kvmha.operations.vm_import import system_node as imports
-from kvmha.operations.vm_restore.system_survey import read_record
 from kvmha.pillar.loader import load
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.status import system_drift as drift
 from kvmha.storage import system_marks as marks
-from kvmha.vm_backup import system_store as vm_backups
+from kvmha.vm_backup.restore.system_survey import read_record
+from kvmha.vm_backup.store import system as vm_backups
 from kvmha.vms import system_disks as disks
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain
@@ -364,8 +364,8 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
     assert readers <= {
         "core/records.py",
         "_pillar/kvmha_pillar.py",  # runs without the library
-        *("backup/objects.py", "backup/system_seal.py", "status/system_deleted.py"),
+        *("config_backup/objects.py", "config_backup/system_seal.py", "status/system_deleted.py"),
         *("disks/system_blockdev.py", "first_pillar/system.py", "storage/lvm/format_report.py"),
-        *("vm_backup/system_images.py", "vms/system_images.py", "vms/system_leftovers.py"),
+        *("vm_backup/take/system_images.py", "vms/system_images.py", "vms/system_leftovers.py"),
         *("vms/libvirt/system_migration_source.py", "vms/snapshots/system_layers.py"),
     }

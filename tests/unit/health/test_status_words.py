@@ -7,8 +7,8 @@ import json
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from kvmha.backup.system_seal import Keys
-from kvmha.backup.system_store import Store
+from kvmha.config_backup.system_seal import Keys
+from kvmha.config_backup.system_store import Store
 from kvmha.health import guests, system_gather
 from kvmha.health.status import status
 from kvmha.status import system_deleted

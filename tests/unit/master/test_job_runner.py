@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from kvmha.backup import system_master as backups
+from kvmha.config_backup import system_master as backups
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan

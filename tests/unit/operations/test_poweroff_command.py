@@ -12,7 +12,7 @@ from kvmha.command.system_main import main
 from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
-from kvmha.vm_backup import system_turn
+from kvmha.vm_backup.take import system_turn
 from tests.standin_power import StandinHost
 
 ASK, ORDERLY, FORCE = "virsh --connect qemu:///system shutdown", "systemctl poweroff", "poweroff"

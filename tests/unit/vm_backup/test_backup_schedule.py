@@ -19,8 +19,10 @@ from kvmha.monitoring import system as monitoring
 from kvmha.pillar import load
 from kvmha.salt_adapter.modules import at_work
 from kvmha.storage import system_answers
-from kvmha.vm_backup import schedule, system_node, system_stopped, system_store, system_timer
+from kvmha.vm_backup import schedule, system_node, system_timer
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History
+from kvmha.vm_backup.store import system as system_store
+from kvmha.vm_backup.take import system_stopped
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.system_lock import vm_lock
 

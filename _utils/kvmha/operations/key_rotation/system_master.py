@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
-from kvmha.backup import system_master as backups
+from kvmha.config_backup import system_master as backups
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.corosync import system_node_key as node_key

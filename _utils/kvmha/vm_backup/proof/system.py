@@ -19,10 +19,12 @@ from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.vm_backup import format_records, proof_domain, restore_domain
-from kvmha.vm_backup import system_store as store
+from kvmha.vm_backup import format_records
 from kvmha.vm_backup.format_records import Attempt
-from kvmha.vm_backup.system_restore_source import Backup, find
+from kvmha.vm_backup.proof import domain as proof_domain
+from kvmha.vm_backup.restore import domain as restore_domain
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store.system_source import Backup, find
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.defaults import size_of

@@ -17,16 +17,17 @@ from kvmha.disks.sources import targets
 from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here
 from kvmha.salt_adapter.progress_events import percents
-from kvmha.vm_backup import format_libvirt, schedule
-from kvmha.vm_backup import system_directory as directory
-from kvmha.vm_backup import system_images as images
-from kvmha.vm_backup import system_stopped as stopped
-from kvmha.vm_backup import system_store as store
-from kvmha.vm_backup import system_turn as turn
+from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, Attempt, Manifest, SavedDisk
-from kvmha.vm_backup.system_directory import Draft
-from kvmha.vm_backup.system_images import Source
-from kvmha.vm_backup.system_running import Running
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store import system_directory as directory
+from kvmha.vm_backup.store.system_directory import Draft
+from kvmha.vm_backup.take import format_libvirt
+from kvmha.vm_backup.take import system_images as images
+from kvmha.vm_backup.take import system_stopped as stopped
+from kvmha.vm_backup.take import system_turn as turn
+from kvmha.vm_backup.take.system_images import Source
+from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
 from kvmha.vms.system_lock import refuse_busy, vm_lock

@@ -14,8 +14,8 @@ from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.format_records import Manifest, SavedDisk
+from kvmha.vm_backup.store import system as store
 from kvmha.vms.domain import format as domain
 from kvmha.vms.format_image import HEADER, identify
 

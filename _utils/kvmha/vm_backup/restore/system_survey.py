@@ -16,9 +16,9 @@ from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.reader import read_part
-from kvmha.vm_backup import restore_domain
 from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vm_backup.system_restore_source import Backup, find, require_name
+from kvmha.vm_backup.restore import domain as restore_domain
+from kvmha.vm_backup.store.system_source import Backup, find, require_name
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain

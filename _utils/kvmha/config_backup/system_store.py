@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
-from kvmha.backup.objects import Objects
-from kvmha.backup.system_seal import Keys
+from kvmha.config_backup.objects import Objects
+from kvmha.config_backup.system_seal import Keys
 from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import utc

@@ -7,7 +7,7 @@ from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.backup.system import Here
+from kvmha.config_backup.system import Here
 from kvmha.corosync import system as corosync
 from kvmha.host import system as host
 from kvmha.pacemaker import system_archive as archive

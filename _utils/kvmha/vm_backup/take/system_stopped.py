@@ -16,11 +16,11 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import path, volumes
-from kvmha.vm_backup import format_libvirt
-from kvmha.vm_backup import system_images as images
-from kvmha.vm_backup.format_libvirt import Disk
 from kvmha.vm_backup.format_records import Manifest
-from kvmha.vm_backup.system_images import Instant, Options, Source
+from kvmha.vm_backup.take import format_libvirt
+from kvmha.vm_backup.take import system_images as images
+from kvmha.vm_backup.take.format_libvirt import Disk
+from kvmha.vm_backup.take.system_images import Instant, Options, Source
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm

@@ -16,12 +16,12 @@ from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.jobs.system_job import Job, plan_of, refuse
 from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, command_line, run
-from kvmha.operations.vm_restore import system_node
-from kvmha.operations.vm_restore.system_survey import Request
 from kvmha.pacemaker.resources import lvm
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vm_backup import system_proof
-from kvmha.vm_backup.system_restore_source import require_name
+from kvmha.vm_backup.proof import system as system_proof
+from kvmha.vm_backup.restore import system_node
+from kvmha.vm_backup.restore.system_survey import Request
+from kvmha.vm_backup.store.system_source import require_name
 
 
 def apply(

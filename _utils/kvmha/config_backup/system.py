@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.backup import system_lvm as lvm
+from kvmha.config_backup import system_lvm as lvm
 from kvmha.core import files, xml_text
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner

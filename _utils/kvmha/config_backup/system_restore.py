@@ -11,9 +11,9 @@ from typing import Any
 
 from lxml import etree
 
-from kvmha.backup import objects as backup
-from kvmha.backup import system_lvm as lvm
-from kvmha.backup.system import Here, read
+from kvmha.config_backup import objects as backup
+from kvmha.config_backup import system_lvm as lvm
+from kvmha.config_backup.system import Here, read
 from kvmha.core import files, records, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan

@@ -17,8 +17,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
 from kvmha.host import system as host
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup import system_store as store
 from kvmha.vm_backup.format_records import Manifest
+from kvmha.vm_backup.store import system as store
 
 SUMS = "SHA256SUMS"
 _PARTIAL = ".partial"

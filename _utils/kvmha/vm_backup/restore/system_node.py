@@ -19,7 +19,11 @@ from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here, acts, looks
 from kvmha.jobs.system_runner import command_line
 from kvmha.operations.vm_power import system_node as vm_power
-from kvmha.operations.vm_restore.system_survey import (
+from kvmha.pacemaker import retries
+from kvmha.pacemaker import system as pacemaker
+from kvmha.salt_adapter.progress_events import percents
+from kvmha.storage.lvm import system as lvm
+from kvmha.vm_backup.restore.system_survey import (
     Destination,
     Record,
     Request,
@@ -29,10 +33,6 @@ from kvmha.operations.vm_restore.system_survey import (
     survey,
     xml_path,
 )
-from kvmha.pacemaker import retries
-from kvmha.pacemaker import system as pacemaker
-from kvmha.salt_adapter.progress_events import percents
-from kvmha.storage.lvm import system as lvm
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_disks import FINISHED
 from kvmha.vms.system_disks import note_install

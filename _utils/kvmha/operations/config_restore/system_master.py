@@ -5,9 +5,9 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kvmha.backup import objects as backup
-from kvmha.backup import system_master as backups
-from kvmha.backup.system_seal import Keys
+from kvmha.config_backup import objects as backup
+from kvmha.config_backup import system_master as backups
+from kvmha.config_backup.system_seal import Keys
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan

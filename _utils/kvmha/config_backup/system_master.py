@@ -6,9 +6,9 @@ import json
 from pathlib import Path
 from typing import Any
 
-from kvmha.backup import objects as backup
-from kvmha.backup.system_seal import Keys
-from kvmha.backup.system_store import Store
+from kvmha.config_backup import objects as backup
+from kvmha.config_backup.system_seal import Keys
+from kvmha.config_backup.system_store import Store
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan

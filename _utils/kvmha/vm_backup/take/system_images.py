@@ -12,7 +12,7 @@ from typing import Any
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.vm_backup.format_libvirt import Disk
+from kvmha.vm_backup.take.format_libvirt import Disk
 
 Options = Mapping[str, Any]  # of QEMU's block layer
 Extents = Sequence[tuple[int, int]]  # offset and length

@@ -16,12 +16,12 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.wait import eventually
 from kvmha.jobs.system_node_calls import Here
-from kvmha.vm_backup import format_libvirt
-from kvmha.vm_backup import system_images as images
-from kvmha.vm_backup import system_store as store
-from kvmha.vm_backup.format_libvirt import Disk
 from kvmha.vm_backup.format_records import SCRATCH, Manifest
-from kvmha.vm_backup.system_images import Instant, Source
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.take import format_libvirt
+from kvmha.vm_backup.take import system_images as images
+from kvmha.vm_backup.take.format_libvirt import Disk
+from kvmha.vm_backup.take.system_images import Instant, Source
 from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from kvmha.vm_backup import restore_domain
+from kvmha.vm_backup.restore import domain as restore_domain
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_hardware import add_agent_channel
 from kvmha.vms.domain.format import Element

@@ -1,1 +1,0 @@
-"""Restoring a VM from a backup of its data, and proving that a backup boots."""

@@ -1,0 +1,1 @@
+"""Restoring a VM from a backup of its data."""

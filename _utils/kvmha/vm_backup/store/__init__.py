@@ -1,0 +1,1 @@
+"""The directory of the backups: writing, reading and expiring them."""

@@ -1,0 +1,1 @@
+"""Taking one backup of one VM."""
