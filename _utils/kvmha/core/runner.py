@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from kvmha.core.cost import program_started
@@ -128,6 +129,9 @@ class Runner:
     ) -> None:
         """Run ``argv`` and hand what it prints to ``on_output`` while it prints it.
 
+        ``on_output`` gets an empty text for each silent second, and may raise to end the program.
+        ``timeout`` limits the time in which neither it nor its children read or write anything.
+
         It ends with this process, however that ends: nothing goes on to write what the next
         run begins again. ``memory`` is the most that it may map, in bytes; 0 is no limit. It gets
         our open files ``descriptors``, by the same numbers. Errors are those of ``run``.
@@ -152,7 +156,7 @@ class Runner:
                     bound, _NO_PROGRAM, "no such program", hint="util-linux"
                 ) from None
             try:
-                _read(process, on_output, time.monotonic() + timeout)
+                _read(process, on_output, timeout)
             except subprocess.TimeoutExpired:
                 raise _late(process, argv, timeout, hint) from None
             finally:
@@ -163,16 +167,31 @@ class Runner:
             raise CommandFailed(argv, process.returncode, output, hint=hint)
 
 
-def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], end: float) -> None:
-    """Hand on the output until the program ends; TimeoutExpired at the monotonic time ``end``."""
+def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], idle: float) -> None:
+    """Hand on the output until the program ends; TimeoutExpired after ``idle`` seconds of rest."""
     assert process.stdout is not None
+    traffic, end = 0, time.monotonic() + idle
     with selectors.DefaultSelector() as selector:
         selector.register(process.stdout, selectors.EVENT_READ)
-        while (left := end - time.monotonic()) > 0 and selector.select(left):
-            if not (chunk := os.read(process.stdout.fileno(), 4096)):
+        while (left := end - time.monotonic()) > 0:
+            is_ready = bool(selector.select(min(left, 1)))
+            chunk = os.read(process.stdout.fileno(), 4096) if is_ready else b""
+            if is_ready and not chunk:
                 break
+            if traffic != (traffic := _traffic(process.pid)) or chunk:
+                end = time.monotonic() + idle
             on_output(chunk.decode(errors="replace"))
     process.wait(max(end - time.monotonic(), 0))
+
+
+def _traffic(pid: int) -> int:
+    """Return a number that changes whenever a process or one of its descendants does I/O."""
+    folder, total = Path(f"/proc/{pid}"), 0
+    with suppress(OSError):
+        total = sum(map(int, (folder / "io").read_text().split()[1::2]))
+        for children in folder.glob("task/*/children"):
+            total += sum(_traffic(int(child)) for child in children.read_text().split())
+    return total
 
 
 def _end(process: subprocess.Popen[Any]) -> None:

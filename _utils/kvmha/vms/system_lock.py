@@ -54,6 +54,20 @@ def refuse_busy(folder: str) -> None:
         raise _busy(folder, job)
 
 
+def ask_to_end(folder: str, reason: str) -> None:
+    """Ask the job that has the lock to end; ``reason`` follows "cancelled" ("for a move").
+
+    The request is a second line in the lock's file, for which even a full filesystem has room.
+    """
+    with files.opened(_path(folder), "append") as stream:
+        stream.write(f"\n{reason}".encode())
+
+
+def asked_to_end(folder: str) -> str:
+    """Return the reason of ``ask_to_end``, if it was called since the lock was taken."""
+    return printable.line("".join((files.read(_path(folder)) or "").split("\n")[1:2]))
+
+
 def _busy(folder: str, job: str) -> Refused:
     hint = "repeat the command when that has finished"
     return Refused(f"{Path(folder).name} is busy with {job}", hint=hint)
@@ -72,4 +86,4 @@ def _path(folder: str) -> Path:
 
 
 def _job(path: Path) -> str:
-    return printable.line(files.read(path) or "another job")
+    return printable.line((files.read(path) or "").partition("\n")[0] or "another job")

@@ -1,0 +1,1 @@
+"""Work of hours on one VM: its lock, progress, limits, cancellation and outcome."""

@@ -1,0 +1,118 @@
+"""Work on storage that may hang, such as a NAS, in a process that can be left behind.
+
+A process that waits for a dead server may take no signal. If it had a file of the cluster
+filesystem open, that could not be unmounted, and Pacemaker would fence the host.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import gc
+import logging
+import os
+import signal
+import time
+import traceback
+from collections.abc import Callable
+from contextlib import suppress
+from multiprocessing.connection import Connection, Pipe
+from pathlib import Path
+from typing import NoReturn, TypeVar
+
+from kvmha.core.errors import KvmhaError, TimedOut, of_system
+from kvmha.core.wait import eventually
+
+R = TypeVar("R")
+Advance = Callable[[str, int, int], None]  # the stage, how much of it is done, and of how much
+_TICK_SECONDS, _DYING_SECONDS = 0.5, 2.0
+_PR_SET_PDEATHSIG = 1
+
+
+class Hangs(TimedOut):
+    """Storage has not responded."""
+
+
+def in_child(
+    work: Callable[[Advance], R],
+    place: str | Path,
+    seconds: float = 30.0,
+    *,
+    on_advance: Advance = lambda _stage, _done, _total: None,
+    on_tick: Callable[[], None] = lambda: None,
+) -> R:
+    """Return the result of ``work`` in a fork of this process, or raise its KvmhaError.
+
+    The fork has none of our files open, and must open none on the cluster's storage. It is killed,
+    without running its ``finally``, if this process ends or a callback raises. Raises Hangs if
+    ``work`` has not called its argument for ``seconds``.
+    """
+    reader, writer = Pipe(duplex=False)
+    if not (child := os.fork()):
+        _serve(work, writer)
+    writer.close()
+    try:
+        heard = time.monotonic()
+        while True:
+            if reader.poll(_TICK_SECONDS):
+                kind, value = reader.recv()
+                if kind == "result":
+                    result: R = value
+                    return result
+                if kind == "error":
+                    raise _error(*value)
+                heard = time.monotonic()
+                on_advance(*value)
+            elif time.monotonic() > heard + seconds:
+                hint = "check its server and the network; see: dmesg"
+                raise Hangs(f"{place} has not responded for {seconds:g} s", hint=hint)
+            on_tick()
+    except EOFError:
+        raise KvmhaError(f"the process for {place} was killed", hint="see: dmesg") from None
+    finally:
+        reader.close()
+        _end(child)
+
+
+def _serve(work: Callable[[Advance], object], writer: Connection) -> NoReturn:
+    try:
+        _let_go(keep=writer.fileno())
+        try:
+            writer.send(("result", work(lambda *position: writer.send(("advance", position)))))
+        except (KvmhaError, OSError) as failure:
+            error = of_system(failure) if isinstance(failure, OSError) else failure
+            writer.send(("error", (type(error), error.args, vars(error))))
+        except Exception:
+            writer.send(("error", (RuntimeError, (traceback.format_exc(),), {})))
+    finally:
+        os._exit(0)
+
+
+def _let_go(keep: int) -> None:
+    """Drop the parent's files and locks. Their numbers stay taken: its objects still have them."""
+    ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+    for handled in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(handled, signal.SIG_DFL)
+    logging.disable()
+    gc.freeze()
+    os.chdir("/")
+    nothing = os.open(os.devnull, os.O_RDWR)
+    for number in {int(path.name) for path in Path("/proc/self/fd").iterdir()} - {keep, nothing}:
+        os.dup2(nothing, number)
+
+
+def _error(kind: type[Exception], args: tuple[object, ...], state: dict[str, object]) -> Exception:
+    """Pickle would call the class with ``args``, which not all of them accept."""
+    error = kind.__new__(kind)
+    error.args = args
+    vars(error).update(state)
+    return error
+
+
+def _end(child: int) -> None:
+    with suppress(ChildProcessError, ProcessLookupError, TimedOut):
+        os.kill(child, signal.SIGKILL)
+        eventually(
+            lambda: "" if os.waitpid(child, os.WNOHANG)[0] else "it runs",
+            timeout=_DYING_SECONDS,
+            interval=0.005,
+        )
