@@ -113,7 +113,7 @@ class Lab:
 
     def node(self, name: str) -> Node:
         """Return a node by its name; LabError when there is none."""
-        known = self.spec.node_names
+        known = self.spec.machines
         if name not in known:
             raise LabError(f"no node is called '{name}'", f"nodes: {', '.join(known)}")
         return Node(self, name)
@@ -127,13 +127,14 @@ class Lab:
     def up(
         self, nodes: int = 3, salt: str = "3006", image: str = "prepared", mem: str = "1024M",
         pillar: Path | str | None = None, *, release: str = "", bmc: bool = False,
-        iscsi: bool = False, kernel: str = "", stays: bool = True,
+        iscsi: bool = False, nas: bool = False, kernel: str = "", stays: bool = True,
     ) -> Lab:  # fmt: skip
         """Boot the lab and wait until every minion answers ``test.ping``.
 
         ``release`` is the nodes' Debian; by default ``recipe.default_release()``.
         ``kernel`` is one of ``recipe.KERNELS``; by default ``recipe.default_kernel()``.
-        ``bmc`` gives each node a board controller, see ``lab.bmc``.
+        ``bmc`` gives each node a board controller, see ``lab.bmc``. ``nas`` adds a machine for
+        ``lab.nas``, which needs Debian 13 and the packaged kernel.
         Unless it ``stays``, the lab ends with this process at the latest.
 
         Images are built when they are not in the cache (minutes). Whatever goes wrong, Ctrl-C
@@ -155,7 +156,7 @@ class Lab:
         files.make_folder(self.paths.root)
         spec = LabSpec(
             name=self.name, nodes=nodes, salt=salt, kind=image, mem=mem, pillar=pillar, bmc=bmc,
-            iscsi=iscsi, release=release, beside=len(control.names()) - 1, **built,
+            iscsi=iscsi, nas=nas, release=release, beside=len(control.names()) - 1, **built,
         )  # fmt: skip
         spec.save()
         shell.write_ssh_config(spec)

@@ -22,7 +22,7 @@ from lab import bmc, network, saltmaster, san, shell
 from lab.aptserver import serve_repository
 from lab.clock import Clock
 from lab.errors import LabError
-from lab.model import LabSpec, node_address
+from lab.model import LabSpec, node_address, node_number
 from lab.supervisor import Supervisor, create_disks
 
 
@@ -33,7 +33,7 @@ class Daemon:
         self._cuts: set[network.Pair] = set()
         self._lock = threading.Lock()
         self._held = True
-        network.create(spec.nodes)
+        network.create(map(node_number, spec.machines))
         create_disks(spec)
         serve_repository(spec.repository)
         saltmaster.write(spec)
@@ -42,10 +42,7 @@ class Daemon:
         self._spec = spec
         self._san = san.start(spec) if spec.iscsi else None
         self._master = saltmaster.start(spec)
-        self._nodes = {
-            supervisor.name: supervisor
-            for supervisor in (Supervisor(spec, number + 1) for number in range(spec.nodes))
-        }
+        self._nodes = {name: Supervisor(spec, node_number(name)) for name in spec.machines}
         for node in self._nodes.values():
             node.on()
             clock = Clock(shell.ssh_words(spec, node.name))
@@ -54,7 +51,7 @@ class Daemon:
     def status(self) -> dict[str, Any]:
         """Return the state of every node, the cuts and the Salt master."""
         return {
-            "nodes": [node.state() for node in self._nodes.values()],
+            "nodes": [self._nodes[name].state() for name in self._spec.node_names],
             "cuts": sorted(sorted(pair) for pair in self._cuts),
             "master": self._master.poll() is None,
         }

@@ -74,10 +74,11 @@ def roots(release: str) -> Path:
     """Return a folder with ``bare.tar``, ``prepared.tar`` and ``apt/`` (the repository)."""
     packages = recipe.release(release)
     suite = recipe.SUITE if packages.sles else release
+    shelf = recipe.SHELF_PACKAGES + packages.nas_packages
     suse = [HERE / "suse.sh", HERE.parent / "suse.py"] if packages.sles else []
     key = cache.digest(
         release, recipe.BASE_PACKAGES, packages.host_packages, packages.cluster_packages,
-        recipe.SHELF_PACKAGES, recipe.DISABLED_UNITS,
+        shelf, recipe.DISABLED_UNITS,
         recipe.REQUIREMENTS, recipe.SALT_EXTRAS,
         HERE / "bare.sh", HERE / "prepared.sh", OVERLAY / "etc/dpkg/dpkg.cfg.d/lab", *suse,
     )  # fmt: skip
@@ -89,7 +90,7 @@ def roots(release: str) -> Path:
             "WHEELS": wheels(suite),
             "SALT_LINES": " ".join(recipe.SALT_VERSIONS),
             "PACKAGES": " ".join(packages.cluster_packages),
-            "SHELF": " ".join(recipe.SHELF_PACKAGES),
+            "SHELF": " ".join(shelf),
             "DISABLE": " ".join(recipe.DISABLED_UNITS),
             "OUT": folder,
             "TMPDIR": folder / "tmp",

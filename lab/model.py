@@ -16,6 +16,7 @@ STATE_ROOT = Path("/dev/shm/kvmha-lab")
 CHECKOUT = Path(__file__).resolve().parents[1]
 MASTER_ADDRESS = "192.168.56.1"
 MAX_NODES = 9
+NAS, NAS_NUMBER = "nas", 50
 
 
 @dataclass(frozen=True)
@@ -24,8 +25,9 @@ class LabSpec:
 
     release: of Debian, on the nodes. mem: memory of each node, with its unit (``1024M``).
     kernel, image, repository, venv: folders of the cache. bmc: whether nodes have board
-    controllers. iscsi: with an iSCSI target beside the shared disks, see ``lab.san``. beside: how
-    many labs were up before; its nodes begin with another processor.
+    controllers. iscsi: with an iSCSI target beside the shared disks, see ``lab.san``. nas: with a
+    machine for ``lab.nas``. beside: how many labs were up before; its nodes begin with another
+    processor.
     """
 
     name: str
@@ -41,6 +43,7 @@ class LabSpec:
     release: str = recipe.SUITE
     bmc: bool = False
     iscsi: bool = False
+    nas: bool = False
     beside: int = 0
 
     @property
@@ -52,6 +55,11 @@ class LabSpec:
     def node_names(self) -> list[str]:
         """Return the nodes' names in order."""
         return [node_name(i) for i in range(1, self.nodes + 1)]
+
+    @property
+    def machines(self) -> list[str]:
+        """Return the names of the nodes, and of the NAS."""
+        return [*self.node_names, *([NAS] if self.nas else [])]
 
     def save(self) -> None:
         """Write the spec where the daemon and later commands read it."""
@@ -142,12 +150,12 @@ def state_root() -> Path:
 
 def node_name(number: int) -> str:
     """Return the name of node ``number`` (from 1)."""
-    return f"ha-host{number}"
+    return NAS if number == NAS_NUMBER else f"ha-host{number}"
 
 
 def node_number(name: str) -> int:
     """Return the number of the node called ``name``."""
-    return int(name.removeprefix("ha-host"))
+    return NAS_NUMBER if name == NAS else int(name.removeprefix("ha-host"))
 
 
 def node_address(number: int) -> str:

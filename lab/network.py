@@ -17,7 +17,7 @@ def tap(number: int) -> str:
     return f"tap{number}"
 
 
-def create(nodes: int) -> None:
+def create(numbers: Iterable[int]) -> None:
     """Make the bridge and the taps; they vanish with the namespace."""
     lines = [
         "link set lo up",
@@ -25,7 +25,7 @@ def create(nodes: int) -> None:
         f"addr add {MASTER_ADDRESS}/24 dev {BRIDGE}",
         f"link set {BRIDGE} up",
     ]
-    for number in range(1, nodes + 1):
+    for number in numbers:
         _run(["ip", "tuntap", "add", "dev", tap(number), "mode", "tap"])
         lines.append(f"link set {tap(number)} master {BRIDGE} up")
     _run(["ip", "-batch", "-"], "\n".join(lines) + "\n")

@@ -52,12 +52,13 @@ class Release:
     ``sles`` is the version of a SLES: Debian 12's programs in RPMs, see ``lab/suse.py``.
     ``renamed`` are its names of what HOST_PACKAGES and CLUSTER_PACKAGES list; ``split_off`` is in
     packages of its own there. ``test_packages`` are what the contract tests need there beyond those
-    of scripts/setup.sh.
+    of scripts/setup.sh. ``nas_packages`` are in the repository for ``lab.nas``.
     """
 
     python: str  # wheels are built for it
     split_off: tuple[str, ...] = ()
     test_packages: tuple[str, ...] = ()
+    nas_packages: tuple[str, ...] = ()
     renamed: dict[str, str] = field(default_factory=dict)
     sles: str = ""
 
@@ -86,6 +87,7 @@ RELEASES = {
         test_packages=(
             "python3-requests", "python3-zombie-telnetlib", "qemu-system-modules-opengl",
         ),
+        nas_packages=("cifs-utils", "e2fsprogs", "nfs-common", "nfs-kernel-server", "samba"),
         renamed={
             "fence-agents": "fence-agents-ipmilan",  # all of them: 200 packages more
             "libcapstone4": "libcapstone5", "libcurl3-gnutls": "libcurl3t64-gnutls",
@@ -164,6 +166,7 @@ SHARED_DISKS = {
     "sbd": 16, "vmstore": 1024, "lvm": 1024, "sbd2": 16, "sbd3": 16, "gfs": 1024, "raw": 64,
     "spare": 64,
 }  # fmt: skip
+NAS_MIB = 4096
 
 # Program -> Debian package that brings it.
 NEEDED_PROGRAMS = {

@@ -74,7 +74,7 @@ def write_ssh_config(spec: LabSpec) -> None:
     text = "".join(
         f"Host {node}\n  HostName {node_address(node_number(node))}\n"
         f"  ControlPath {paths.mux(node)}\n"
-        for node in spec.node_names
+        for node in spec.machines
     )
     text += (
         "Host *\n  User root\n"

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from lab import recipe
-from lab.model import LabSpec, disk_devices, node_name
+from lab.model import NAS, LabSpec, disk_devices, node_name
 from lab.network import tap
 
 # Seconds between two boots. A server spends a minute or more in its firmware; a node that is
@@ -145,7 +145,7 @@ class Supervisor:
 
     def _command_line(self) -> list[str]:
         paths = self._spec.paths
-        devices = disk_devices()
+        devices = {NAS: "ubdb"} if self.name == NAS else disk_devices()
         wrapped = ",".join(f"{name}:{device}" for name, device in devices.items())
         base = Path(self._spec.image) / "root.ext4"
         argv = [
@@ -163,6 +163,8 @@ class Supervisor:
             f"systemd.machine_id={self.number:032x}",
             f"lab.id={self.number}", f"lab.salt={self._spec.salt}", f"lab.disks={wrapped}",
         ]  # fmt: skip
+        if self.name == NAS:
+            argv.append("lab.nas")
         if self.failed_disks:
             argv.append(f"lab.failed={','.join(sorted(self.failed_disks))}")
         return argv
@@ -182,6 +184,7 @@ class Supervisor:
 
 def create_disks(spec: LabSpec) -> None:
     """Make the files behind the shared disks; sparse, all zeros."""
-    for name, mebibytes in recipe.SHARED_DISKS.items():
+    sizes = recipe.SHARED_DISKS | ({NAS: recipe.NAS_MIB} if spec.nas else {})
+    for name, mebibytes in sizes.items():
         with files.opened(spec.paths.disk(name), "create") as disk:
             disk.truncate(mebibytes * 1024 * 1024)

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from lab.api import Lab
+from lab.nas import Nas
 from tests.cluster import uplinks
 from tests.cluster.story import Story
 
@@ -25,7 +26,8 @@ class Site:
 
     deployed: False leaves the first deployment to the tests. binding: the nodes get
     libvirt-python, so kvmha does not call virsh. booted: False leaves even the boot to the tests.
-    uplinks: the nodes get the network of ``tests.cluster.uplinks``.
+    uplinks: the nodes get the network of ``tests.cluster.uplinks``. nas: the protocol by which
+    each node mounts ``lab.nas``.
     """
 
     pillar: dict[str, Any] | Path
@@ -37,6 +39,7 @@ class Site:
     iscsi: bool = False
     binding: bool = False
     uplinks: bool = False
+    nas: Sequence[str] = ()
     deployed: bool = True
     booted: bool = True
 
@@ -64,12 +67,14 @@ class Site:
                 pillar.write_text(json.dumps(self.pillar), encoding="utf-8")  # JSON is YAML
             lab.up(
                 self.nodes, SALT, self.image, pillar=pillar, release=self.release,
-                kernel=self.kernel, bmc=self.bmc, iscsi=self.iscsi, stays=stays,
+                kernel=self.kernel, bmc=self.bmc, iscsi=self.iscsi, nas=bool(self.nas), stays=stays,
             )  # fmt: skip
 
     def _prepare(self, story: Story) -> None:
         for node in story.nodes if self.uplinks else ():
             uplinks.set_up(node)
+        if self.nas:
+            Nas(story.lab).set_up(self.nas)
         if self.binding:
             for node in story.nodes:
                 node.run("apt-get update -qq && apt-get install -y -qq python3-libvirt && sync")
