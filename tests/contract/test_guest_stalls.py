@@ -98,7 +98,7 @@ def test_the_pause_of_a_merge_is_no_hang(vm):
 
 def test_the_pause_of_a_disk_move_is_no_hang_but_another_pause_is(vm):
     blocks = Blocks(vm.here.runner, vm.here.uri)
-    blocks.mirror("slow", "vda", str(vm.files / "moved.qcow2"), lambda _: None)
+    blocks.mirror("slow", "vda", str(vm.files / "moved.qcow2"), print)
     blocks.pivot("slow", "vda")
     ours = check(vm)[0]
     shutil.rmtree(system_stalls.FOLDER, ignore_errors=True)

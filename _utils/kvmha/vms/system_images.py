@@ -20,13 +20,13 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.vms.format_image import HEADER, Image, identify
+from kvmha.vms.tasks.system import STALL_SECONDS
 
 _BLOCK = values.MIB
 _ZEROS = bytes(_BLOCK)
 _ABANDONED = 86_400  # seconds: other nodes' unfinished files are theirs for a day
-_CONVERT_TIMEOUT = 6 * 3600.0  # seconds
 _CONVERT_MEMORY = 4 * 1024**3  # bytes: a header can ask for any table
-_PERCENT = re.compile(r"\((\d+)(\.\d+)?/100%\)")
+_PERCENT = re.compile(r"\((\d+)(?:\.\d+)?/100%\)")
 
 OnProgress = Callable[[int], None]  # takes percents
 
@@ -322,14 +322,13 @@ def convert(
     target: str | Path,
     on_progress: OnProgress,
 ) -> None:
-    """Run ``qemu-img convert`` with ``options``."""
-    last = [-1]
+    """Run ``qemu-img convert``. ``on_progress`` is called each second, and ends it by raising."""
+    percent = 0
 
     def report(text: str) -> None:
-        for percent, _ in _PERCENT.findall(text):
-            if int(percent) > last[0]:
-                last[0] = int(percent)
-                on_progress(last[0])
+        nonlocal percent
+        percent = max([percent, *map(int, _PERCENT.findall(text))])
+        on_progress(percent)
 
     _read(
         runner, ["convert", "-p", *options, _as_json(source.options), str(target)], source, report
@@ -350,7 +349,7 @@ def _read(
     runner.follow(
         ["qemu-img", *arguments],
         on_output,
-        timeout=_CONVERT_TIMEOUT,
+        timeout=STALL_SECONDS,
         memory=_CONVERT_MEMORY,
         descriptors=source.descriptors,
         hint=source.hint,

@@ -133,7 +133,7 @@ def move(
         files.make_folder(Path(new).parent)
         if layer:
             layers.copy_below(runner, block.path, new)
-        blocks.mirror(vm.name, block.target, new, on_percent)
+        blocks.mirror(vm.name, block.target, new, lambda n, of: on_percent(100 * n // max(of, 1)))
         files.sync(Path(new).parent)
         # Written now, so that a full filesystem cannot keep the guest paused.
         files.write(_draft(spec, vm), _xml_with(spec, vm, block.path, new), mode=0o600)

@@ -150,7 +150,7 @@ def test_progress_is_told_in_percents_that_rise(tmp_path, device):
     images.fill_device(
         Runner(), device, source, size=16 * MIB, end=16 * MIB - 4096, on_progress=percents.append
     )
-    assert percents == sorted(set(percents))
+    assert percents == sorted(percents)
     assert percents[-1] == 100
     assert disks.read(device)[: 8 * MIB] == source.read_bytes()
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Callable
+from contextlib import suppress
 
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.core.wait import eventually
+from kvmha.core.wait import pause
 from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
@@ -17,7 +18,8 @@ from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.libvirt.system_virsh import Virsh
 
-_COPY_SECONDS = 24 * 3600
+OnBytes = Callable[[int, int], None]  # takes how many are done, and of how many
+_LONGEST_PAUSE = 2.0  # seconds between polls
 
 
 class Blocks(Virsh):
@@ -35,7 +37,7 @@ class Blocks(Virsh):
         with stalls.stalling(name):
             self.run("blockresize", name, target, f"{size}B")
 
-    def mirror(self, name: str, target: str, path: str, on_percent: Callable[[int], None]) -> None:
+    def mirror(self, name: str, target: str, path: str, on_bytes: OnBytes) -> None:
         """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``.
 
         If ``path`` is an overlay, it must exist, on copies of the files below; it gets the top one.
@@ -43,22 +45,45 @@ class Blocks(Virsh):
         shallow = ["--shallow", "--reuse-external", "--format", overlays.FORMAT]
         options = shallow if overlays.layer_of(path) else []
         self.run("blockcopy", name, target, "--dest", path, "--transient-job", *options)
+        if not self.wait(name, target, on_bytes):
+            hint = (
+                f"check whether {name} has stopped, or the filesystem of {path} is full; see: "
+                f"/var/log/libvirt/qemu/{name}.log"
+            )
+            raise KvmhaError(f"copying disk {target} of {name} ended early", hint=hint)
 
-        def missing() -> str:
+    def wait(self, name: str, target: str, on_bytes: OnBytes) -> bool:
+        """Return True when a disk's block job is ready to pivot; False if it or the guest is gone.
+
+        There is no time limit: ``on_bytes`` is called at each poll, and aborts the job by raising.
+        A failed poll counts as one without progress.
+        """
+        done, total, seconds = 0, 0, 0.05
+        while True:
+            with suppress(CommandFailed):
+                if not (progress := self.progress(name, target)):
+                    return False
+                done, total = progress
+                if self._is_mirrored(name, target, "[@ready='yes']"):
+                    return True
+            try:
+                on_bytes(done, total)
+            except Exception:
+                with suppress(CommandFailed):
+                    self.run("blockjob", name, target, "--abort")
+                raise
+            pause(seconds := min(2 * seconds, _LONGEST_PAUSE))
+
+    def progress(self, name: str, target: str) -> tuple[int, int] | None:
+        """Return how many bytes a disk's block job has done, and of how many; None without one."""
+        try:
             job = self.run("blockjob", name, target, "--raw")
-            numbers = {key: int(value) for key, value in re.findall(r"(cur|end)=(\d+)", job)}
-            if not numbers:
-                hint = (
-                    f"check whether the filesystem of {path} is full; see: "
-                    f"/var/log/libvirt/qemu/{name}.log"
-                )
-                raise KvmhaError(f"copying disk {target} of {name} ended early", hint=hint)
-            on_percent(100 * numbers["cur"] // max(numbers["end"], 1))
-            root = domain.parse(self.run("dumpxml", name))
-            is_ready = root.xpath("//disk[target/@dev=$dev]/mirror[@ready='yes']", dev=target)
-            return "" if is_ready else f"{target} of {name} is still being copied"
-
-        eventually(missing, timeout=_COPY_SECONDS, interval=2)
+        except CommandFailed:
+            if name in self.run("list", "--name").split():
+                raise
+            return None
+        found = re.search(r"cur=(\d+)\s+end=(\d+)", job)
+        return (int(found[1]), int(found[2])) if found else None
 
     def pivot(self, name: str, target: str, *, has_leases: bool = False) -> None:
         """Pause the guest, and have it use the copy. Both files are equal until ``resume``.
@@ -66,14 +91,14 @@ class Blocks(Virsh):
         With disk leases the pause comes right after the switch, in the same process. A pause
         before it would not release the copy's lease, and the guest could never be resumed.
         """
-        pause, switch = ("suspend", name), ("blockjob", name, target, "--pivot")
+        suspend, switch = ("suspend", name), ("blockjob", name, target, "--pivot")
         stalls.begin(name)
         stalls.hold(name)
         if not has_leases:
-            self.run(*pause)
+            self.run(*suspend)
             self.run(*switch)
             return
-        self.run(f"{shlex.join(switch)}; {shlex.join(pause)}")
+        self.run(f"{shlex.join(switch)}; {shlex.join(suspend)}")
         if self._is_mirrored(name, target):  # virsh returns the status of its last command
             hint = f"see: /var/log/libvirt/qemu/{name}.log"
             raise KvmhaError(f"{name} did not switch to the copy of disk {target}", hint=hint)
@@ -84,9 +109,9 @@ class Blocks(Virsh):
             self.run("blockjob", name, target, "--abort")
         return domain.disk_files(domain.parse(self.run("dumpxml", name))).get(target, "")
 
-    def _is_mirrored(self, name: str, target: str) -> bool:
+    def _is_mirrored(self, name: str, target: str, condition: str = "") -> bool:
         root = domain.parse(self.run("dumpxml", name))
-        return bool(root.xpath("//disk[target/@dev=$dev]/mirror", dev=target))
+        return bool(root.xpath(f"//disk[target/@dev=$dev]/mirror{condition}", dev=target))
 
     def resume(self, name: str) -> None:
         """Let a paused guest go on."""
