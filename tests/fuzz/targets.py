@@ -263,7 +263,8 @@ def _gfs2(data):
 def _image(data):
     with disk(data) as read:
         format_image.identify(read(0, format_image.HEADER), DISK_SIZE)
-        format_vmdk.header(read(0, format_vmdk.SECTOR))
+        format_image.is_whole_qcow2(read, DISK_SIZE)
+        format_vmdk.is_whole(read, DISK_SIZE)
 
 
 # -- what programs print -------------------------------------------------------------------------

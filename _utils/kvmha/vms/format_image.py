@@ -8,11 +8,19 @@ Sources: docs/interop/ and block/*.c of QEMU.
 
 from __future__ import annotations
 
+import struct
+from collections.abc import Callable
 from dataclasses import dataclass
 
+from kvmha.core.values import SECTOR
+
+Read = Callable[[int, int], bytes]  # takes an offset and a count
 HEADER = 512  # bytes that `identify` wants
 _QCOW = b"QFI\xfb"
-_EXTERNAL_DATA = 1 << 2  # of qcow2's incompatible features
+_EXTERNAL_DATA, _SUBCLUSTERS = 1 << 2, 1 << 4  # of qcow2's incompatible features
+_OFFSET, _COMPRESSED, _ZEROS = (1 << 56) - SECTOR, 1 << 62, 1  # in an entry of its tables
+_LAYOUT = struct.Struct(">4xI12xIQ4xIQ24xQ")
+_CLUSTER_BITS, _MOST_TABLES = range(9, 22), 1 << 22
 # Offset and first bytes of the other formats that QEMU reads.
 _FOREIGN = {
     "vmdk": ((0, b"KDMV"), (0, b"COWD"), (0, b"# Disk DescriptorFile")),
@@ -58,3 +66,39 @@ def _reference(head: bytes, version: int) -> str:
         return "a backing file"
     features = int.from_bytes(head[72:80], "big") if version > 2 else 0
     return "an external data file" if features & _EXTERNAL_DATA else ""
+
+
+def is_whole_qcow2(read: Read, length: int) -> bool:
+    """Return True if a qcow2 file of ``length`` bytes has all that its tables point to.
+
+    QEMU reads zeros past the end of a file, and ``qemu-img check`` allows a cluster to be missing.
+    """
+    head = read(0, _LAYOUT.size).ljust(_LAYOUT.size, b"\0")
+    version, bits, size, count, first, features = _LAYOUT.unpack(head)
+    if bits not in _CLUSTER_BITS or not 0 < count <= _MOST_TABLES or first + 8 * count > length:
+        return False
+    cluster, width = 1 << bits, 2 if version > 2 and features & _SUBCLUSTERS else 1
+    tables = {entry & _OFFSET: n for n, entry in enumerate(_entries(read(first, 8 * count)))}
+    for table in sorted(tables.keys() - {0}):
+        if table % cluster or table + cluster > length:
+            return False
+        words = _entries(read(table, cluster))
+        left = size - tables[table] * (cluster // 8 // width) * cluster
+        for at in range(0, len(words) - width + 1, width):
+            used = (words[at + 1] & 0xFFFFFFFF).bit_length() << bits - 5 if width > 1 else cluster
+            if words[at] and _end(words[at], bits, min(used, left)) > length:
+                return False
+            left -= cluster
+    return True
+
+
+def _entries(table: bytes) -> tuple[int, ...]:
+    return struct.unpack_from(f">{len(table) // 8}Q", table)
+
+
+def _end(entry: int, bits: int, used: int) -> int:
+    """Return where the first ``used`` bytes of a cluster end in the file."""
+    if entry & _COMPRESSED:
+        more_sectors, offset = divmod(entry % _COMPRESSED, 1 << 70 - bits)
+        return (offset // SECTOR + 1 + more_sectors) * SECTOR
+    return 0 if entry & _ZEROS or used <= 0 else (entry & _OFFSET) + used

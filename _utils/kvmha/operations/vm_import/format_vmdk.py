@@ -11,12 +11,16 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from kvmha.core.saved_text import decode
-from kvmha.core.values import SECTOR
+from kvmha.core.values import SECTOR, rounded_up
 from kvmha.operations.vm_import.format_text import settings
 from kvmha.operations.vm_import.machine import outside
+from kvmha.vms.format_image import Read
 
 SPARSE, FLAT = "SPARSE", "FLAT"
 _HEADER = struct.Struct("<4s8xQ8xQQ")
+_LAYOUT = struct.Struct("<8xI8xQ16xI8xQQ")
+_IN_FOOTER, _HAS_MARKERS, _MARKER = (1 << 64) - 1, 1 << 17, 12
+_MOST_ENTRIES, _MOST_TABLES = 512, 1 << 22
 _ACCESS = re.compile(r"\s*(RW|RDONLY|NOACCESS)\s", re.IGNORECASE)
 _EXTENT = re.compile(r'\s*\w+\s+([0-9]{1,15})\s+(\w+)(?:\s+"(.*)"(?:\s+([0-9]{1,15}))?)?\s*')
 
@@ -59,6 +63,40 @@ def header(head: bytes) -> Header | None:
     return Header(*(count * SECTOR for count in sectors))
 
 
+def is_whole(read: Read, length: int) -> bool:
+    """Return True if a sparse file of ``length`` bytes has all that its tables point to.
+
+    QEMU reads zeros past the end of a file. ``qemu-img check`` misses lost tables, and a cut in the
+    last grain.
+    """
+    head = read(0, SECTOR).ljust(SECTOR, b"\0")
+    first = header(head)
+    if _LAYOUT.unpack_from(head)[3] == _IN_FOOTER:
+        head = read(max(rounded_up(length) - 2 * SECTOR, 0), SECTOR).ljust(SECTOR, b"\0")
+    flags, grain, entries, directory, overhead = _LAYOUT.unpack_from(head)
+    valid = header(head)
+    if not (first and valid and first.size == valid.size and grain and directory):
+        return False
+    if not 0 < entries <= _MOST_ENTRIES or overhead * SECTOR > length:
+        return False
+    count = -(-valid.size // (entries * grain * SECTOR))
+    if count > _MOST_TABLES or directory * SECTOR + 4 * count > length:
+        return False
+    tables = sorted(set(_sectors(read, directory, count)) - {0})
+    if tables and tables[-1] * SECTOR + 4 * entries > length:
+        return False
+    last = max((max(_sectors(read, table, entries)) for table in tables), default=0) * SECTOR
+    if last <= SECTOR:  # 1 stands for a grain of zeros
+        return True
+    if flags & _HAS_MARKERS and last < length:
+        return last + _MARKER + int.from_bytes(read(last + 8, 4), "little") <= length
+    return bool(last + grain * SECTOR <= length)
+
+
+def _sectors(read: Read, sector: int, count: int) -> tuple[int, ...]:
+    return struct.unpack(f"<{count}I", read(sector * SECTOR, 4 * count).ljust(4 * count, b"\0"))
+
+
 def descriptor(data: bytes, name: str) -> Descriptor:
     """Return the descriptor ``data`` of the disk ``name``; other data has no extents."""
     text = decode(data, name, legacy=True).partition("\0")[0]
@@ -92,6 +130,9 @@ def _obstacles(name: str, keys: dict[str, str], extents: Iterable[Extent]) -> It
         hint = "delete all snapshots in VMware or make a full clone, and copy that"
         yield f"{name} is a snapshot or a linked clone of {parent!r} (hint: {hint})"
         return
+    is_split = "gbmaxextent" in keys.get("createtype", "").lower()
+    if is_split and not any(key.startswith("ddb.") for key in keys):  # those follow the extents
+        yield f"{name} is incomplete: it ends in its list of extents (hint: copy it again)"
     if "encryption.keysafe" in keys:
         yield f"{name} is encrypted (hint: decrypt the VM in VMware, and copy it again)"
     for extent in extents:
