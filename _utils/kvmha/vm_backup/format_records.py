@@ -66,14 +66,24 @@ class Attempt:
 
 @dataclass(frozen=True)
 class Attempts:
-    """The ``last`` attempt, and the last one that has succeeded."""
+    """The ``last`` attempt, and the last one that has succeeded.
+
+    The last ``failures`` attempts have failed, the first of them at ``failing_since``. A timer
+    first saw them on the schedule at the time ``scheduled``.
+    """
 
     last: Attempt = field(default_factory=Attempt)
     good: Attempt = field(default_factory=Attempt)
+    failures: int = 0
+    failing_since: float = 0.0
+    scheduled: float = 0.0
 
     def after(self, attempt: Attempt) -> Attempts:
         """Return these with ``attempt`` as the last one."""
-        return Attempts(attempt, self.good if attempt.error else attempt)
+        if not attempt.error:
+            return Attempts(attempt, attempt, scheduled=self.scheduled)
+        since = self.failing_since or attempt.time
+        return replace(self, last=attempt, failures=self.failures + 1, failing_since=since)
 
 
 @dataclass(frozen=True)

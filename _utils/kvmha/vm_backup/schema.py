@@ -1,4 +1,4 @@
-"""Pillar keys of ``vm_backups``."""
+"""Pillar keys of ``vm_backups`` and ``vms[].backup``."""
 
 from __future__ import annotations
 
@@ -47,14 +47,38 @@ class VmBackups:
     )
     keep: int = field(
         "integer",
-        "Number of backups to keep of each VM. Those that they build on are kept, too.",
+        "Number of latest backups to keep of each VM. Those that they build on are kept, too.",
         default=14,
         example=30,
         minimum=1,
     )
+    keep_daily: int = field(
+        "integer",
+        "Number of days of which one backup each is kept, too.",
+        default=0,
+        example=14,
+        minimum=0,
+    )
+    keep_weekly: int = field(
+        "integer",
+        "Number of weeks of which one backup each is kept, too.",
+        default=0,
+        example=8,
+        minimum=0,
+    )
+    keep_monthly: int = field(
+        "integer",
+        "Number of months of which one backup each is kept, too.",
+        default=0,
+        example=12,
+        minimum=0,
+    )
+    rate: int | None = optional_field(
+        "size", "Most data that one backup writes in a second. Default: no limit.", example="50MiB"
+    )
     at_once: int = field(
         "integer",
-        "Highest number of backups that run at the same time in the cluster.",
+        "Highest number of backups, and of scheduled proofs, that run at once in the cluster.",
         default=1,
         example=2,
         minimum=1,
@@ -73,4 +97,40 @@ class VmBackups:
         many=True,
         default=(),
         example=["ap1"],
+    )
+
+
+@vocabulary(frozen=True)
+class VmBackup:
+    """``vms[].backup``: settings that replace those of `vm_backups` for one virtual machine."""
+
+    every: int | None = optional_field(
+        "duration",
+        "Interval of its backups. For none, use `vm_backups.exclude`.",
+        example="4h",
+        minimum=_SHORTEST,
+    )
+    full_every: int | None = optional_field(
+        "duration", "Interval of its full backups.", example="28d", minimum=_SHORTEST
+    )
+    prove: bool = field(
+        "boolean", "With false, it gets no scheduled proofs.", default=True, example=False
+    )
+    prove_every: int | None = optional_field(
+        "duration", "Interval of its proofs.", example="7d", minimum=_SHORTEST
+    )
+    keep: int | None = optional_field(
+        "integer", "Number of its latest backups to keep.", example=30, minimum=1
+    )
+    keep_daily: int | None = optional_field(
+        "integer", "Number of its daily backups to keep.", example=14, minimum=0
+    )
+    keep_weekly: int | None = optional_field(
+        "integer", "Number of its weekly backups to keep.", example=8, minimum=0
+    )
+    keep_monthly: int | None = optional_field(
+        "integer", "Number of its monthly backups to keep.", example=12, minimum=0
+    )
+    rate: int | None = optional_field(
+        "size", "Most data that its backup writes in a second.", example="50MiB"
     )

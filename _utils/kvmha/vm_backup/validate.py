@@ -10,11 +10,12 @@ from kvmha.spec.rule_helpers import known
 from kvmha.spec.rules import rule
 
 
-@rule("vm_backups.directory")
+@rule("vm_backups.directory", "vms[].backup")
 def scheduled_backups_have_a_directory(spec: ClusterSpec) -> Iterator[Problem]:
     """Require a directory for scheduled backups and proofs."""
-    settings = spec.vm_backups
-    if (settings.every or settings.prove_every) and not settings.directory:
+    common, own = spec.vm_backups, [vm.backup for vm in spec.vms if vm.backup]
+    has_own = any(it.every or it.prove_every for it in own)
+    if (common.every or common.prove_every or has_own) and not common.directory:
         message, hint = "is missing, but there is a schedule", "name a directory on a mounted NAS"
         yield Problem("vm_backups.directory", message, hint, "BACKUP_DIRECTORY_MISSING")
 

@@ -7,6 +7,7 @@ from typing import ClassVar
 
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import Removable, allow, field, optional_field, part, parts, section, state
+from kvmha.vm_backup.schema import VmBackup
 from kvmha.vms.domain.schema import Domain
 from kvmha.vms.libvirt.schema_migration import Migration
 from kvmha.vms.libvirt.schema_networks import Network
@@ -223,6 +224,7 @@ class Vm(Removable):
         example=10,
     )
     monitor: Monitor | None = part("Health checks of the guest.", Monitor)
+    backup: VmBackup | None = part("Its own settings for backups.", VmBackup)
     watchdog: Watchdog | None = part("Watchdog device for the guest.", Watchdog)
     migrate: bool | None = optional_field(
         "boolean",

@@ -112,22 +112,16 @@ def _runs(here: Here, vm: Vm, running: Running) -> bool:
 
 
 def _base(here: Here, vm: Vm, *, full: bool) -> Base:
-    folder, settings = directory.mounted_folder(here.cluster, vm.name), here.cluster.vm_backups
-    proof = store.history(here.cluster, vm).proofs.last
+    folder = directory.mounted_folder(here.cluster, vm.name)
+    history = store.history(here.cluster, vm)
     if not (names := store.names(folder)):
         return Base(folder, None, "the first one")
     try:
         chain = directory.whole_chain(folder, names[-1])
     except KvmhaError as error:
         return Base(folder, None, error.message)
-    reasons = {
-        "as requested": full,
-        "the proof of an earlier one failed": proof.error and proof.backup >= chain[-1].name,
-        "vm_backups.full_every": not schedule.is_same_interval(
-            settings, settings.full_every, chain[-1].time, time.time()
-        ),
-    }
-    return Base(folder, chain[0], next((text for text, holds in reasons.items() if holds), ""))
+    reason = schedule.why_full(here.cluster, vm.name, chain, history, time.time())
+    return Base(folder, chain[0], "as requested" if full else reason)
 
 
 def _take(here: Here, vm: Vm, base: Base, running: Running | None) -> Manifest:
