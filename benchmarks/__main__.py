@@ -13,7 +13,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "_utils"))
 
-from benchmarks import backup, bootstrap, cib, commands, lab, peers, report, snapshot, vms
+from benchmarks import backup, bootstrap, cib, commands, lab, nas, peers, report, snapshot, vms
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from lab.errors import LabError
@@ -29,7 +29,7 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     known = {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
-    known |= {"backup": _backup, "commands": _commands, "snapshot": _snapshot}
+    known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
     return known[args.command](args)
 
 
@@ -49,6 +49,13 @@ def _backup(args: argparse.Namespace) -> int:
     results = backup.Measured()
     return _measured(
         args, results, lambda: backup.measure(results, args.sizes, args.runs, _say), backup.text
+    )
+
+
+def _nas(args: argparse.Namespace) -> int:
+    results = nas.Measured()
+    return _measured(
+        args, results, lambda: nas.measure(results, args.sizes, args.megabits, _say), nas.text
     )
 
 
@@ -126,6 +133,9 @@ def _parse_arguments() -> argparse.Namespace:
     backup_parser = names.add_parser("backup", help="back up a VM, beside other tools")
     backup_parser.add_argument("--sizes", type=_numbers, default=(512, 4096), help="MiB of data")
     backup_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
+    nas_parser = names.add_parser("nas", help="backup and restore on NFS, beside qemu-img")
+    nas_parser.add_argument("--sizes", type=_numbers, default=(128, 1024), help="MiB of data")
+    nas_parser.add_argument("--megabits", type=int, default=200, help="speed of the NAS's link")
     snapshot_parser = names.add_parser("snapshot", help="the guest's pauses for a snapshot")
     snapshot_parser.add_argument("--data", type=int, default=1024, help="MiB on the large disk")
     snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")

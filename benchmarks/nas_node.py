@@ -1,0 +1,103 @@
+"""The node's side of the benchmark ``nas``: ``python -m benchmarks.nas_node DIRECTORY MIB``."""
+
+from __future__ import annotations
+
+import json
+import os
+import random
+import subprocess
+import sys
+import time
+import traceback
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+import yaml
+
+from kvmha.core import files
+from kvmha.core.plan import Plan
+from kvmha.core.runner import Runner
+from kvmha.core.values import MIB
+from kvmha.jobs.system_node_calls import Here
+from kvmha.pillar import load
+from kvmha.vm_backup.restore.system_node import preview, restore
+from kvmha.vm_backup.restore.system_survey import Request
+from kvmha.vm_backup.take.system import back_up
+from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+
+JOBS = BACKUP, RESTORE = "backup", "restore"
+OURS, PEER = "kvmha", "qemu-img convert"
+_STORE, _VM = "/srv/vmstore", "measured"
+_DISK = f"{_STORE}/{_VM}/disk.qcow2"
+
+
+def main(directory: str, size: int) -> None:
+    """Print a line of JSON for each job and tool. The disk is half full, and the VM is paused."""
+    here, plain = _paused_vm(directory, size), f"{directory}/plain.qcow2"
+    ways: dict[tuple[str, str], Callable[[], object]] = {
+        (BACKUP, PEER): partial(_convert, f"-U -T none {_DISK}", plain),
+        (BACKUP, OURS): partial(back_up, here, _VM, full=True),
+        (RESTORE, PEER): partial(_convert, plain, f"{_STORE}/plain.qcow2"),
+        (RESTORE, OURS): partial(_clone, here),
+    }
+    for (job, tool), act in ways.items():
+        _shell("sync; echo 1 >/proc/sys/vm/drop_caches; virsh version; qemu-img --version")
+        print(json.dumps({"size": size, "job": job, "tool": tool} | _timed(act)), flush=True)
+    _shell(f"virsh destroy {_VM}; qemu-img compare {_DISK} {_STORE}/clone/*.qcow2")
+    _shell(f"rm -r {directory}/* {_STORE}/*; umount {_STORE}")
+
+
+def _paused_vm(directory: str, size: int) -> Here:
+    """The node's own disk stands in for the cluster filesystem."""
+    document = yaml.safe_load(Path("pillar/examples/lab.sls").read_bytes())["kvmha"]
+    disk = {"file": Path(_DISK).name, "size": f"{2 * size}MiB", "format": "qcow2"}
+    document["vms"][0] |= {"name": _VM, "disks": [disk]}
+    cluster = load(document | {"vm_backups": {"directory": directory}})
+    _shell(f"mkdir -p {_STORE}/{_VM}; mount --bind {_STORE} {_STORE}")
+    (vm,) = cluster.vms
+    files.write(xml := xml_path(cluster, vm), desired_xml(cluster, vm, Observed()))
+    files.write(data := f"{_STORE}/data", random.randbytes(MIB))
+    writes = " ".join(f"-c 'write -s {data} {2 * at}M 16M'" for at in range(0, size, 16))
+    _shell(f"qemu-img create -f qcow2 {_DISK} {2 * size}M; qemu-io {writes} {_DISK}")
+    _shell(f"virsh create --paused {xml}")
+    return Here(Runner(), cluster, cluster.nodes[0].name)
+
+
+def _convert(source: str, target: str) -> None:
+    os.execvp("sh", ["sh", "-ec", f"qemu-img convert -O qcow2 {source} {target}; sync {target}"])
+
+
+def _clone(here: Here) -> None:
+    request = Request(_VM, to="clone")
+    restore(here, request, Plan.from_dict(preview(here, request).plan).digest)
+
+
+def _timed(act: Callable[[], object]) -> dict[str, float]:
+    """``peak`` is the memory of the largest process, ``traffic`` that of the link, both in MiB."""
+    before, began = _traffic(), time.monotonic()
+    if (child := os.fork()) == 0:
+        try:
+            act()
+        except BaseException:
+            traceback.print_exc()
+            os._exit(1)
+        os._exit(0)
+    _, status, usage = os.wait4(child, 0)
+    if status:
+        sys.exit(1)
+    seconds = time.monotonic() - began
+    return {"seconds": seconds, "peak": usage.ru_maxrss / 1024, "traffic": _traffic() - before}
+
+
+def _traffic() -> float:
+    counters = Path("/sys/class/net/vec0/statistics").glob("?x_bytes")
+    return sum(int(path.read_bytes()) for path in counters) / MIB
+
+
+def _shell(script: str) -> None:
+    subprocess.run(["sh", "-ec", script], check=True, stdout=subprocess.DEVNULL)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], int(sys.argv[2]))
