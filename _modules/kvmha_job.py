@@ -51,6 +51,20 @@ def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> d
     return answer | incidents()
 
 
+@user_errors
+@disruptive("performs the step {name}")
+def task(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> dict[str, Any]:
+    """Do the same as ``act`` for a step that may take hours. Other jobs do not wait for it.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt ha-host1 kvmha_job.task operations.vm_snapshot.system_node.delete confirm=alpha
+    """
+    return node_calls.answer(_here(spec), "task", name, arguments or {}) | incidents()
+
+
 def _here(spec: str) -> node_calls.Here:
     """Steps work with the minion's own pillar: a caller's document could name any file."""
     cluster = load_own(__pillar__, str(spec) if spec else None)

@@ -24,7 +24,7 @@ def is_changing(function: str) -> bool:
 
 def line(minions: Iterable[str], function: str, kwargs: Mapping[str, Any]) -> str:
     """Return the line for one call, without digests and secrets."""
-    if function == "kvmha_job.act":
+    if function in ("kvmha_job.act", "kvmha_job.task"):
         function, kwargs = kwargs["name"], kwargs["arguments"]
     arguments = [
         f"{name}={','.join(value) if isinstance(value, list) else value}"

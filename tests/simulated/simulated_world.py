@@ -215,7 +215,7 @@ def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
         refuse_unconfirmed(kwargs.get("confirm", ""), hit, function)
     if module_name == "kvmha_job":
         answer = _step_of_job(node, name, kwargs["name"], kwargs["arguments"])
-        return answer | node.incidents() if name == "act" else answer
+        return answer | node.incidents() if name != "look" else answer
     if stand_in := getattr(node, f"{module_name}__{name}", None):
         return stand_in(**kwargs)
     raise Violation(f"the simulation has no {function}: add it to simulated_node.py")

@@ -163,6 +163,18 @@ class Job:
         """Run ``function`` on ``node``, and return its result: see ``system_node_calls``."""
         return self.ask_each([node], function, *args, **kwargs)[node]
 
+    def task(
+        self,
+        node: str,
+        function: Callable[Concatenate[Here, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R:
+        """``ask`` for a function that ``lasts``, and say that it needs the master no more."""
+        self.master.progress(f"  {node} goes on if this command ends; see salt-run kvmha.tasks")
+        return self.ask(node, function, *args, **kwargs)
+
     def ask_each(
         self,
         nodes: Collection[str],
@@ -171,10 +183,15 @@ class Job:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> dict[str, R]:
-        """Run ``function`` on all ``nodes`` at once; return node -> result."""
+        """Run ``function`` on all ``nodes`` at once; return node -> result.
+
+        One that ``lasts`` unlocks the cluster for good.
+        """
         if not nodes:
             return {}
         entry, request = node_calls.request(function, *args, **kwargs)
+        if entry == "kvmha_job.task":
+            lock.release()
         if entry == "kvmha_job.look":
             answers = self.call(nodes, entry, **request)
         else:

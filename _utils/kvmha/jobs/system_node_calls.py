@@ -1,7 +1,7 @@
 """How a job calls a function of this library on a node. See ADR 51.
 
-The function is marked with ``looks`` or ``acts``, and takes a ``Here`` first. Its other arguments
-and its result travel as plain data, and are checked against their annotations where they arrive.
+The function is marked with ``looks``, ``acts`` or ``lasts``, and takes a ``Here`` first. Its other
+arguments and its result travel as plain data, and are checked against their annotations on arrival.
 """
 
 from __future__ import annotations
@@ -68,6 +68,12 @@ def looks(function: F) -> F:
 def acts(function: F) -> F:
     """Let the master call ``function``, with the cluster's name as its confirmation."""
     _ENTRIES[function] = "act"
+    return function
+
+
+def lasts(function: F) -> F:
+    """Like ``acts``, for a task: it locks its VM, and no other job waits for it. See ADR 72."""
+    _ENTRIES[function] = "task"
     return function
 
 

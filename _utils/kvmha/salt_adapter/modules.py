@@ -34,8 +34,6 @@ _AT_WORK = (
     "kvmha_cluster_wide.",
     "kvmha_backup.restore",
 )
-# Steps that may take hours, and need only the lock of their VM: no other job waits for them.
-_BESIDE_OTHERS = ("vm_backup.system_node.back_up", "vm_backup.proof.system.prove")
 Name = TypeVar("Name", str, str | None)
 
 hide_unclosed()
@@ -294,14 +292,8 @@ def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
 
     They go on when the run on the master is killed.
     """
-    names = {
-        job["fun"]
-        for job in salt["saltutil.is_running"]("*")
-        if not any(
-            isinstance(given, dict) and given.get("name") in _BESIDE_OTHERS
-            for given in job.get("arg") or ()
-        )
-    } - {"kvmha_maintenance.activity"}
+    names = {job["fun"] for job in salt["saltutil.is_running"]("*")}
+    names -= {"kvmha_maintenance.activity"}
     return sorted(name for name in names if name.startswith(_AT_WORK))
 
 

@@ -11,27 +11,35 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from kvmha.core import files, printable
-from kvmha.core.errors import Refused, TimedOut
+from kvmha.core.errors import TimedOut
 from kvmha.core.wait import eventually
+from kvmha.vms.tasks.record import GIVING_WAY, busy, cancellation, gives_way
 
 _WAIT_SECONDS = 10.0
+ENDING_SECONDS = 120.0  # that a cancelled task may take to clean up
 
 
 @contextmanager
 def vm_lock(folder: str, job: str, *, wait: bool = True) -> Iterator[None]:
     """Lock the VM of ``folder`` for ``job`` ("a backup on ha-host1"); the folder need not exist.
 
-    Raises Refused, naming the other job, if that keeps the lock for some seconds; without ``wait``
-    at once.
+    A backup or proof is cancelled for any other job. Raises Refused, naming the other job, if that
+    keeps the lock for some seconds; without ``wait`` at once, and nothing is cancelled.
     """
     path, seconds = _path(folder), _WAIT_SECONDS if wait else 0
     with files.opened(path, "append") as stream:
+
+        def locked() -> str:
+            if _take(stream.fileno()):
+                return ""
+            if wait and not gives_way(job):
+                make_way(folder, job)
+            return "" if _take(stream.fileno()) else "locked"
+
         try:
-            eventually(
-                lambda: "" if _take(stream.fileno()) else "locked", timeout=seconds, interval=0.2
-            )
+            eventually(locked, timeout=seconds, interval=0.2)
         except TimedOut:
-            raise _busy(folder, _job(path)) from None
+            raise busy(Path(folder).name, _job(path)) from None
         stream.truncate(0)
         stream.write(job.encode())
         stream.flush()
@@ -48,29 +56,56 @@ def holder(folder: str) -> str:
         return ""
 
 
-def refuse_busy(folder: str) -> None:
-    """Raise Refused if a job has locked the VM of ``folder``: for a preview."""
-    if job := holder(folder):
-        raise _busy(folder, job)
+def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
+    """Preview ``vm_lock``: raise Refused, or return a note on the task that would be cancelled.
 
-
-def ask_to_end(folder: str, reason: str) -> None:
-    """Ask the job that has the lock to end; ``reason`` follows "cancelled" ("for a move").
-
-    The request is a second line in the lock's file, for which even a full filesystem has room.
+    A backup or proof gives its own ``kind``, because it cancels nothing.
     """
-    with files.opened(_path(folder), "append") as stream:
-        stream.write(f"\n{reason}".encode())
+    if not (job := holder(folder)):
+        return ()
+    if kind in GIVING_WAY or not gives_way(job):
+        raise busy(Path(folder).name, job)
+    return (cancellation(Path(folder).name, job),)
+
+
+def make_way(folder: str, job: str) -> None:
+    """Cancel the VM's backup or proof, if any, for ``job``; raise TimedOut unless it ends."""
+    if gives_way(other := holder(folder)):
+        end(folder, other, f"for {job}")
+
+
+def end(folder: str, job: str, reason: str) -> None:
+    """Call ``ask_to_end``, and wait until ``job`` has released the lock; else raise TimedOut."""
+
+    def going_on() -> str:
+        if holder(folder) != job:
+            return ""
+        ask_to_end(folder, reason, job)
+        return f"{Path(folder).name} is still busy with {job}"
+
+    try:
+        eventually(going_on, timeout=ENDING_SECONDS, interval=0.2)
+    except TimedOut as error:
+        hint = f"it ends when that is safe; see salt-run kvmha.tasks {Path(folder).name}"
+        raise TimedOut(error.message, hint=hint) from None
+
+
+def ask_to_end(folder: str, reason: str, job: str = "") -> None:
+    """Ask ``job``, by default the holder, to end; ``reason`` follows "cancelled" ("for a move").
+
+    The request is another line in the lock's file, for which even a full filesystem has room. It
+    names the job, because the lock may have changed hands meanwhile.
+    """
+    if (job := job or holder(folder)) and not asked_to_end(folder):
+        with files.opened(_path(folder), "append") as stream:
+            stream.write(f"\n{job}\t{reason}".encode())
 
 
 def asked_to_end(folder: str) -> str:
-    """Return the reason of ``ask_to_end``, if it was called since the lock was taken."""
-    return printable.line("".join((files.read(_path(folder)) or "").split("\n")[1:2]))
-
-
-def _busy(folder: str, job: str) -> Refused:
-    hint = "repeat the command when that has finished"
-    return Refused(f"{Path(folder).name} is busy with {job}", hint=hint)
+    """Return the reason of ``ask_to_end``, if it was called for the job that has the lock."""
+    job, *lines = (files.read(_path(folder)) or "").split("\n")
+    reasons = (line.partition("\t")[2] for line in lines if line.startswith(f"{job}\t"))
+    return printable.line(next(reasons, ""))
 
 
 def _take(descriptor: int, kind: int = fcntl.LOCK_EX) -> bool:

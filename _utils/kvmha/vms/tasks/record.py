@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from kvmha.core.errors import Refused
+
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
 MERGE, DISK_MOVE = "merge", "disk move"
+KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE)
+GIVING_WAY = (BACKUP, PROOF)  # the schedule repeats them
 RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
 
 
@@ -27,3 +31,35 @@ class Record:
     percent: int = 0
     ended: float = 0.0
     outcome: str = ""
+
+    @property
+    def job(self) -> str:
+        """Its name in the VM's lock: "a backup on ha-host1"."""
+        return f"{_with_article(self.kind)} on {self.node}"
+
+
+def is_task(job: str) -> bool:
+    """Return True if the holder of a VM's lock may take hours, and can be cancelled."""
+    return job.partition(" on ")[0] in map(_with_article, KINDS)
+
+
+def gives_way(job: str) -> bool:
+    """Return True if the holder of a VM's lock is cancelled for other jobs."""
+    return job.partition(" on ")[0] in map(_with_article, GIVING_WAY)
+
+
+def cancellation(vm: str, job: str) -> str:
+    """Return the preview's line for the cancellation of ``job``."""
+    return f"{vm} is busy with {job}, which is cancelled"
+
+
+def busy(vm: str, job: str) -> Refused:
+    """Return the error for a VM that ``job`` has locked."""
+    hint = "repeat the command when that has finished"
+    if is_task(job):
+        hint = f"wait for it: salt-run kvmha.tasks {vm}; or end it: salt-run kvmha.cancel {vm}"
+    return Refused(f"{vm} is busy with {job}", hint=hint)
+
+
+def _with_article(kind: str) -> str:
+    return f"{'an' if kind == IMPORT else 'a'} {kind}"

@@ -114,8 +114,9 @@ def running(
     folder: str, kind: str, node: str, tell: Callable[[str], None], subject: str = ""
 ) -> Iterator[Task]:
     """Lock the VM of ``folder``, which need not exist, and record how the block ends."""
-    with lock.vm_lock(folder, f"{'an' if kind[0] in 'aeiou' else 'a'} {kind} on {node}"):
-        task = Task(folder, Record(Path(folder).name, kind, node, time.time(), subject), tell)
+    record = Record(Path(folder).name, kind, node, time.time(), subject)
+    with lock.vm_lock(folder, record.job):
+        task = Task(folder, record, tell)
         task.write(task.record)
         try:
             yield task
