@@ -43,11 +43,19 @@ class Begun:
 
 @dataclass(frozen=True)
 class Catalogue:
-    """The snapshots of a VM, oldest first. Each builds on the one before it."""
+    """The snapshots of a VM, oldest first. Each builds on the one before it.
+
+    ``last_layer`` is the highest number that an overlay has had; it outlasts all snapshots.
+    """
 
     snapshots: tuple[Saved, ...] = ()
     begun: Begun | None = None
     version: int = VERSION
+    last_layer: int = field(default=0, compare=False)
+
+    def highest_layer(self) -> int:
+        """Return the highest number that is or was in use."""
+        return max([self.last_layer, *(saved.layer for saved in self.snapshots)])
 
     def find(self, name: str) -> Saved | None:
         """Return the snapshot ``name``, or None."""

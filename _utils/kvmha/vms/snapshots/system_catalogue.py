@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
@@ -40,11 +41,9 @@ def read_in(folder: str) -> Catalogue:
 
 
 def write(cluster: ClusterSpec, vm: Vm, catalogue: Catalogue) -> None:
-    """Replace the catalogue of ``vm``; an empty one has no file."""
-    if catalogue == Catalogue():
-        files.remove(_path(cluster, vm))
-    else:
-        files.write(_path(cluster, vm), records.text_of(catalogue))
+    """Replace the catalogue of ``vm``, but for its ``last_layer``, which never falls."""
+    last = max(read(cluster, vm).highest_layer(), catalogue.highest_layer())
+    files.write(_path(cluster, vm), records.text_of(replace(catalogue, last_layer=last)))
 
 
 def usages(cluster: ClusterSpec) -> dict[str, Usage]:
