@@ -19,7 +19,7 @@ from kvmha.core import files
 from kvmha.core.wait import eventually
 from kvmha.operations.vm_power import system_node as power
 from kvmha.operations.vm_snapshot import system_node as node
-from kvmha.vms.snapshots import system_guest
+from kvmha.vms import system_freeze
 from lab import linux_guest
 from tests.contract import agent_guest
 from tests.contract.snapshot_site import Site, opened
@@ -114,7 +114,7 @@ def delete(site: Site, name: str = "one") -> Callable[[], object]:
 
 def test_the_guest_is_quiesced_and_its_pauses_are_reported(site):
     def missing() -> str:
-        return "" if system_guest.has_agent(site.guest.root()) else "no agent"
+        return system_freeze.why_not(site.here.vm("web1"), site.guest.root())
 
     eventually(missing, timeout=300)
     print(f"\n{create(site)().text()}")

@@ -121,7 +121,7 @@ def back_up_and_die(vm: Site, step: str, *others: int) -> None:
     def orphans() -> str:
         for process in Path("/proc").glob("[0-9]*/cmdline"):
             with suppress(OSError):
-                if f"backup-begin journal {vm.folder}".encode() in process.read_bytes():
+                if re.search(f"{vm.folder}/.*backup-begin".encode(), process.read_bytes()):
                     return "virsh is still at work"
         return ""
 

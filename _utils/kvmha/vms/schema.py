@@ -197,6 +197,12 @@ class Vm(Removable):
         choices=("cpu", "serial"),
         example="cpu",
     )
+    freeze: bool = field(
+        "boolean",
+        "Let the guest agent freeze the guest's filesystems for each backup and snapshot.",
+        default=True,
+        example=False,
+    )
     domain: Domain | None = part(
         "Additional libvirt domain settings, merged over those from the other keys.", Domain
     )

@@ -15,12 +15,13 @@ from kvmha.operations.vm_power import system_node as power
 from kvmha.salt_adapter.progress_events import percents
 from kvmha.spec.rule_helpers import known
 from kvmha.storage import system_answers as answers
+from kvmha.vms import system_freeze as freezes
 from kvmha.vms.domain import overlays
 from kvmha.vms.snapshots import system as snapshots
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_checks as checks
 from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, Usage
-from kvmha.vms.snapshots.system_guest import Guest, has_agent
+from kvmha.vms.snapshots.system_guest import Guest
 from kvmha.vms.snapshots.system_machine import Machine
 from kvmha.vms.system_lock import refuse_busy, vm_lock
 
@@ -52,8 +53,9 @@ def plan_create(here: Here, vm: str, name: str) -> Plan:
     if running is None:
         return Plan((*unfinished.changes, change))
     frozen = f"the filesystems of {vm} are frozen for a moment"
-    unfrozen = f"{vm} has no guest agent: to the guest, the snapshot is like a power cut"
-    return Plan((change,), impact=(frozen if has_agent(running) else unfrozen,))
+    reason = freezes.why_not(machine.vm, running)
+    unfrozen = f"the snapshot is like a power cut to {vm}: {reason}"
+    return Plan((change,), impact=(unfrozen if reason else frozen,))
 
 
 @acts

@@ -13,8 +13,6 @@ from lxml.builder import E
 from kvmha.core import xml_text
 from kvmha.vms.domain.format import Element
 
-_AGENT = "org.qemu.guest_agent.0"
-
 
 @dataclass(frozen=True)
 class Disk:
@@ -24,6 +22,7 @@ class Disk:
     format: str
     path: str
     is_block: bool
+    is_encrypted: bool = False
 
 
 def disks(root: Element) -> list[Disk]:
@@ -34,6 +33,7 @@ def disks(root: Element) -> list[Disk]:
             str(disk.xpath("string(driver/@type)")) or "raw",
             str(disk.xpath("string(source/@file | source/@dev)")),
             disk.get("type") == "block",
+            bool(disk.xpath(".//encryption")),
         )
         for disk in root.xpath("devices/disk[source][not(readonly)][not(@device != 'disk')]")
     ]
@@ -42,13 +42,6 @@ def disks(root: Element) -> list[Disk]:
 def passed_through(root: Element) -> list[str]:
     """Return the targets of the LUNs that the guest drives itself: QEMU cannot back them up."""
     return [str(target) for target in root.xpath("devices/disk[@device='lun']/target/@dev")]
-
-
-def has_agent(root: Element) -> bool:
-    """Return True if the guest agent of a running domain listens."""
-    return bool(
-        root.xpath("devices/channel/target[@name=$agent][@state='connected']", agent=_AGENT)
-    )
 
 
 def backup(

@@ -36,11 +36,16 @@ class Source:
 
 @dataclass(frozen=True)
 class Instant:
-    """All disks of a VM at one instant; the tracked ones have ``bitmap``."""
+    """All disks of a VM at one instant; the tracked ones have ``bitmap``.
+
+    The domain ``xml`` has exactly these disks. ``freeze_error`` is the reason of a failed freeze.
+    """
 
     sources: tuple[Source, ...]
     bitmap: str
     is_quiesced: bool
+    xml: str
+    freeze_error: str = ""
 
 
 def over_nbd(socket: str, export: str) -> Options:

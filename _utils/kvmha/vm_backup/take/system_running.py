@@ -6,7 +6,6 @@ touches the backups' directory. libvirt knows a checkpoint only for as long as a
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
@@ -22,8 +21,9 @@ from kvmha.vm_backup.take import format_libvirt
 from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take.format_libvirt import Disk
 from kvmha.vm_backup.take.system_images import Instant, Source
-from kvmha.vms import system_stalls as stalls
+from kvmha.vms import system_freeze as freezes
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.schema import Vm
@@ -40,6 +40,7 @@ class Running:
     def __init__(self, here: Here, vm: Vm) -> None:
         self._here, self._vm, self._name = here, vm, vm.name
         self._virsh = Virsh(here.runner, here.uri).run
+        self._freezer = freezes.Freezer(here.runner, here.uri, vm.name)
         self.scratch = Path(here.cluster.folder_of(vm), SCRATCH)
         self._frozen = self.scratch / "frozen"  # exists while the guest may be
 
@@ -68,8 +69,8 @@ class Running:
             known = known if known and self._is_intact(old, known) else []
             targets = [disk.target for disk in disks]
             backup = format_libvirt.backup(targets, socket, str(self.scratch), old, known)
-            checkpoint = format_libvirt.checkpoint(new, tracked) if tracked else ""
-            is_quiesced = self._begin(backup, checkpoint, freeze=format_libvirt.has_agent(root))
+            checkpoints = [format_libvirt.checkpoint(new, tracked)] if tracked else []
+            xml, freeze = self._xml_with(disks), self._begin(root, [backup, *checkpoints])
             sources = []
             for disk in disks:
                 source = Source(disk, images.over_nbd(socket, disk.target))
@@ -77,7 +78,8 @@ class Running:
                     marked = images.marked(self._here.runner, source.image, f"backup-{disk.target}")
                     source = replace(source, changes=marked)
                 sources.append(replace(source, is_tracked=disk.target in tracked))
-            yield Instant(tuple(sources), new if tracked else "", is_quiesced)
+            bitmap = new if tracked else ""
+            yield Instant(tuple(sources), bitmap, freeze.is_quiesced, xml, freeze.error)
             # Once the job has ended, the last reads may have seen later writes.
             if not self._is_exporting():
                 raise KvmhaError(f"libvirt has ended the backup of {self._name} early")
@@ -96,8 +98,7 @@ class Running:
         """Remove what a backup has in libvirt, in the guest and in the VM's folder."""
         if self.is_active():
             if self._frozen.exists():
-                with suppress(CommandFailed), stalls.stalling(self._name):
-                    self._virsh("domfsthaw", self._name)
+                self._freezer.thaw()
             self.abort()
             for name in self._virsh("checkpoint-list", self._name, "--name").split():
                 if name.startswith(_PREFIX):
@@ -140,32 +141,27 @@ class Running:
         xml = format_libvirt.checkpoint(bitmap, targets)
         self._virsh("checkpoint-create", self._name, "/dev/stdin", "--redefine", *options, xml=xml)
 
-    def _begin(self, backup: str, checkpoint: str, *, freeze: bool) -> bool:
-        """Begin the export; return True if the guest's filesystems were frozen for that.
+    def _xml_with(self, disks: Collection[Disk]) -> str:
+        """Return the stored domain XML if it has exactly ``disks``, and else the running one."""
+        path = xml_path(self._here.cluster, self._vm)
+        stored = files.read(path) or ""
+        if set(format_libvirt.disks(domain.parse(stored, where=path))) == set(disks):
+            return stored
+        return self._virsh("dumpxml", self._name, "--inactive", "--migratable")
 
-        One virsh freezes, begins and thaws. It outlives this process and its signals.
-        """
-        commands = [["backup-begin", self._name]]
-        for file, text in (("backup.xml", backup), ("checkpoint.xml", checkpoint)):
-            if text:
-                files.write(self.scratch / file, text, mode=0o600)
-                commands[0].append(str(self.scratch / file))
-        if freeze:
+    def _begin(self, root: domain.Element, documents: list[str]) -> freezes.Freeze:
+        """Begin the export, with the guest's filesystems frozen if possible."""
+        if freeze := not freezes.why_not(self._vm, root):
             files.write(self._frozen, "")
-            commands = [["domfsfreeze", self._name], *commands, ["domfsthaw", self._name]]
-        alone = ["setsid", "--fork", "--wait", "sh", "-c", 'trap "" HUP INT PIPE TERM; exec "$@"']
-        virsh = ["sh", "virsh", "--connect", self._here.uri, "; ".join(map(shlex.join, commands))]
-        with stalls.stalling(self._name):
-            done = self._here.runner.run([*alone, *virsh], ok=None, timeout=600)
-        is_quiesced = "Froze " in done.stdout
-        if is_quiesced and "Thawed " not in done.stdout:
-            hint = f"on {self._here.node}: virsh domfsthaw {self._name}"
-            raise KvmhaError(f"{self._name} may be frozen: {done.stderr.strip()}", hint=hint)
-        files.remove(self._frozen)
-        if "Backup started" not in done.stdout:
-            text = f"libvirt does not export the disks of {self._name}: {done.stderr.strip()}"
-            raise KvmhaError(text, hint=f"on {self._here.node}: virsh domjobinfo {self._name}")
-        return is_quiesced
+        try:
+            outcome = self._freezer.run(["backup-begin"], documents, freeze=freeze)
+        except CommandFailed as error:
+            text = f"libvirt does not export the disks of {self._name}: {error.output}"
+            hint = f"on {self._here.node}: virsh domjobinfo {self._name}"
+            raise KvmhaError(text, hint=hint) from None
+        if outcome.is_thawed:
+            files.remove(self._frozen)
+        return outcome
 
     def _is_exporting(self) -> bool:
         """The backup job of another tool is not ours to end."""

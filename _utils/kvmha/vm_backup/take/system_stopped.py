@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -46,12 +47,14 @@ def xml(cluster: ClusterSpec, vm: Vm) -> domain.Element:
 @contextmanager
 def opened(here: Here, vm: Vm, previous: Manifest | None) -> Iterator[Instant]:
     """Yield the disks, with their changes since ``previous``; raise Refused if the VM ran."""
-    disks = format_libvirt.disks(xml(here.cluster, vm))
+    root = xml(here.cluster, vm)
+    disks = format_libvirt.disks(root)
     before = _signs_of_life(here.runner, vm, disks)
     try:
         sources = tuple(_source(here.runner, disk, previous) for disk in disks)
         is_tracked = any(source.is_tracked for source in sources)
-        yield Instant(sources, previous.bitmap if previous and is_tracked else "", is_quiesced=True)
+        bitmap = previous.bitmap if previous and is_tracked else ""
+        yield Instant(sources, bitmap, is_quiesced=True, xml=domain.render(root))
     finally:
         if _signs_of_life(here.runner, vm, disks) - before:
             raise Refused(f"{vm.name} was started during its backup", hint="repeat the backup")
@@ -76,10 +79,7 @@ def _source(runner: Runner, disk: Disk, previous: Manifest | None) -> Source:
     }
     if not (previous and previous.tracks(disk.target, disk.path)):
         return Source(disk, image)
-    bitmaps = (
-        images.info(runner, image).get("format-specific", {}).get("data", {}).get("bitmaps", ())
-    )
-    if not any((it["name"], it["flags"]) == (previous.bitmap, ["auto"]) for it in bitmaps):
+    if not _has_all_writes(runner, image, previous.bitmap):
         return Source(disk, image)
     with tempfile.TemporaryDirectory() as folder:
         socket = f"{folder}/nbd"
@@ -87,3 +87,18 @@ def _source(runner: Runner, disk: Disk, previous: Manifest | None) -> Source:
         runner.run([*serve, f"--bitmap={previous.bitmap}", images.name_of(image)])  # for one client
         changes = images.marked(runner, images.over_nbd(socket, "disk"), previous.bitmap)
     return Source(disk, image, changes, is_tracked=True)
+
+
+def _has_all_writes(runner: Runner, image: Options, bitmap: str) -> bool:
+    """Return True if the top file has ``bitmap`` intact, and no file below has a part of it.
+
+    libvirt continues a bitmap with an empty namesake in each new overlay; qemu-nbd reads only one.
+    """
+    argv = ["qemu-img", "info", "-U", "--backing-chain", "--output=json", images.name_of(image)]
+    found = [
+        (depth, it["flags"])
+        for depth, layer in enumerate(json.loads(runner.run(argv).stdout))
+        for it in layer.get("format-specific", {}).get("data", {}).get("bitmaps", ())
+        if it["name"] == bitmap
+    ]
+    return found == [(0, ["auto"])]

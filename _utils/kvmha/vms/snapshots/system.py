@@ -16,6 +16,7 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms import system_freeze as freezes
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
 from kvmha.vms.schema import Vm
@@ -24,7 +25,7 @@ from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_checks as checks
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, REVERT, Begun, Catalogue, Saved
-from kvmha.vms.snapshots.system_guest import has_agent, may_still_happen, written_by
+from kvmha.vms.snapshots.system_guest import may_still_happen, written_by
 from kvmha.vms.snapshots.system_machine import Machine
 
 
@@ -128,8 +129,9 @@ def finish(machine: Machine, *, starts: bool = False) -> list[str]:
 
 
 def _free_layer(catalogue: Catalogue, root: Element) -> int:
+    """Return a number that no overlay has ever had: backups know a file by its path."""
     paths = (path for base in overlays.disks(root) for path in layers.existing(base))
-    return 1 + max([0, *map(overlays.layer_of, paths), *(it.layer for it in catalogue.snapshots)])
+    return 1 + max([catalogue.highest_layer(), *map(overlays.layer_of, paths)])
 
 
 def _at_layer(root: Element, layer: int) -> dict[str, Element]:
@@ -145,33 +147,31 @@ def _require_off(machine: Machine) -> None:
 def _switch(machine: Machine, saved: Saved) -> tuple[Saved, list[str]]:
     """Put the running guest on the overlays that the XML names; if libvirt refuses, undo that."""
     name, root, running = machine.vm.name, machine.stored(), machine.running()
-    if running is None or _at_layer(running, saved.layer):
+    if running is None:
         return saved, []
+    reason = freezes.why_not(machine.vm, running)
+    if _at_layer(running, saved.layer):  # an earlier run got this far, and perhaps not to its thaw
+        is_thawed = reason or machine.guest.freezer.thaw()
+        return saved, [] if is_thawed else [f"{name} may be frozen: virsh domfsthaw {name}"]
     paths = {
         overlays.target_of(disk): overlays.at_layer(base, saved.layer)
         for base, disk in overlays.disks(running).items()
         if base in _at_layer(root, saved.layer)
     }
     machine.save(saved.name, root, running)  # anew: the run that began this may be long ago
-    reason = "" if has_agent(running) else "no guest agent is connected"
-    while True:
-        began = time.monotonic()
-        try:
-            machine.guest.switch(running, paths, quiesce=not reason)
-        except CommandFailed as error:
-            running = machine.running()
-            if may_still_happen(error) or running is None or _at_layer(running, saved.layer):
-                raise
-            if reason:
-                _give_up(machine, saved)
-                raise
-            reason = error.output
-            continue
-        state = "paused" if reason else "quiesced"
-        notes = [f"{name} was {state} for at most {time.monotonic() - began:.2f} s"]
-        if reason:
-            notes.append(f"the snapshot is like a power cut to the guest: {reason}")
-        return replace(saved, time=time.time(), is_quiesced=not reason), notes
+    began = time.monotonic()
+    try:
+        freeze = machine.guest.switch(running, paths, quiesce=not reason)
+    except CommandFailed as error:
+        running = machine.running()
+        if not (may_still_happen(error) or running is None or _at_layer(running, saved.layer)):
+            _give_up(machine, saved)
+        raise
+    state = "quiesced" if freeze.is_quiesced else "paused"
+    notes = [f"{name} was {state} for at most {time.monotonic() - began:.2f} s"]
+    if not freeze.is_quiesced:
+        notes.append(f"the snapshot is like a power cut to the guest: {reason or freeze.error}")
+    return replace(saved, time=time.time(), is_quiesced=freeze.is_quiesced), notes
 
 
 def _give_up(machine: Machine, saved: Saved) -> None:

@@ -30,19 +30,14 @@ from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, uses_virtlockd
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.snapshots.system_layers import LONGEST_SECONDS
+from kvmha.vms.system_freeze import Freeze, Freezer
 
-_AGENT = "devices/channel/target[@name='org.qemu.guest_agent.0'][@state='connected']"
 _PIVOT_SECONDS = 600
 
 
 def may_still_happen(error: CommandFailed) -> bool:
     """Return True if libvirt has not answered, or is busy with a request of an earlier run."""
     return error.returncode is None or "state change lock" in error.output
-
-
-def has_agent(root: Element) -> bool:
-    """Return True if the guest agent of the running domain ``root`` is connected."""
-    return bool(root.xpath(_AGENT))
 
 
 def written_by(chain: Sequence[str], index: int) -> list[str]:
@@ -56,6 +51,7 @@ class Guest(Virsh):
     def __init__(self, runner: Runner, uri: str, name: str) -> None:
         super().__init__(runner, uri)
         self.name = name
+        self.freezer = Freezer(runner, uri, name)
 
     def root(self) -> Element | None:
         """Return the running domain, once it is certain which files it uses; None without one."""
@@ -83,11 +79,8 @@ class Guest(Virsh):
         """Return True if a program or a person has paused the guest."""
         return self.run("domstate", self.name, "--reason").strip() == "paused (user)"
 
-    def switch(self, root: Element, paths: Mapping[str, str], *, quiesce: bool) -> None:
-        """Put the overlays ``paths`` on their targets at one instant.
-
-        libvirt itself freezes and thaws the guest, so a killed run leaves none frozen.
-        """
+    def switch(self, root: Element, paths: Mapping[str, str], *, quiesce: bool) -> Freeze:
+        """Put the overlays ``paths`` on their targets at one instant."""
         disks = E.disks()
         for target in map(str, root.xpath("devices/disk/target/@dev")):
             disk = domain.add(disks, "disk", name=target, snapshot="no")
@@ -95,11 +88,8 @@ class Guest(Virsh):
                 disk.set("snapshot", "external")
                 disk.extend([E.driver(type=overlays.FORMAT), E.source(file=paths[target])])
         options = ["--disk-only", "--atomic", "--no-metadata", "--reuse-external"]
-        options += ["--quiesce"] if quiesce else []
         text = xml_text.text_of(E.domainsnapshot(disks))
-        command = ["snapshot-create", self.name, "/dev/stdin", *options]
-        with stalls.stalling(self.name):
-            self.run(*command, xml=text, timeout=stalls.LONGEST_SECONDS)
+        return self.freezer.run(["snapshot-create", *options], [text], freeze=quiesce)
 
     def commit(
         self, target: str, chain: Sequence[str], index: int, on_percent: Callable[[int], None]
