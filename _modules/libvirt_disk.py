@@ -8,6 +8,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_rescan as rescan
 from kvmha.pillar import load_own
+from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
@@ -25,7 +26,7 @@ __virtual__ = virtual(globals())
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Plan moving and growing the disks of VMs running on this node. Changes nothing.
+    """Plan moving, converting and growing the disks of VMs running here. Changes nothing.
 
     Also plans moving UEFI variables and TPM state from this node to the directories of their VMs,
     and removing seeds that have left the pillar.
@@ -44,7 +45,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Move and grow the disks of VMs running on this node.
+    """Move, convert and grow the disks of VMs running on this node.
 
     The guest pauses briefly at the end of a move. Also moves UEFI variables and TPM state from this
     node to the directories of their VMs, and removes seeds that have left the pillar.
@@ -64,11 +65,12 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
     if not todo:
         return todo.to_dict()
     tell = partial(progress_events.tell, __salt__, __opts__)
-    percents = partial(progress_events.percents, tell)
     cluster = load_own(__pillar__, spec)
     firmware.apply(runner, cluster)
     if running_disks.any_runs(cluster):
-        todo = todo.noted(*running_disks.apply(runner, Blocks(runner), cluster, percents))
+        blocks, node = Blocks(runner), cluster.name_of_minion(__opts__["id"])
+        notes = running_disks.apply(runner, blocks, cluster, tell, node=node, copies=_copies())
+        todo = todo.noted(*notes)
     seeds.apply(runner, cluster)
     return todo.to_dict()
 
@@ -148,9 +150,13 @@ def delete_apply(
     return todo.carry_out(expect, lambda: leftovers.apply(cluster, vm, todo)).to_dict()
 
 
+def _copies() -> bool:
+    """The states of a deployment leave copies to its last step."""
+    return PLANNED not in __pillar__
+
+
 def _plan(spec: dict[str, Any] | None) -> Plan:
     cluster = load_own(__pillar__, spec)
-    disks = (
-        [running_disks.plan(Blocks(Runner()), cluster)] if running_disks.any_runs(cluster) else []
-    )
+    runs = running_disks.any_runs(cluster)
+    disks = [running_disks.plan(Blocks(Runner()), cluster, copies=_copies())] if runs else []
     return Plan.joined([firmware.plan(cluster), *disks, seeds.plan(cluster)])

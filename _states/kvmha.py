@@ -10,6 +10,7 @@ from typing import Any
 from kvmha.compat.system_salt_master import former_states
 from kvmha.core.converge import checked
 from kvmha.deployment import system_completion as completion
+from kvmha.deployment import system_copies as copies
 from kvmha.deployment import system_failover as failover
 from kvmha.deployment import system_plan as plan
 from kvmha.jobs import system_health as health
@@ -368,6 +369,20 @@ def failover_proven(
           kvmha.failover_proven: []
     """
     return _master().converged(name, failover.plan, failover.apply, spec=spec, allow=allow)
+
+
+@user_errors
+def disks_copied(name: str) -> dict[str, Any]:
+    """Move and convert the disks that ``completed`` has found. Runs on the master.
+
+    Other jobs can run meanwhile.
+
+    .. code-block:: yaml
+
+        Disks are copied:
+          kvmha.disks_copied: []
+    """
+    return {"name": name} | _master().call(copies.as_state)
 
 
 globals().update(former_states(globals()))

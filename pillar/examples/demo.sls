@@ -30,7 +30,7 @@ kvmha:
       start_timeout: 10min
       monitor_timeout: 5min
       disks:
-        - {file: disk0.raw, size: 32MiB, source: "salt://kvmha-lab/linux.img"}
+        - {file: disk0.qcow2, size: 32MiB, source: "salt://kvmha-lab/linux.img"}
       interfaces:
         # This guest takes its IP address from the last byte: 192.168.56.201.
         - {network: lan, mac: "52:54:00:56:02:c9"}

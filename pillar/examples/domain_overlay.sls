@@ -15,7 +15,7 @@ kvmha:
       memory: 8GiB                      # upper limit for current_memory
       vcpus: 8                          # upper limit for vCPU hotplug
       machine: q35
-      disks: [{file: disk0.raw, size: 20GiB}]
+      disks: [{file: disk0.qcow2, size: 20GiB}]
       interfaces: [{bridge: br0, mac: "52:54:00:56:00:01"}]
       domain:
         title: Books

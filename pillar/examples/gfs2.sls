@@ -22,5 +22,5 @@ kvmha:
   vms:
     - name: web1
       memory: 4GiB
-      disks: [{file: disk0.raw, size: 20GiB}]
+      disks: [{file: disk0.qcow2, size: 20GiB}]
       migrate: true

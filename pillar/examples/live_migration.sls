@@ -49,7 +49,7 @@ kvmha:
     - name: build1
       filesystem: vmstore
       memory: 4GiB
-      disks: [{file: disk0.raw, size: 40GiB}]
+      disks: [{file: disk0.qcow2, size: 40GiB}]
       # No live migration: this VM is forced off and started on another node.
       migrate: false
       params: {force_stop: true}

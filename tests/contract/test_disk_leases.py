@@ -49,7 +49,8 @@ def test_a_guest_runs_on_after_its_disk_has_moved_and_holds_the_new_lease(blocks
     blocks.run("create", "/dev/stdin", xml=domain("moved", tmp_path / "first", tmp_path / "old"))
     blocks.mirror("moved", "vdb", str(tmp_path / "new"), print)
     blocks.pivot("moved", "vdb", has_leases=True)
-    assert blocks.is_paused("moved") and blocks.end_mirror("moved", "vdb") == str(tmp_path / "new")
+    assert blocks.is_paused("moved")
+    assert str(tmp_path / "new") in blocks.end_mirror("moved", "vdb").xpath("//disk/source/@file")
     blocks.resume("moved")
     (tmp_path / "new").unlink()  # so that QEMU's own lock does not object
     with pytest.raises(KvmhaError, match=r"Lockspace resource .* is locked"):

@@ -54,7 +54,10 @@ def test_a_download_needs_room_and_is_gone_after_the_copy(served, states, mounte
     with small(tmp_path / "cache/kvmha/images") as cache:
         served.write_bytes(os.urandom(3 * MIB))
         comment = defined("web1")["comment"]
-        assert f"big.img needs 3MiB in {cache}/web1, but only 2MiB are free" in comment
+        assert (
+            "big.img needs 3MiB and a reserve" in comment
+            and f"in {cache}, but only 2MiB" in comment
+        )
         assert not disk.exists() and not list(cache.iterdir())
 
         (cache / "web1").mkdir()
@@ -77,7 +80,7 @@ def test_only_the_data_of_an_image_has_to_fit(kind, tmp_path):
         images.create(Runner(), disk, format="raw", size=8 * MIB, source=str(source), owner="a")
 
     with small(tmp_path / "store") as store:
-        with pytest.raises(KvmhaError, match=r"of disk0\.raw needs 3MiB in .*only 2MiB are free"):
+        with pytest.raises(KvmhaError, match=r"of disk0\.raw needs 3MiB and .*only 2MiB are free"):
             copy(3 * MIB, store / "disk0.raw")
         assert not list(store.iterdir())
         copy(MIB, store / "disk0.raw")

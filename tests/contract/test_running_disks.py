@@ -46,7 +46,7 @@ class Site:
 
     def apply(self, runner=None, cluster=None, **disk) -> None:
         blocks = Blocks(runner or Runner(), self.uri)
-        running_disks.apply(cluster or Runner(), blocks, self.spec(**disk), lambda _: print)
+        running_disks.apply(cluster or Runner(), blocks, self.spec(**disk), print)
 
     def assert_counts_on(self, disk: Path) -> None:
         eventually(count_reaches(disk, guest.read_record(disk.read_bytes()).count + 1), timeout=120)

@@ -75,6 +75,7 @@ def _linux(name: str, number: int, disk: Pillar = _FILE) -> Pillar:
 def demo(filesystem: str = "", **more: Any) -> Pillar:
     """Return the demo's cluster, optionally with another type of ``filesystem``."""
     document = yaml.safe_load((EXAMPLES / "demo.sls").read_text(encoding="utf-8"))["kvmha"]
+    document["vms"][0]["disks"][0] |= _FILE  # tests read the guest's disk
     if filesystem:
         document["storage"]["filesystems"][0]["type"] = filesystem
     return {"kvmha": document | more}

@@ -37,6 +37,8 @@ def stages(spec: ClusterSpec) -> tuple[Stage, ...]:
             "one test, if the plan announced it; otherwise no host is fenced",
             _failover(spec),
         ),
+        # Last, because it takes hours and gives up the cluster's lock.
+        Stage("", "", (MasterStep("Disks are copied", "kvmha.disks_copied", is_always=True),)),
     )
 
 
@@ -185,7 +187,7 @@ def _vms(spec: ClusterSpec) -> _Rows:
         ),
         # Before the gate: a move that was cut short may have left its guest paused.
         NodeSls(
-            "Disks of running VMs have moved and grown",
+            "Disks of running VMs have grown",
             "disks",
             (node_steps.DISKS,),
             needs=("running",),

@@ -90,7 +90,7 @@ class MasterStep:
 
 @dataclass(frozen=True)
 class Stage:
-    """Rows that run in order, announced by ``name`` and ``text``. The first stage has neither."""
+    """Rows that run in order, announced by ``name`` and ``text``. The outer stages have none."""
 
     name: str
     text: str

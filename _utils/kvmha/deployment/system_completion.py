@@ -9,6 +9,7 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
 from kvmha.deployment import cluster_plan
+from kvmha.deployment import system_copies as copies
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.survey import Survey
 from kvmha.deployment.system_plan import EXPECTED
@@ -43,7 +44,7 @@ def left(master: Master) -> list[str]:
     parts = cluster_plan.parts([step for step in listed if step.function != RESTART], seen.answers)
     lines = [
         line.text(names)
-        for line in cluster_plan.joined(parts.values(), Allowance()).lines
+        for line in copies.set_aside(master, cluster_plan.joined(parts.values(), Allowance()).lines)
         # A timer's run may fail at any time; the status reports that.
         if not line.change.address.endswith(RESET)
     ]

@@ -114,7 +114,7 @@ def sources(spec: ClusterSpec) -> Iterator[Source]:
                 field = "file" if disk.file else "volume" if disk.volume else "device"
                 path = path_of(spec, vm, disk)
                 where = f"{place}.disks[{j}].{field}"
-                shared = target in by_target and _is_shared(by_target[target])
+                shared = target in by_target and is_shared(by_target[target])
                 yield Source(where, vm.name, path, key(spec, path), shared=shared, simple=True)
         if vm.domain is not None:
             yield from _of_domain(spec, vm, vm.domain, f"{place}.domain")
@@ -130,7 +130,7 @@ def _of_domain(spec: ClusterSpec, vm: Vm, domain: Domain, place: str) -> Iterato
     devices = domain.devices
     for i, disk in enumerate(devices.disks if devices else ()):
         where = f"{place}.devices.disks[{i}].source"
-        shared = _is_shared(disk)
+        shared = is_shared(disk)
         for attribute, path in _paths(spec, disk.source):
             yield Source(f"{where}.{attribute}", vm.name, path, key(spec, path), shared=shared)
     for i, filesystem in enumerate(devices.filesystems if devices else ()):
@@ -144,7 +144,8 @@ def _of_domain(spec: ClusterSpec, vm: Vm, domain: Domain, place: str) -> Iterato
         yield from _of_xml(spec, vm, where, text, holder)
 
 
-def _is_shared(disk: DomainDisk) -> bool:
+def is_shared(disk: DomainDisk) -> bool:
+    """Return True if other VMs may use ``disk`` too."""
     return disk.readonly or disk.shareable or disk.device in _MEDIA
 
 

@@ -12,6 +12,7 @@ from kvmha.health.snapshot import Snapshot
 from kvmha.pacemaker.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.snapshots import listing
+from kvmha.vms.tasks.record import DISK_MOVE
 
 if TYPE_CHECKING:
     from kvmha.health.status import Place, Status
@@ -55,12 +56,19 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             text = f"{label} is {_on(place.nodes)}, but Pacemaker reports it {_on(place.believed)}"
             # What runs without Pacemaker's knowledge could be started a second time by any job.
             yield Problem("", text, "", "MISPLACED", "" if place.nodes else place.resource)
-        elif not place.address and place.name in status.snapshot.node(place.nodes[0]).moving:
+        elif not place.address and _is_held_by_move(status, place):
             text = f"a disk of {label} is being moved: do not migrate or resume the VM"
             hint = "if the move was interrupted, run salt-run kvmha.deploy"
             yield Problem("", text, hint, "DISK_MOVING", place.resource)
         elif not place.address and place.nodes == status.snapshot.paused(place.name):
             yield _paused(status, place)
+
+
+def _is_held_by_move(status: Status, place: Place) -> bool:
+    """A copy that is under way is no problem: other jobs go on beside it."""
+    host = status.snapshot.node(place.nodes[0])
+    is_copied = DISK_MOVE in host.jobs.get(place.name, "")
+    return place.name in host.moving and (not is_copied or bool(status.snapshot.paused(place.name)))
 
 
 def _paused(status: Status, place: Place) -> Problem:

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.host import system as host
+from kvmha.host import system_room as room
 
 _REMOTE = ("salt://", "http://", "https://")
 _ELSEWHERE = "free some space, or put the image on a cluster filesystem and specify that path"
@@ -41,7 +41,7 @@ class Downloads:
             self._path = path
             files.remove_folder(self._folder)
             files.make_folder(self._folder, mode=0o700)
-            host.require_space(self._folder, self._size(source), source, _ELSEWHERE)
+            room.require([(self._folder, self._size(source))], source, _ELSEWHERE)
             self._download(source, path)
         return str(path)
 

@@ -13,9 +13,10 @@ class Disk:
 
     file: str = field(
         "text",
-        "Image file: a name in the virtual machine's directory, or an absolute path.",
+        "Image file: a name in the virtual machine's directory, or an absolute path. Changing "
+        "its suffix from `.raw` to `.qcow2` converts it while the guest runs.",
         default="",
-        example="disk0.raw",
+        example="disk0.qcow2",
     )
     filesystem: str = field(
         "name",
@@ -44,8 +45,9 @@ class Disk:
     )
     format: str = field(
         "text",
-        "Format of the file; volumes and devices are raw.",
-        default="raw",
+        "Format of the file; volumes and devices are raw. Default: an existing file keeps its "
+        "format. A new one is qcow2, unless it is shared or its name ends in `.raw` or `.img`.",
+        default="",
         choices=("raw", "qcow2"),
         example="raw",
     )

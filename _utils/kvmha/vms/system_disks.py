@@ -125,6 +125,18 @@ def _fill(
     return head, rest.ljust(PAGE, b"\0")
 
 
+def note_format(spec: ClusterSpec, vm: Vm, path: str, format: str) -> None:
+    """Record the format of the file ``path`` before it is made: no domain XML names it yet."""
+    if made_as(spec, vm, path) != format:
+        record = _read_record(spec, vm)
+        _write_record(spec, vm, replace(record, disks={**record.disks, path: {"format": format}}))
+
+
+def made_as(spec: ClusterSpec, vm: Vm, path: str) -> str:
+    """Return the recorded format of the file ``path``; raw without one."""
+    return _read_record(spec, vm).disks.get(path, {}).get("format", "raw")
+
+
 def written_seed(spec: ClusterSpec, vm: Vm) -> str:
     """Return the digest of the seed that kvmha has written for ``vm``; empty without one."""
     is_there = Path(domain_disks.seed_path(spec, vm)).exists()

@@ -9,7 +9,7 @@ import re
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, BinaryIO
@@ -18,8 +18,8 @@ from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.vms.format_image import HEADER, Image, identify
+from kvmha.host import system_room as room
+from kvmha.vms.format_image import HEADER, Image, identify, is_whole_qcow2
 from kvmha.vms.tasks.system import STALL_SECONDS
 
 _BLOCK = values.MIB
@@ -121,7 +121,7 @@ def create(
         files.opened(partial, "create").close()
         if source:
             with _opened(source, size) as image:
-                _require_space(runner, image, target)
+                _require_room(runner, image, target)
                 _fill(runner, partial, image, format, size, on_progress=on_progress)
         elif format == "raw":
             files.resize(partial, size)
@@ -207,9 +207,11 @@ def _part(runner: Runner, source: _Source, begin: int, end: int) -> bytes:
         return piece.read_bytes()
 
 
-def _require_space(runner: Runner, source: _Source, target: Path) -> None:
+def _require_room(runner: Runner, source: _Source, target: Path) -> None:
     """Refuse a copy that would fill the filesystem: VMs on it would pause. Zeros take no space."""
-    if source.image.size <= host.free_space(target.parent):
+    what = f"the content of {target.name}"
+    with suppress(room.NoRoom):
+        room.require([(target, source.image.size)], what)
         return
     if source.image.format == "raw":
         source.stream.seek(0)
@@ -218,7 +220,7 @@ def _require_space(runner: Runner, source: _Source, target: Path) -> None:
     else:
         needed = measure(runner, Readable(_options(source), (source.stream.fileno(),)))
     hint = "free some space, grow the filesystem, or put the disk on another one"
-    host.require_space(target.parent, needed, f"the content of {target.name}", hint)
+    room.require([(target, needed)], what, hint)
 
 
 def _fill(
@@ -262,9 +264,12 @@ def _opened(path: str | Path, size: int) -> Iterator[_Source]:
         hint = "check disks[].source"
         raise KvmhaError(f"source {path} does not exist on this node", hint=hint) from None
     with stream:
+        before = os.fstat(stream.fileno()).st_mtime_ns
         source = _Source(str(path), stream, _identified(stream))
         _refuse_unfit(source, size)
         yield source
+        if os.fstat(stream.fileno()).st_mtime_ns != before:
+            raise KvmhaError(f"{path} changed while it was being read", hint="repeat the command")
 
 
 def _refuse_unfit(source: _Source, size: int) -> None:
@@ -285,6 +290,9 @@ def _refuse_unfit(source: _Source, size: int) -> None:
             f"{values.size(size)}",
             hint="increase the size of the disk",
         )
+    file, length = source.stream.fileno(), source.stream.seek(0, os.SEEK_END)
+    if image.format == "qcow2" and not is_whole_qcow2(lambda at, n: os.pread(file, n, at), length):
+        raise KvmhaError(f"source {name} is incomplete", hint="fetch the image again")
 
 
 def _convert(
@@ -300,7 +308,6 @@ def _convert(
 
     ``part`` is where to begin in it and where to end, in bytes.
     """
-    before = os.fstat(source.stream.fileno())
     opened = _options(source)
     if part:
         opened = {"driver": "raw", "offset": part[0], "file": opened}
@@ -308,11 +315,6 @@ def _convert(
             opened["size"] = part[1] - part[0]
     readable = Readable(opened, (source.stream.fileno(),), f"{source.path} is {source.name}")
     convert(runner, options, readable, target, on_progress)
-    after = os.fstat(source.stream.fileno())
-    if before.st_mtime_ns != after.st_mtime_ns:
-        raise KvmhaError(
-            f"{source.name} changed while it was being read", hint="repeat the command"
-        )
 
 
 def convert(

@@ -1,4 +1,4 @@
-"""Moving a disk file of a running VM to another filesystem.
+"""Moving a disk file of a running VM to another filesystem, or into another format.
 
 After the loss of its host a VM starts from the file that its domain XML names, so that one must be
 current at every moment. The guest is therefore paused from the switch to the copy until the XML is
@@ -7,25 +7,30 @@ written. A record in the VM's folder tells the next run which two files to choos
 
 from __future__ import annotations
 
-import shutil
 import time
-from collections.abc import Callable, Collection
-from dataclasses import dataclass, replace
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.memo import once_per_look
+from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
-from kvmha.disks.sources import path_of, sources
 from kvmha.host import system as host
+from kvmha.host import system_room as room
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.desired import of_words
 from kvmha.pacemaker.resources.vms import on_filesystem
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms import system_disks as vm_disks
+from kvmha.vms import system_images as images
+from kvmha.vms import system_leftovers as leftovers
+from kvmha.vms import system_places as places
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
@@ -33,8 +38,9 @@ from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
 from kvmha.vms.snapshots import system_layers as layers
+from kvmha.vms.system_places import Copy
+from kvmha.vms.tasks.system import STALL_SECONDS, Task
 
 
 @dataclass(frozen=True)
@@ -44,36 +50,6 @@ class Move:
     target: str
     old: str
     new: str
-
-
-def current_path(spec: ClusterSpec, vm: Vm, disk: Disk, used: Collection[str]) -> str:
-    """Return which of the ``used`` files is ``disk``: it may be on another filesystem still.
-
-    Of a disk with snapshots, this is the base.
-    """
-    wanted, used = path_of(spec, vm, disk), set(map(overlays.base_of, used))
-    namesakes = {path for path in used if disk.file and path.endswith(f"/{vm.name}/{disk.file}")}
-    if wanted in used or not namesakes:
-        return wanted
-    return min(namesakes - {source.path for source in sources(spec)}, default=wanted)
-
-
-@once_per_look
-def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
-    """Return ``vm`` with its disks where they are now, so that nobody makes new ones for them."""
-    path = domain.xml_path(spec, vm)
-    text = files.read(path)
-    used = domain_format.disk_files(domain_format.parse(text, where=path)).values() if text else ()
-
-    def placed(disk: Disk) -> Disk:
-        current, wanted = current_path(spec, vm, disk, used), path_of(spec, vm, disk)
-        if current == wanted:
-            return disk
-        by_hand = Path(wanted).exists() and not Path(current).exists() and not begun(spec, vm)
-        return disk if by_hand else replace(disk, file=current, filesystem="")
-
-    disks = tuple(map(placed, vm.disks))
-    return vm if disks == vm.disks else replace(vm, disks=disks)
 
 
 def begun(spec: ClusterSpec, vm: Vm) -> Move | None:
@@ -86,21 +62,51 @@ def begun(spec: ClusterSpec, vm: Vm) -> Move | None:
     return records.parse(Move, files.read(path), path, hint=hint)
 
 
-def refuse_unfit(spec: ClusterSpec, vm: Vm, old: str, new: str) -> None:
-    """Raise Refused where the file ``new`` is taken, or its filesystem has no room for ``old``."""
-    record = begun(spec, vm)
-    if record and new in map(overlays.base_of, (record.old, record.new)):
-        return
-    if taken := layers.existing(new):
-        hint = "rename or remove the existing file"
+def refuse_unfit(spec: ClusterSpec, vm: Vm, copy: Copy) -> None:
+    """Raise Refused if ``copy`` would overwrite a file, or break a snapshot or a VM."""
+    old, record = copy.old, begun(spec, vm)
+    is_ours = record and copy.new in map(overlays.base_of, (record.old, record.new))
+    if not is_ours and (taken := layers.existing(copy.new)):
+        hint = "rename or remove whichever of the two files the VM should not use"
         raise Refused(f"cannot move {old}: {taken[0]} already exists", hint=hint)
-    mount = _mount_of(spec, new)
-    needed = sum(Path(path).stat().st_size for path in layers.existing(old))
-    if mount and (free := shutil.disk_usage(mount).free) < needed:
-        sizes = (
-            f"{values.rounded_size(free)} free, but the disk may need {values.rounded_size(needed)}"
-        )
-        raise Refused(f"cannot move {old}: {mount} has {sizes}")
+    if old != overlays.file_of(copy.stored):
+        hint = f"undo the edit, and delete the snapshots first: salt-run kvmha.snapshots {vm.name}"
+        base = layers.chain(Runner(), overlays.file_of(copy.stored))[-1]
+        if Path(old).name != Path(copy.new).name or copy.disk.format not in ("", base.format):
+            raise Refused(f"cannot convert or rename {old} while it has snapshots", hint=hint)
+        if (image := images.inspect(old, format=base.format)) and image.refers:
+            text = f"cannot move {old} with its snapshots: it refers to {image.refers}"
+            raise Refused(text, hint=hint)
+    if copy.stored.xpath(".//encryption"):
+        hint = f"stop {vm.name}, move the file by hand, and deploy"
+        raise Refused(f"cannot move {old}: the copy would not be encrypted", hint=hint)
+    if copy.converts and copy.stored.xpath("shareable"):
+        raise Refused(f"cannot convert {old}: a shareable disk must be raw", hint="undo the edit")
+    leftovers.refuse_shared(Runner(), spec, vm.name, old)
+
+
+def require_room(spec: ClusterSpec) -> None:
+    """Raise Refused unless the copies of all VMs fit, whichever nodes make them."""
+    try:
+        hint = "free some space, grow the filesystem, or change fewer disks at once"
+        room.require(_needs(spec), "copying the disks", hint)
+    except room.NoRoom as error:
+        raise Refused(str(error)) from None
+
+
+def _needs(spec: ClusterSpec) -> Iterator[tuple[str, int]]:
+    for vm in spec.vms:
+        with suppress(KvmhaError, FileNotFoundError):  # its own plan tells; or it has just moved
+            for copy in (it for it in places.copies(spec, vm) if _mount_of(spec, it.new)):
+                needed = _used(copy.old)
+                if copy.format == "raw":  # QEMU allocates its holes
+                    image = images.inspect(copy.old, format=overlays.format_of(copy.stored))
+                    needed = max(copy.disk.size, image.size if image else 0)
+                yield copy.new, max(needed - _used(copy.new), 0)
+
+
+def _used(path: str) -> int:
+    return sum(Path(layer).stat().st_blocks for layer in layers.existing(path)) * values.SECTOR
 
 
 def _mount_of(spec: ClusterSpec, path: str) -> str:
@@ -115,51 +121,79 @@ def move(
     spec: ClusterSpec,
     vm: Vm,
     block: Block,
-    new: str,
+    copy: Copy,
     *,
-    on_percent: Callable[[int], None],
+    task: Task,
     runner: Runner,
 ) -> float:
-    """Move ``block`` and its snapshots to ``new``; return the seconds of the guest's pause."""
-    if not _mount_of(spec, new):
-        raise KvmhaError(f"the filesystem of {new} is not mounted", hint="salt-run kvmha.status")
+    """Move ``block`` and its snapshots; return the seconds of the guest's pause."""
+    if not _mount_of(spec, copy.new):
+        text = f"the filesystem of {copy.new} is not mounted"
+        raise KvmhaError(text, hint="salt-run kvmha.status")
     if blocks.is_paused(vm.name):
         raise Refused(f"{vm.name} is paused", hint=f"virsh resume {vm.name}")
-    refuse_unfit(spec, vm, block.path, new)
     layer = overlays.layer_of(block.path)
-    new = overlays.at_layer(new, layer)
+    new, advance = (
+        overlays.at_layer(copy.new, layer),
+        partial(task.advance, f"copying {block.target}"),
+    )
     files.write(_record(spec, vm), records.text_of(Move(block.target, block.path, new)))
     try:
         files.make_folder(Path(new).parent)
-        if layer:
-            layers.copy_below(runner, block.path, new)
-        blocks.mirror(vm.name, block.target, new, lambda n, of: on_percent(100 * n // max(of, 1)))
+        with task.keeping_room(new):
+            if layer:
+                _copy_below(runner, task, block.path, new)
+            else:
+                vm_disks.note_format(spec, vm, new, copy.format)
+            blocks.mirror(vm.name, block.target, new, advance, copy.format)
         files.sync(Path(new).parent)
         # Written now, so that a full filesystem cannot keep the guest paused.
-        files.write(_draft(spec, vm), _xml_with(spec, vm, block.path, new), mode=0o600)
+        files.write(_draft(spec, vm), _xml_with(spec, vm, block.path, new, copy.format), mode=0o600)
         has_leases = uses_virtlockd(files.read(QEMU_CONF) or "")
         paused = time.monotonic()
         blocks.pivot(vm.name, block.target, has_leases=has_leases)
     finally:
         resumed = finish(runner, blocks, spec, vm)
+    if not Path(new).exists():
+        raise KvmhaError(f"{vm.name} has stopped, and keeps {block.path}", hint=DEPLOY)
     return resumed - paused
+
+
+def _copy_below(runner: Runner, task: Task, old: str, new: str) -> None:
+    """Copy all that the overlay ``old`` stands on, and make the empty overlay ``new`` on that."""
+    top, *below = layers.chain(runner, old)
+    stage, total = f"copying the snapshots of {Path(below[-1].path).name}", max(_used(old), 1)
+    for layer in below:
+        path = overlays.at_layer(new, overlays.layer_of(layer.path))
+        files.opened(path, "create").close()
+        runner.follow(
+            ["cp", "--sparse=always", layer.path, path],
+            lambda _: task.report(stage, min(100 * _used(new) // total, 100)),
+            timeout=STALL_SECONDS,
+        )
+        files.sync(path)
+    layers.create(runner, new, below[0], top.size)
 
 
 def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
     """End the move that was ``begun``: keep the file that the guest uses, and delete the other.
 
-    Returns the monotonic time at which the guest ran again.
+    Of a guest that has stopped or migrated, the XML names that file. Returns the monotonic time at
+    which the guest ran again.
     """
     record = begun(spec, vm)
     assert record is not None
-    both, used = {record.old, record.new}, blocks.end_mirror(vm.name, record.target)
-    if used not in both:
-        text = f"{vm.name} uses neither {record.old} nor {record.new}"
+    both, running = {record.old, record.new}, blocks.end_mirror(vm.name, record.target)
+    root = _stored(spec, vm) if running is None else running
+    disks = [it for it in root.xpath("devices/disk[source/@file]") if overlays.file_of(it) in both]
+    if len(disks) != 1:
+        text = f"{vm.name} uses both or neither of {record.old} and {record.new}"
         raise Refused(
             text, hint=f"delete the files that are no longer needed, then {_record(spec, vm)}"
         )
+    used = overlays.file_of(disks[0])
     (spare,) = both - {used}
-    if text := _xml_with(spec, vm, spare, used):
+    if text := _xml_with(spec, vm, spare, used, overlays.format_of(disks[0])):
         files.sync(used)
         if files.read(_draft(spec, vm)) != text:
             files.write(_draft(spec, vm), text, mode=0o600)
@@ -171,19 +205,23 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
         files.remove(path)
     if Path(spare).parent.is_dir() and not any(Path(spare).parent.iterdir()):
         files.remove_folder(Path(spare).parent)
-    if as_placed(spec, vm) == vm:
+    if not any(places.copies(spec, vm)):
         _release_filesystems(runner, spec, vm)
     files.remove(_record(spec, vm))
     return resumed
 
 
-def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str) -> str:
-    """Return the domain XML with the file ``new`` for ``old``; nothing if it does not name that."""
+def _stored(spec: ClusterSpec, vm: Vm) -> domain_format.Element:
     path = domain.xml_path(spec, vm)
-    root = domain_format.parse(files.read(path) or "", where=path)
-    named = root.xpath("devices/disk/source[@file=$old]", old=old)
-    for source in named:
-        source.set("file", new)
+    return domain_format.parse(files.read(path) or "", where=path)
+
+
+def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str, format: str) -> str:
+    """Return the domain XML with the file ``new`` for ``old``; nothing if it does not name that."""
+    root = _stored(spec, vm)
+    named = root.xpath("devices/disk[source/@file=$old]", old=old)
+    for disk in named:
+        overlays.point(disk, new, format)
     return domain_format.render(root) if named else ""
 
 
@@ -216,4 +254,4 @@ def _draft(spec: ClusterSpec, vm: Vm) -> Path:
 
 
 def _record(spec: ClusterSpec, vm: Vm) -> Path:
-    return Path(spec.folder_of(vm), ".moving.json")
+    return Path(spec.folder_of(vm), places.MOVING)

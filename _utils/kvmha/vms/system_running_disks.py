@@ -3,28 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from pathlib import Path
 
 from kvmha.core import values
-from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_io as disk_io
 from kvmha.disks.sources import path_of
+from kvmha.salt_adapter.progress_events import percents
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import volumes
 from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_leftovers as leftovers
+from kvmha.vms import system_lock as lock
 from kvmha.vms import system_move as moves
+from kvmha.vms import system_places as places
 from kvmha.vms.domain import overlays
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 from kvmha.vms.snapshots import system as snapshots
+from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.system_guest import Guest
 from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.system_images import OnProgress
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import DISK_MOVE, MERGE
 
 _LIVE = Disruption.RELOAD
 
@@ -34,68 +39,140 @@ def any_runs(spec: ClusterSpec) -> bool:
     return any(Path(f"/run/libvirt/qemu/{vm.name}.xml").exists() for vm in spec.vms)
 
 
-def plan(blocks: Blocks, spec: ClusterSpec) -> Plan:
-    """Return which disks move and grow; raise Refused where a file cannot move."""
-    running = blocks.listed()
-    return Plan.joined(_plan(spec, vm, running[vm.name]) for vm in spec.vms if vm.name in running)
+def plan(blocks: Blocks, spec: ClusterSpec, *, copies: bool = True) -> Plan:
+    """Return which disks grow, and with ``copies`` which move; Refused where a file cannot move."""
+    plans = []
+    for vm, used in _running(blocks, spec):
+        if job := _under_way(spec, vm):
+            plans.append(Plan(notes=(f"{vm.name} is busy with {job}: its disks are skipped",)))
+            continue
+        plans += [_unfinished(spec, vm), _growth(spec, vm, used)]
+        plans += [_copying(spec, vm, *it) for it in _misplaced(spec, vm, used)] if copies else []
+    whole = Plan.joined(plans)
+    if any(map(is_copy, whole.changes)):
+        moves.require_room(spec)
+    return whole
 
 
-def _plan(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
-    changes, impact = list(snapshots.unfinished(spec, vm).changes), []
+def is_copy(change: Change) -> bool:
+    """Return True for the move or conversion of a disk."""
+    return change.at.kind == "domain" and change.at.key == f"disk[{change.at.label}].file"
+
+
+def _running(blocks: Blocks, spec: ClusterSpec) -> list[tuple[Vm, list[Block]]]:
+    listed = blocks.listed()
+    return [(vm, listed[vm.name]) for vm in spec.vms if vm.name in listed]
+
+
+def _under_way(spec: ClusterSpec, vm: Vm) -> str:
+    """Return the task whose work would look like that of an interrupted run."""
+    job = lock.holder(spec.folder_of(vm))
+    return job if any(f"{kind} on " in job for kind in (DISK_MOVE, MERGE)) else ""
+
+
+def _unfinished(spec: ClusterSpec, vm: Vm) -> Plan:
+    changes = list(snapshots.unfinished(spec, vm).changes)
     if record := moves.begun(spec, vm):
         text = f"clean up after an interrupted move to {record.new}"
         changes.append(Change(Action.RUN, f"domain:{vm.name}:move", None, text, _LIVE))
-    for disk, block in _pairs(spec, vm, used):
-        address, path = f"domain:{vm.name}:disk[{block.target}]", path_of(spec, vm, disk)
-        if (old := overlays.base_of(block.path)) != path:
-            moves.refuse_unfit(spec, vm, old, path)
-            leftovers.refuse_shared(Runner(), spec, vm.name, old)
-            changes.append(Change(Action.UPDATE, f"{address}.file", old, path, _LIVE))
+    return Plan(tuple(changes))
+
+
+def _growth(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
+    changes, impact = [], []
+    for disk, block in _too_small(spec, vm, used):
+        address = f"domain:{vm.name}:disk[{block.target}].size"
+        old, new = map(values.size, (block.capacity, _size(spec, disk)))
+        changes.append(Change(Action.UPDATE, address, old, new, _LIVE))
+        if disk.bus in ("ide", "sata"):
             impact.append(
-                f"{vm.name} cannot migrate while {disk.file} is copied, and pauses briefly at the "
-                "end"
+                f"{vm.name} may not see the new size of its {disk.bus} disk until its next boot"
             )
-        if 0 < values.rounded_up(block.capacity) < _size(spec, disk):
-            old, new = map(values.size, (block.capacity, _size(spec, disk)))
-            changes.append(Change(Action.UPDATE, f"{address}.size", old, new, _LIVE))
-            if disk.bus in ("ide", "sata"):
-                impact.append(
-                    f"{vm.name} may not see the new size of its {disk.bus} disk until its next boot"
-                )
     return Plan(tuple(changes), impact=tuple(impact))
 
 
+def _copying(spec: ClusterSpec, vm: Vm, due: places.Copy, block: Block) -> Plan:
+    moves.refuse_unfit(spec, vm, due)
+    address = f"domain:{vm.name}:disk[{block.target}].file"
+    done = f"converted to {due.format}" if due.converts else "copied"
+    text = f"{vm.name} cannot migrate while {Path(due.old).name} is {done}"
+    change = Change(Action.UPDATE, address, due.old, due.new, _LIVE)
+    return Plan((change,), impact=(f"{text}, and pauses briefly at the end",))
+
+
 def apply(
-    runner: Runner, blocks: Blocks, spec: ClusterSpec, percents: Callable[[str], OnProgress]
+    runner: Runner,
+    blocks: Blocks,
+    spec: ClusterSpec,
+    tell: Callable[[str], None],
+    *,
+    node: str = "this node",
+    copies: bool = True,
 ) -> list[str]:
     """Do what ``plan`` says; return notes about the pauses."""
-    notes, running = [], blocks.listed()
-    for vm in (vm for vm in spec.vms if vm.name in running and _plan(spec, vm, running[vm.name])):
+    notes, running = [], _running(blocks, spec)
+    for vm, used in running:
+        if _under_way(spec, vm) or not (_unfinished(spec, vm) or _growth(spec, vm, used)):
+            continue
         with vm_disks.alone(spec, vm):
             guest = Guest(runner, blocks.uri, vm.name)
-            notes += snapshots.finish(Machine(runner, spec, vm, guest, percents))
+            notes += snapshots.finish(Machine(runner, spec, vm, guest, partial(percents, tell)))
             if moves.begun(spec, vm):
                 moves.finish(runner, blocks, spec, vm)
-            for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
-                if overlays.base_of(block.path) != (path := path_of(spec, vm, disk)):
-                    moves.bind_filesystems(runner, spec, vm)
-                    report = percents(f"disk {disk.file} of {vm.name}")
-                    seconds = moves.move(
-                        blocks, spec, vm, block, path, on_percent=report, runner=runner
-                    )
-                    notes.append(f"{vm.name} was paused for {seconds:.1f} s to switch to {path}")
-            # Sizes are read anew: a copy takes hours, and an old value could cut a disk short.
-            for disk, block in _pairs(spec, vm, blocks.listed().get(vm.name, ())):
-                if 0 < values.rounded_up(block.capacity) < _size(spec, disk):
-                    blocks.resize(vm.name, block.target, _new_size(spec, disk, block))
+            # Sizes are read under the lock: an old value could cut a disk short.
+            for disk, block in _too_small(spec, vm, blocks.listed().get(vm.name, ())):
+                blocks.resize(vm.name, block.target, _new_size(spec, disk, block))
+    for vm, _ in running if copies else ():
+        notes += copy(runner, blocks, spec, vm, tell, node=node).notes
     return notes
 
 
-def _pairs(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Iterator[tuple[Disk, Block]]:
-    """Yield the pillar's disks that the guest has, by path: targets follow the order."""
+def copy(
+    runner: Runner,
+    blocks: Blocks,
+    spec: ClusterSpec,
+    vm: Vm,
+    tell: Callable[[str], None],
+    *,
+    node: str,
+) -> Plan:
+    """Move and convert the disks of ``vm``, as one task; return what was done."""
+
+    def pending() -> list[tuple[places.Copy, Block]]:
+        return list(_misplaced(spec, vm, blocks.listed().get(vm.name, ())))
+
+    if not any(places.copies(spec, vm)) or _under_way(spec, vm) or not (listed := pending()):
+        return Plan()
+    done, subject = Plan(), ", ".join(block.target for _, block in listed)
+    with tasks.running(spec.folder_of(vm), DISK_MOVE, node, tell, subject) as task:
+        if (begun := catalogues.read(spec, vm).begun) or moves.begun(spec, vm):
+            hint = begun.command_line(vm.name) if begun else DEPLOY
+            raise Refused(f"other work on the disks of {vm.name} was interrupted", hint=hint)
+        moves.bind_filesystems(runner, spec, vm)
+        for due, block in pending():
+            todo = _copying(spec, vm, due, block)
+            seconds = moves.move(blocks, spec, vm, block, due, task=task, runner=runner)
+            note = f"{vm.name} was paused for {seconds:.1f} s to switch to {due.new}"
+            done = Plan.joined([done, todo.noted(note)])
+        task.conclude("; ".join(done.notes))
+    return done
+
+
+def _misplaced(
+    spec: ClusterSpec, vm: Vm, used: Sequence[Block]
+) -> Iterator[tuple[places.Copy, Block]]:
+    """Yield the copies of the disks that the guest has."""
+    for due in places.copies(spec, vm):
+        yield from ((due, block) for block in used if overlays.base_of(block.path) == due.old)
+
+
+def _too_small(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Iterator[tuple[Disk, Block]]:
+    """Yield the disks that have to grow, found by path: targets follow the order."""
     by_path = {overlays.base_of(block.path): block for block in used}
+    by_path |= {due.new: block for due, block in _misplaced(spec, vm, used)}
     for disk in vm.disks:
-        if block := by_path.get(moves.current_path(spec, vm, disk, by_path)):
+        block = by_path.get(path_of(spec, vm, disk))
+        if block and 0 < values.rounded_up(block.capacity) < _size(spec, disk):
             yield disk, block
 
 

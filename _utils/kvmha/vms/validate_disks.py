@@ -111,7 +111,7 @@ def disk_files_differ(spec: ClusterSpec) -> Iterator[Problem]:
 def block_disks_are_raw(spec: ClusterSpec) -> Iterator[Problem]:
     """Require raw format on volumes and devices: qcow2 could outgrow the device."""
     for place, _, disk in _disks(spec):
-        if disk.is_block and disk.format != "raw":
+        if disk.is_block and disk.format == "qcow2":
             message = f"{disk.place} is a block device and must be raw, not {disk.format}"
             hint = "remove format; a qcow2 source is converted to raw"
             yield Problem(f"{place}.format", message, hint, "BLOCK_NOT_RAW")

@@ -172,8 +172,11 @@ def killed_move(release):
     block = moves.Block("vda", OLD, 1 << 30)
     moves._mount_of, moves.refuse_unfit = lambda *_: "/srv/fast", lambda *_: None
     moves.files.write = write_and_end
+    given = {"new": NEW, "on_percent": None}
+    if hasattr(moves, "Copy"):
+        given = {"copy": moves.Copy(None, None, NEW, "raw"), "task": moves.Task}
     try:
-        moves.move(Unpaused(), release.spec, release.vm, block, NEW, on_percent=None, runner=None)
+        moves.move(Unpaused(), release.spec, release.vm, block, **given, runner=None)
     except SystemExit:
         moves.files.write = release.write
 

@@ -247,7 +247,7 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
         if image is None:
             lost = path in named
             cost = Disruption.DATA_LOSS if lost else Disruption.NONE
-            description = _describe_disk(disk)
+            description = _describe_disk(vm, disk)
             if lost:
                 notes.append(
                     f"{path} is a disk of the VM but no longer exists: restore it if you can"
@@ -255,7 +255,7 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
             address = f"domain:{vm.name}:file[{disk.file}]"
             changes.append(Change(Action.CREATE, address, None, description, cost))
             continue
-        if image.format != disk.format:
+        if disk.format not in ("", image.format):
             notes.append(f"{path} is {image.format}, not {disk.format}: left unchanged")
         if values.rounded_up(image.size) != disk.size:  # a raw file may end within a sector
             have, want = values.size(image.size), values.size(disk.size)
@@ -306,9 +306,9 @@ def _parse(spec: ClusterSpec, vm: Vm, text: str) -> domain.Element:
     return domain.parse(text, where=xml_path(spec, vm))
 
 
-def _describe_disk(disk: Disk) -> str:
+def _describe_disk(vm: Vm, disk: Disk) -> str:
     source = f" from {disk.source}" if disk.source else ", empty"
-    return f"{disk.format} {values.size(disk.size)}{source}"
+    return f"{domain_disks.new_format(vm, disk)} {values.size(disk.size)}{source}"
 
 
 def _add_interfaces(devices: domain.Element, vm: Vm) -> None:

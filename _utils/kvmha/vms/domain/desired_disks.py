@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 import string
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -20,6 +21,8 @@ from kvmha.core.plan import Action, Change
 from kvmha.disks import sources as disk_sources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import overlays
+from kvmha.vms.domain.schema_disks import DomainDisk
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 
@@ -36,6 +39,7 @@ _TARGETS = {
 class Written:
     """``disks.json``: how far each volume or device was written, by its place.
 
+    ``disks`` also has the format of each qcow2 file that was made, by its path.
     ``seed`` is the digest of the seed's files, ``install`` the state of the installer.
     """
 
@@ -88,6 +92,28 @@ def block_disks(vm: Vm) -> list[Disk]:
     return [disk for disk in vm.disks if disk.is_block]
 
 
+def new_format(vm: Vm, disk: Disk) -> str:
+    """Return the format that ``disk`` is created in. libvirt lets guests share only raw files."""
+    is_shared = any(map(disk_sources.is_shared, _settings(vm, disk)))
+    is_raw = disk.is_block or is_shared or disk.file.endswith((".raw", ".img"))
+    return disk.format or driver_type(vm, disk) or ("raw" if is_raw else "qcow2")
+
+
+def driver_type(vm: Vm, disk: Disk) -> str:
+    """Return the format that ``domain`` sets for ``disk``, if any."""
+    return next((str(entry.driver.get("type", "")) for entry in _settings(vm, disk)), "")
+
+
+def _settings(vm: Vm, disk: Disk) -> list[DomainDisk]:
+    entries = vm.domain.devices.disks if vm.domain and vm.domain.devices else ()
+    return [it for it in entries if (disk, it.target.get("dev")) in disk_sources.targets(vm)]
+
+
+def stem(path: str) -> str:
+    """Return the part of a file's name that a conversion keeps."""
+    return re.sub(r"\.(raw|img|qcow2)\Z", "", path)
+
+
 def unwritten(vm: Vm, observed: ObservedDisks) -> list[Disk]:
     """Return the volumes and devices of ``vm`` that are still to be written."""
     return [
@@ -129,12 +155,18 @@ def digest(texts: Mapping[str, str]) -> str:
 
 
 def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
-    """Add the disks and media of ``vm`` to ``devices``; media keep their targets in ``stored``."""
+    """Add the disks and media of ``vm`` to ``devices``.
+
+    Disks without a format keep the one in ``stored``, and media their targets.
+    """
+    kept = [] if stored is None else stored.xpath("devices/disk[source/@file]")
+    formats = {overlays.target_of(element): overlays.format_of(element) for element in kept}
     for disk, target in disk_sources.targets(vm):
         kind, source = ("block", "dev") if disk.is_block else ("file", "file")
         element = domain.add(devices, "disk", type=kind, device="disk")
+        form = disk.format or (disk.file and formats.get(target)) or new_format(vm, disk)
         # The page cache of one node must never hold what another one has to read.
-        domain.add(element, "driver", name="qemu", type=disk.format, cache="none")
+        domain.add(element, "driver", name="qemu", type=form, cache="none")
         domain.add(element, "source", **{source: disk_sources.path_of(spec, vm, disk)})
         domain.add(element, "target", dev=target, bus=disk.bus)
     if any(disk.bus == "scsi" for disk in vm.disks):

@@ -20,7 +20,7 @@ from kvmha.storage.schema import Filesystem
 from kvmha.vms import desired_monitor
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
-from kvmha.vms import system_move as moves
+from kvmha.vms import system_places as places
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.domain import desired_hardware, system_live, system_offers, system_vlans
@@ -87,21 +87,23 @@ def plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, *, live: 
     Changes nothing.
     """
     _refuse_lost_xml(cluster, vm)
-    return _plan(runner, minion, cluster, moves.as_placed(cluster, vm), live)[0]
+    places.refuse_mistakes(cluster, vm)
+    return _plan(runner, minion, cluster, places.as_placed(cluster, vm), live)[0]
 
 
 def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
     """Return the sizes and places of the files of ``vm`` that a deployment leaves as they are."""
     lines = []
-    for wanted, disk in zip(vm.disks, moves.as_placed(cluster, vm).disks, strict=True):
+    for wanted, disk in zip(vm.disks, places.as_placed(cluster, vm).disks, strict=True):
         path = disk_sources.path_of(cluster, vm, disk)
         image = None if disk.is_block else _inspect(cluster, vm, disk)
         if image and image.size >= disk.size + MIB:
             lines.append(f"{path} stays at {values.rounded_size(image.size)}: disks cannot shrink")
-        if image and not runs and (disk != wanted or values.rounded_up(image.size) < disk.size):
-            lines.append(
-                f"{path} will move or grow in the next deployment that finds {vm.name} running"
-            )
+        later = f"in the next deployment that finds {vm.name} running"
+        if image and not runs and disk.file != wanted.file:
+            lines.append(f"{path} will become {disk_sources.path_of(cluster, vm, wanted)} {later}")
+        elif image and not runs and values.rounded_up(image.size) < disk.size:
+            lines.append(f"{path} will grow {later}")
     return lines
 
 
@@ -144,7 +146,7 @@ def apply(
         return todo
     _refuse_unmounted(cluster, vm)
     with vm_disks.alone(cluster, vm):
-        vm = moves.as_placed(cluster, vm)
+        vm = places.as_placed(cluster, vm)
         again, observed, steps = _plan(runner, minion, cluster, vm, live)
         again.refuse_stale(todo.digest)
         if again:
@@ -280,9 +282,11 @@ def _fill_disks(
     with lvm.active(runner, [disk.volume for disk in used if disk.volume]):
         for disk in domain_disks.file_disks(vm):
             if disk.file not in observed.images:
+                path = disk_sources.path_of(cluster, vm, disk)
+                vm_disks.note_format(cluster, vm, path, disk.format)
                 images.create(
                     runner,
-                    disk_sources.path_of(cluster, vm, disk),
+                    path,
                     format=disk.format,
                     size=disk.size,
                     source=_image(minion, disk),

@@ -16,7 +16,7 @@ from kvmha.core.wait import eventually
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_move as moves
+from kvmha.vms import system_places as places
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import system_vlans as vlans
@@ -183,7 +183,7 @@ def _desired(cluster: ClusterSpec, vm: Vm, *, planned: bool) -> domain_format.El
     path = domain.xml_path(cluster, vm)
     text = files.read(path)
     if text is not None and planned:
-        placed = moves.as_placed(cluster, vm)
+        placed = places.as_placed(cluster, vm)
         text = domain.desired_xml(cluster, placed, domain.Observed(xml=text)) or text
     return None if text is None else domain_format.parse(text, where=path)
 

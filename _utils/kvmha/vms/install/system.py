@@ -18,7 +18,7 @@ from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_io as disk_io
-from kvmha.host import system as host
+from kvmha.host import system_room as room
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
@@ -89,7 +89,9 @@ def _failure(runner: Runner, spec: ClusterSpec, vm: Vm) -> str:
     if reasons and reasons[-1] != "shutdown":
         return f"did not finish (libvirt reports: {reasons[-1]})"
     first = vm.disks[0]
-    head = _first_mib(runner, disk_sources.path_of(spec, vm, first), first.format)
+    head = _first_mib(
+        runner, disk_sources.path_of(spec, vm, first), domain_disks.new_format(vm, first)
+    )
     return "" if any(head) else f"ended and left {first.place} empty"
 
 
@@ -177,8 +179,7 @@ def _reading(iso: str, inside: str, target: str) -> list[str]:
 
 def _copy(source: str, path: str) -> None:
     try:
-        hint = "free some space, or grow the filesystem"
-        host.require_space(Path(path).parent, Path(source).stat().st_size, "the installer", hint)
+        room.require([(path, Path(source).stat().st_size)], "the installer")
         files.copy(source, path, mode=0o644)
     except FileNotFoundError:
         raise KvmhaError(

@@ -37,13 +37,16 @@ class Blocks(Virsh):
         with stalls.stalling(name):
             self.run("blockresize", name, target, f"{size}B")
 
-    def mirror(self, name: str, target: str, path: str, on_bytes: OnBytes) -> None:
+    def mirror(
+        self, name: str, target: str, path: str, on_bytes: OnBytes, format: str = ""
+    ) -> None:
         """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``.
 
+        Without ``format``, the copy has that of the disk.
         If ``path`` is an overlay, it must exist, on copies of the files below; it gets the top one.
         """
         shallow = ["--shallow", "--reuse-external", "--format", overlays.FORMAT]
-        options = shallow if overlays.layer_of(path) else []
+        options = shallow if overlays.layer_of(path) else ["--format", format] if format else []
         self.run("blockcopy", name, target, "--dest", path, "--transient-job", *options)
         if not self.wait(name, target, on_bytes):
             hint = (
@@ -76,12 +79,7 @@ class Blocks(Virsh):
 
     def progress(self, name: str, target: str) -> tuple[int, int] | None:
         """Return how many bytes a disk's block job has done, and of how many; None without one."""
-        try:
-            job = self.run("blockjob", name, target, "--raw")
-        except CommandFailed:
-            if name in self.run("list", "--name").split():
-                raise
-            return None
+        job = self._if_running("blockjob", name, target, "--raw")
         found = re.search(r"cur=(\d+)\s+end=(\d+)", job)
         return (int(found[1]), int(found[2])) if found else None
 
@@ -103,11 +101,22 @@ class Blocks(Virsh):
             hint = f"see: /var/log/libvirt/qemu/{name}.log"
             raise KvmhaError(f"{name} did not switch to the copy of disk {target}", hint=hint)
 
-    def end_mirror(self, name: str, target: str) -> str:
-        """Give up a copy that is under way, if any; return the file that the guest uses."""
-        if self._is_mirrored(name, target):
-            self.run("blockjob", name, target, "--abort")
-        return domain.disk_files(domain.parse(self.run("dumpxml", name))).get(target, "")
+    def end_mirror(self, name: str, target: str) -> domain.Element | None:
+        """Give up a copy that is under way, if any; return the domain, unless it has gone."""
+        text, mirror = self._if_running("dumpxml", name), "//disk[target/@dev=$dev]/mirror"
+        if text and domain.parse(text).xpath(mirror, dev=target):
+            self._if_running("blockjob", name, target, "--abort")
+            text = self._if_running("dumpxml", name)
+        root = domain.parse(text or "<domain/>")
+        return root if root.get("id") else None
+
+    def _if_running(self, command: str, name: str, *arguments: str) -> str:
+        try:
+            return self.run(command, name, *arguments)
+        except CommandFailed:
+            if name in self.run("list", "--name").split():
+                raise
+            return ""
 
     def _is_mirrored(self, name: str, target: str, condition: str = "") -> bool:
         root = domain.parse(self.run("dumpxml", name))
@@ -122,4 +131,4 @@ class Blocks(Virsh):
 
     def is_paused(self, name: str) -> bool:
         """Tell whether the guest is paused."""
-        return self.run("domstate", name).strip() == "paused"
+        return self._if_running("domstate", name).strip() == "paused"

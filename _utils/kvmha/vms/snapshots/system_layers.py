@@ -9,9 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.vms import system_images as images
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
 
@@ -82,22 +80,6 @@ def merge(runner: Runner, layers: Sequence[Layer], index: int) -> None:
     if index:
         above = layers[index - 1].path
         runner.run(["qemu-img", "rebase", "-f", overlays.FORMAT, *_backing(below), above])
-
-
-def copy_below(runner: Runner, old: str, new: str) -> None:
-    """Copy all that the overlay ``old`` stands on, and make the empty overlay ``new`` on that."""
-    top, *below = chain(runner, old)
-    base = images.inspect(below[-1].path, format=below[-1].format)
-    if base and base.refers:
-        text = f"cannot move {below[-1].path} with its snapshots: it refers to {base.refers}"
-        raise Refused(text, hint="delete the snapshots first: salt-run kvmha.snapshots")
-    for layer in below:
-        copy = overlays.at_layer(new, overlays.layer_of(layer.path))
-        files.opened(copy, "create").close()
-        argv = ["cp", "--sparse=always", layer.path, copy]
-        runner.follow(argv, lambda _: None, timeout=LONGEST_SECONDS)
-        files.sync(copy)
-    create(runner, new, below[0], top.size)
 
 
 def _backing(below: Layer) -> list[str]:

@@ -1,0 +1,72 @@
+"""The last step of a deployment: it moves and converts disks, without the cluster's lock."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from kvmha.config_backup.system_master import around_change
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import DEPLOY, Plan
+from kvmha.deployment.cluster_plan import Line
+from kvmha.jobs import system_lock as lock
+from kvmha.jobs.system_health import latest
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_node_calls import Here, lasts
+from kvmha.jobs.system_states import UNREPORTED
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vms import system_running_disks as running_disks
+from kvmha.vms.libvirt.system_blocks import Blocks
+
+_HOSTS = "kvmha_copies"  # in the context: VM -> its node
+
+
+def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
+    """Keep the copies among ``lines`` for ``as_state``; return the other lines."""
+    hosts, others = {}, []
+    for line in lines:
+        if running_disks.is_copy(line.change):
+            hosts[line.change.at.name] = line.who[0]
+            master.context.get(UNREPORTED, set()).discard(line.change.address)
+        else:
+            others.append(line)
+    master.context[_HOSTS] = hosts
+    return others
+
+
+def as_state(master: Master) -> dict[str, Any]:
+    """Copy the disks of one VM after the other; return the result of a state."""
+    if not (hosts := master.context.pop(_HOSTS, None)) or master.opts["test"]:
+        return {"result": True, "changes": {}, "comment": "Nothing is due.", "is_idle": True}
+    pillar, cluster = master.cluster(None)
+    job, errors = Job(master, pillar, cluster, latest(master, None)), []
+    done: dict[str, Plan] = {}
+    for vm, node in hosts.items():
+        master.progress(f"disks: copying those of {vm}; other jobs can run meanwhile")
+        try:
+            done[node] = Plan.joined([done.get(node, Plan()), job.task(node, copy, vm)])
+        except KvmhaError as error:
+            errors.append(str(error))
+    whole = Plan.joined(done.values())
+    if whole and not lock.holder(master, cluster):  # the latest backup names deleted files
+        whole = whole.noted(*around_change(master, "after a disk move").notes)
+    return {
+        "result": not errors,
+        "changes": whole.salt_changes(),
+        "comment": "\n".join(errors) or whole.text(),
+        "plan": whole.to_dict(),
+        "of_nodes": {
+            it.minion_id: done[it.name].to_dict() for it in cluster.nodes if it.name in done
+        },
+    }
+
+
+@lasts
+def copy(here: Here, vm: str) -> Plan:
+    """Move and convert the disks of ``vm``; return what was done."""
+    blocks = Blocks(here.runner, here.uri)
+    if vm not in blocks.listed():
+        raise KvmhaError(f"{vm} has stopped or moved before its disks were copied", hint=DEPLOY)
+    return running_disks.copy(
+        here.runner, blocks, here.cluster, here.vm(vm), here.tell, node=here.node
+    )
