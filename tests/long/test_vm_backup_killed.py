@@ -164,7 +164,7 @@ def test_maintenance_cleans_up_after_a_killed_backup(vm, monkeypatch):
     before = vm.verify() or [vm.back_up().name]
     back_up_and_die(vm, "export begun")
     assert "a job" in vm.leftovers()
-    monkeypatch.setattr("kvmha.health.system_backups._folders", lambda _: [("journal", vm.files)])
+    monkeypatch.setattr("kvmha.vms.system_backup_state._folders", lambda _: [("journal", vm.files)])
     system_node.make_way(vm.here)
     assert vm.leftovers() == [".partial"]
     (vm.folder / "paused").unlink()

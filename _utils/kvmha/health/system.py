@@ -27,7 +27,6 @@ from kvmha.disks import system_identity as identity
 from kvmha.fencing import format_log as fencing_log
 from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing import system_watchdog as watchdog
-from kvmha.health import system_backups as backups
 from kvmha.health.snapshot import (
     ADOPTED,
     FAILED_MIGRATIONS,
@@ -60,6 +59,7 @@ from kvmha.storage import system_health as storage_health
 from kvmha.storage import system_lockspaces
 from kvmha.storage import system_marks as marks
 from kvmha.storage.iscsi import system as iscsi
+from kvmha.vms import system_backup_state as backups
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import system as domain_system
 from kvmha.vms.libvirt import system_selinux as selinux

@@ -22,7 +22,6 @@ from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_running as corosync_running
 from kvmha.fencing import system_sbd as sbd
-from kvmha.health import system_backups as backups
 from kvmha.host import system_services as services
 from kvmha.host import system_timer as timer
 from kvmha.host.system_services import Unit
@@ -35,6 +34,7 @@ from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_health as storage
 from kvmha.storage import system_marks as marks
+from kvmha.vms import system_backup_state as backups
 from kvmha.vms.libvirt import migration_default
 
 _ROOT = Path("/")

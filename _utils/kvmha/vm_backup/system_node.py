@@ -11,7 +11,6 @@ from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.plan import Plan
 from kvmha.core.values import is_file_name
 from kvmha.core.wait import eventually
-from kvmha.health.system_backups import jobs
 from kvmha.jobs.system_node_calls import Here, acts, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents.virtual_domain import STOCK
@@ -21,6 +20,7 @@ from kvmha.vm_backup.take import system as backup
 from kvmha.vm_backup.take import system_turn as turn
 from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.system_backup_state import jobs
 from kvmha.vms.system_lock import vm_lock
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.health import problems_backups, system_backups, text
+from kvmha.health import problems_backups, text
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
 from kvmha.host import system as host
@@ -23,6 +23,7 @@ from kvmha.vm_backup import schedule, system_node, system_timer
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History
 from kvmha.vm_backup.store import system as system_store
 from kvmha.vm_backup.take import system_stopped
+from kvmha.vms import system_backup_state
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.system_lock import vm_lock
 
@@ -115,13 +116,13 @@ def test_a_node_reads_histories_and_jobs_from_the_folders(cluster, tmp_path, mon
     (tmp_path / "db1/.backups.json").write_text("{")
     assert (
         "db1/.backups.json is damaged"
-        in system_backups.histories(cluster)["db1"].backups.last.error
+        in system_backup_state.histories(cluster)["db1"].backups.last.error
     )
     with (
         vm_lock(f"{tmp_path}/off1", "a restore on ha-host1"),
         vm_lock(f"{tmp_path}/other1", "a backup on ha-host2"),
     ):
-        jobs = system_backups.jobs(cluster, "ha-host1", ["ap1", "db1"])
+        jobs = system_backup_state.jobs(cluster, "ha-host1", ["ap1", "db1"])
     assert jobs == {"db1": "an interrupted backup", "off1": "a restore on ha-host1"}
 
 
