@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -13,9 +13,11 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.vm_backup.take.format_libvirt import Disk
+from kvmha.vm_backup.transfer import system_nbd as nbd
+from kvmha.vm_backup.transfer.clusters import Clusters, Extents
+from kvmha.vm_backup.transfer.system_nbd import Options, name_of, over_nbd
 
-Options = Mapping[str, Any]  # of QEMU's block layer
-Extents = Sequence[tuple[int, int]]  # offset and length
+__all__ = ["Extents", "Options", "name_of", "over_nbd"]
 _SECONDS = 7 * 86_400.0
 _READ_BYTES, _READS = 8 * MIB, 512  # of one read, and of one qemu-io
 
@@ -48,16 +50,6 @@ class Instant:
     freeze_error: str = ""
 
 
-def over_nbd(socket: str, export: str) -> Options:
-    """Return the image that an NBD server offers."""
-    return {"driver": "nbd", "server": {"type": "unix", "path": socket}, "export": export}
-
-
-def name_of(image: Options) -> str:
-    """Return ``image`` as QEMU's tools take it in the place of a file name."""
-    return f"json:{json.dumps(image)}"
-
-
 def info(runner: Runner, image: Options) -> dict[str, Any]:
     """Return what ``qemu-img info`` says."""
     return dict(
@@ -66,12 +58,13 @@ def info(runner: Runner, image: Options) -> dict[str, Any]:
 
 
 def marked(runner: Runner, image: Options, bitmap: str) -> Extents:
-    """Return what ``bitmap`` of an NBD ``image`` marks. QEMU reports that as if it had no data."""
-    asked = name_of({**image, "x-dirty-bitmap": f"qemu:dirty-bitmap:{bitmap}"})
-    extents = json.loads(
-        runner.run(["qemu-img", "map", "--output=json", asked], timeout=600).stdout
-    )
-    return [(extent["start"], extent["length"]) for extent in extents if not extent["data"]]
+    """Return the clusters that ``bitmap`` of ``image`` marks; raise KvmhaError if it has none."""
+    with (
+        nbd.served(runner, image, "--read-only", f"--bitmap={bitmap}") as export,
+        nbd.connected(export, f"qemu:dirty-bitmap:{bitmap}") as disk,
+    ):
+        parts = disk.status((0, disk.size))
+        return Clusters((offset, length) for offset, length, is_dirty in parts if is_dirty)
 
 
 def copy_all(runner: Runner, image: Options, path: Path, on_percent: Callable[[int], None]) -> None:
