@@ -67,6 +67,7 @@ def home(example, changed, tmp_path, monkeypatch):
     vm = {"name": "web1", "memory": "32MiB", "type": "qemu"}
     vm["disks"] = [{"file": "disk0.raw", "size": "32MiB"}]
     changes = {"storage.filesystems[0].mount": f"{tmp_path}/vmstore", "vms": [vm]}
+    (tmp_path / "vmstore").mkdir()
     return Home(changed(example("lab"), changes), tmp_path, "")
 
 
@@ -239,12 +240,14 @@ def test_a_killed_conversion_is_continued(running, word, fails_over):
     assert running.content() == expected and not running.blocks.is_paused("web1")
 
 
-def test_the_plan_refuses_too_little_room_for_all_vms_and_snapshots(running, monkeypatch):
+def test_the_plan_refuses_a_conversion_that_cannot_succeed(running, monkeypatch):
     spec, other = running.spec(**QCOW2), running.old.parents[1] / "web2"
     files.write(other / "web2.xml", running.xml.read_text().replace("/web1/", "/web2/"))
     files.write(other / "disk0.raw", "x" * 4 * MIB)
     leave_free(monkeypatch, 10 * MIB)
     assert running_disks.plan(running.blocks, spec)
+    with pytest.raises(Refused, match="would be a raw file"):
+        running_disks.plan(running.blocks, running.spec(**QCOW2, format="raw"))
     both = replace(spec, vms=(*spec.vms, replace(spec.vms[0], name="web2")))
     with pytest.raises(Refused, match="needs 8MiB and a reserve of 3MiB"):
         running_disks.plan(running.blocks, both)

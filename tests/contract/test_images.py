@@ -250,7 +250,7 @@ def test_the_tail_of_a_log_is_its_size_and_last_whole_line(tmp_path):
 
 
 def test_a_filesystem_that_fills_meanwhile_is_told_and_nothing_is_left(tmp_path, monkeypatch):
-    monkeypatch.setattr(images.host, "free_space", lambda _: 4 * MIB)
+    monkeypatch.setattr(images.room, "_free_and_reserve", lambda _: (4 * MIB, 0))
     folder, source = tmp_path / "small", tmp_path / "random.raw"
     folder.mkdir()
     source.write_bytes(os.urandom(2 * MIB))

@@ -9,11 +9,12 @@ import yaml
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import node_steps
+from kvmha.jobs import system_lock
 from kvmha.pacemaker import retries
 from kvmha.pillar.document import PLANNED
 from kvmha.vms.domain.desired import find
 from tests.simulated import real_modules
-from tests.simulated.cluster_model import files_of, status_of
+from tests.simulated.cluster_model import Violation, files_of, status_of
 from tests.simulated.simulated_node import NOTHING, Answer, Node, state_result
 
 # The domain that the fault ``foreign_vm`` defines, and what each host says of its disks.
@@ -29,9 +30,27 @@ class NodeWithVms(Node):
 
     def libvirt_domain__plan(self, vm: str, **_: Any) -> Answer:
         paths = files_of(self.spec, find(self.spec, vm))
-        missing = (path for path in paths if path not in self.cluster.files)
+        missing = (path for path in paths if {path, _as_raw(path)}.isdisjoint(self.cluster.files))
         changes = (Change(Action.CREATE, f"file:{path}", None, "1MiB") for path in missing)
         return Plan(tuple(changes)).to_dict()
+
+    def libvirt_disk__plan(self, **_: Any) -> Answer:
+        running = (vm.name for vm in self.spec.vms if vm.name in self.host.domains)
+        return Plan.joined(map(self._conversions, running)).to_dict()
+
+    def _conversions(self, vm: str) -> Plan:
+        paths = files_of(self.spec, find(self.spec, vm))
+        due = (path for path in paths if path != _as_raw(path) in self.cluster.files)
+        address = f"domain:{vm}:disk[vda].file"
+        return Plan(tuple(Change.between(address, _as_raw(path), path) for path in due))
+
+    def deployment__copy(self, vm: str) -> Plan:
+        if system_lock._held:
+            raise Violation("the master keeps the cluster locked while a disk is copied")
+        done = self._conversions(vm)
+        for change in done.changes:
+            self.cluster.files[self.cluster.files.index(change.old)] = change.new
+        return done
 
     def pacemaker__plan(self, **kwargs: Any) -> Answer:
         """The real plan takes too long for each scenario, so only other VMs and ``avoid`` count."""
@@ -121,6 +140,10 @@ class NodeWithVms(Node):
     def kvmha_adopt__undefine(self, vm: str, **_: Any) -> Answer:
         self.host.defined.remove(vm)
         return {"released": vm}
+
+
+def _as_raw(path: str) -> str:
+    return path.replace(".qcow2", ".raw")
 
 
 def _xml_path(vm: str) -> str:

@@ -77,6 +77,8 @@ def refuse_unfit(spec: ClusterSpec, vm: Vm, copy: Copy) -> None:
         if (image := images.inspect(old, format=base.format)) and image.refers:
             text = f"cannot move {old} with its snapshots: it refers to {image.refers}"
             raise Refused(text, hint=hint)
+    if copy.format == "raw" and Path(old).suffix != Path(copy.new).suffix == ".qcow2":
+        raise Refused(f"{copy.new} would be a raw file", hint="set format: qcow2 for the disk")
     if copy.stored.xpath(".//encryption"):
         hint = f"stop {vm.name}, move the file by hand, and deploy"
         raise Refused(f"cannot move {old}: the copy would not be encrypted", hint=hint)
