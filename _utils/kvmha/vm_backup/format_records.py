@@ -17,7 +17,7 @@ class SavedDisk:
 
     ``format`` is that of the VM's own disk. If the disk ``is_incremental``, its backing file is
     ``../PARENT/TARGET.qcow2``. ``tracked_file`` is the VM's image that has the manifest's
-    ``bitmap``, if any.
+    ``bitmap``, if any. If the VM's own disk ``is_encrypted``, the file has its decrypted data.
     """
 
     target: str
@@ -25,6 +25,7 @@ class SavedDisk:
     format: str
     is_incremental: bool = False
     tracked_file: str = ""
+    is_encrypted: bool = False
 
 
 @dataclass(frozen=True)
@@ -35,6 +36,8 @@ class Manifest:
     other files by relative path: the disks, ``domain.xml``, and the UEFI and TPM state below
     ``firmware/``, laid out as in the VM's folder. A backup ``is_quiesced`` if the guest had frozen
     its filesystems, or was off. ``bitmap`` marks at least all writes since this backup.
+    ``identity`` is the VM's random ID, and ``size`` the bytes in all files with a checksum; the
+    first release wrote neither.
     """
 
     cluster: str
@@ -47,6 +50,9 @@ class Manifest:
     is_quiesced: bool = False
     version: int = VERSION
     bitmap: str = ""
+    identity: str = ""
+    size: int = 0
+    freeze_error: str = ""
 
     def tracks(self, target: str, path: str) -> bool:
         """Return True if the disk ``target`` was the image ``path``, and had ``bitmap``."""
@@ -56,12 +62,31 @@ class Manifest:
 
 
 @dataclass(frozen=True)
+class Identity:
+    """Tells a VM from its namesakes: an earlier VM, or one in another cluster of the same name.
+
+    It gets a random ``id`` at its first backup. Backups without an ID are its own up to the one
+    that its history named then, ``last_without``.
+    """
+
+    id: str = ""
+    last_without: str = ""
+
+    def owns(self, manifest: Manifest) -> bool:
+        """Return True if ``manifest`` describes a backup of this VM."""
+        if manifest.identity:
+            return manifest.identity == self.id
+        return "" < manifest.name <= self.last_without
+
+
+@dataclass(frozen=True)
 class Attempt:
     """A backup or a proof of ``backup`` at ``time``, in epoch seconds; 0 if there was none."""
 
     time: float = 0.0
     backup: str = ""
     error: str = ""
+    freeze_error: str = ""
 
 
 @dataclass(frozen=True)
@@ -97,6 +122,7 @@ class History:
     proofs: Attempts = field(default_factory=Attempts)
     version: int = VERSION
     bitmaps: tuple[str, ...] = ()
+    identity: Identity | None = None
 
     def of(self, kind: str) -> Attempts:
         """Return the attempts of the ``kind`` BACKUP or PROOF."""

@@ -1,21 +1,29 @@
-"""The backups on disk: ``DIRECTORY/CLUSTER/VM/NAME/``. A folder gets its name when it is whole."""
+"""The backups in ``DIRECTORY/CLUSTER/VM/NAME/``, and the cluster's own records of them.
+
+``folder_of``, ``names``, ``manifest`` and ``chain`` touch the NAS: call them in a child, and all
+others outside it. See ADR 53.
+"""
 
 from __future__ import annotations
 
+import fcntl
 import re
+import secrets
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
-from kvmha.core.errors import KvmhaError
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.events import BACKUP_FAILED, RESOLVED
-from kvmha.notifications.tracking import DAY
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.wait import eventually
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History, Manifest
+from kvmha.vm_backup.format_records import HISTORY, Attempt, History, Identity, Manifest
 from kvmha.vms.schema import Vm
 
 MANIFEST = "manifest.json"
 _NAME = re.compile(r"\d{8}T\d{6}Z")
+_REMOVAL_SECONDS = 90.0
 
 
 def folder_of(cluster: ClusterSpec, vm: str) -> Path:
@@ -24,14 +32,25 @@ def folder_of(cluster: ClusterSpec, vm: str) -> Path:
     if not directory:
         hint = "set vm_backups.directory: see docs/how-to/vm-backups.md"
         raise KvmhaError("the pillar names no directory for backups of VMs", hint=hint)
-    if not Path(directory).is_dir():
+    folder = Path(directory, cluster.cluster.first_name, vm)
+    # Unlike stat, opening a folder triggers its automount, and shows what other NFS clients added.
+    if not entries(Path(directory)) and not Path(directory).is_dir():
         raise KvmhaError(f"{directory} does not exist", hint="mount it on all nodes")
-    return Path(directory, cluster.cluster.first_name, vm)
+    entries(folder.parent)
+    return folder
+
+
+def entries(folder: Path) -> list[Path]:
+    """Return the content of ``folder``, if it exists. Unlike a glob, this hides no error."""
+    try:
+        return sorted(folder.iterdir())
+    except (FileNotFoundError, NotADirectoryError):
+        return []
 
 
 def names(folder: Path) -> list[str]:
     """Return the backups in the ``folder`` of a VM, oldest first."""
-    return sorted(path.name for path in folder.glob("*") if _NAME.fullmatch(path.name))
+    return [path.name for path in entries(folder) if _NAME.fullmatch(path.name)]
 
 
 def manifest(folder: Path, name: str) -> Manifest:
@@ -66,17 +85,54 @@ def write_history(cluster: ClusterSpec, vm: Vm, record: History) -> None:
 
 
 def record_attempt(cluster: ClusterSpec, vm: Vm, kind: str, attempt: Attempt) -> None:
-    """Add a backup or a proof to the history. The caller has the VM's lock.
+    """Add a backup or a proof to the history. The caller has the VM's lock."""
+    write_history(cluster, vm, history(cluster, vm).after(kind, attempt))
 
-    The recipients of notifications get the first failure of each day, and the success after it.
-    """
-    before = history(cluster, vm)
-    last, what = before.of(kind).last, "backup" if kind == BACKUP else "proof of a backup"
-    if attempt.error and (not last.error or attempt.time // DAY > last.time // DAY):
-        outbox.post(BACKUP_FAILED, f"The {what} of {vm.name} has failed: {attempt.error}")
-    elif last.error and not attempt.error:
-        outbox.post(RESOLVED, f"The {what} of {vm.name} has succeeded.", resolves=BACKUP_FAILED)
-    write_history(cluster, vm, before.after(kind, attempt))
+
+def identity(cluster: ClusterSpec, vm: str) -> Identity:
+    """Return the identity of ``vm``. One that is not in the pillar owns no backup."""
+    record = next((history(cluster, it) for it in cluster.vms if it.name == vm), History())
+    return record.identity or Identity(last_without=record.backups.good.backup)
+
+
+def give_id(cluster: ClusterSpec, vm: Vm) -> None:
+    """Give ``vm`` its ID, unless it has one. The caller has its lock."""
+    if not (own := identity(cluster, vm.name)).id:
+        own = replace(own, id=secrets.token_hex(8))
+        write_history(cluster, vm, replace(history(cluster, vm), identity=own))
+
+
+@contextmanager
+def in_use(cluster: ClusterSpec, vm: str) -> Iterator[None]:
+    """Keep this cluster from removing any backup of the name ``vm`` during the block."""
+    with _locked(cluster, vm, fcntl.LOCK_SH, _REMOVAL_SECONDS, "are being removed"):
+        yield
+
+
+@contextmanager
+def unused(cluster: ClusterSpec, vm: str) -> Iterator[None]:
+    """Raise Refused if the backups of ``vm`` are ``in_use``; that waits for the block's end."""
+    with _locked(cluster, vm, fcntl.LOCK_EX, 0, "are in use"):
+        yield
+
+
+@contextmanager
+def _locked(cluster: ClusterSpec, vm: str, how: int, seconds: float, why: str) -> Iterator[None]:
+    def locked() -> str:
+        try:
+            fcntl.flock(stream, how | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return why
+        return ""
+
+    shared_first = sorted(cluster.storage.filesystems, key=lambda it: not it.is_shared)
+    mount = next((it.mount for it in shared_first), "/run")
+    with files.opened(Path(mount, f".{vm}@backups.lock"), "append") as stream:
+        try:
+            eventually(locked, timeout=seconds, interval=0.2)
+        except TimedOut:
+            raise Refused(f"the backups of {vm} {why}", hint="see salt-run kvmha.tasks") from None
+        yield
 
 
 def write(path: Path, record: Manifest | History) -> None:
