@@ -26,6 +26,26 @@ from tests.contract import disks
 CASES = ROOT / "tests/cases/import"
 OVF = (CASES / "vsphere.ovf").read_text(encoding="utf-8")
 VMX = (CASES / "workstation.vmx").read_text(encoding="utf-8")
+BOOTS_DATA = OVF.replace(
+    "</VirtualSystem>", '<vmw:BootOrderSection vmw:instanceId="6" vmw:type="disk"/></VirtualSystem>'
+)
+# The generation ID was read in a guest, on VMware and on QEMU: qemu-devel, 29 September 2021.
+IDENTITY = {
+    "uuid.bios": "42 1f 24 5c 7f a8 60 fa-6a f6 a4 63 51 ce d0 eb",
+    "virtualHW.version": "13",
+    "vm.genid": "-8536691797830587195",
+    "vm.genidX": "-1723453263670062919",
+}
+UUID, GENID = "5c241f42-a87f-fa60-6af6-a46351ced0eb", "09512cc5-940a-8987-b950-f54f631015e8"
+
+
+def vmx_with(keys: dict[str, str]) -> str:
+    return VMX + "".join(f'{key} = "{value}"\n' for key, value in keys.items())
+
+
+def ovf_with(keys: dict[str, str], ovf: str = OVF) -> str:
+    more = "".join(f'<vmw:ExtraConfig vmw:key="{k}" vmw:value="{v}"/>' for k, v in keys.items())
+    return ovf.replace("<vmw:Config ", f"{more}<vmw:Config ")
 
 
 def vmdk(raw: Path, path: Path, subformat: str = "streamOptimized") -> Path:
@@ -85,9 +105,9 @@ class Importer:
             self.survey(path, **more),
             Request(str(path), filesystem="vmstore", **more),
         )
-        drivers = self.ask(system_node.convert, replace(request, name=survey.name), survey.stamp)
+        done = self.ask(system_node.convert, replace(request, name=survey.name), survey.stamp)
         places = [{"bridge": "br0"} for _ in survey.machine.cards]
-        return yaml.safe_load(yaml_line(desired.entry(survey, "vmstore", places, drivers)))
+        return yaml.safe_load(yaml_line(desired.entry(done, "vmstore", places, done.imported)))
 
     def deploy(self, entry: dict[str, Any]) -> Plan:
         """Do what a deployment does to the files of the VM ``entry``."""

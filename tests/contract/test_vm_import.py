@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import tarfile
 from pathlib import Path
 
@@ -12,11 +13,27 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.operations.vm_import import system_node, system_source
+from kvmha.host import system_room as room
+from kvmha.operations.vm_import import system_node, system_reader, system_source
 from kvmha.operations.vm_import.desired import Request
+from kvmha.vms import system_images as images
+from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import format as domain
+from kvmha.vms.tasks import system as tasks
 from tests.contract import disks
-from tests.contract.exported_vms import OVF, VMX, Importer, manifest, ova, vmdk
+from tests.contract.exported_vms import (
+    BOOTS_DATA,
+    GENID,
+    IDENTITY,
+    OVF,
+    UUID,
+    VMX,
+    Importer,
+    manifest,
+    ova,
+    ovf_with,
+    vmdk,
+)
 
 NAME = "Buro-1"
 
@@ -125,9 +142,9 @@ def test_a_run_that_is_killed_at_any_rename_is_continued(node, archive, raw, mon
         assert not (node.store / NAME).exists()
         node.lines.clear()
         node.run(archive)
-        assert step > 3 or len(node.lines) == 3 - step
+        assert step > 3 or sum(line.startswith("copying") for line in node.lines) == 3 - step
         assert_same(node, raw)
-        assert names(node.store) == [f".{NAME}.lock", NAME, "inbox"]
+        assert names(node.store) == [f".{NAME}.lock", ".tasks", NAME, "inbox"]
         assert len(names(node.store / NAME)) == 4
         files.remove_folder(node.store / NAME)
 
@@ -166,7 +183,7 @@ def test_the_source_lies_on_shared_storage(node, members, tmp_path):
 def test_all_faults_of_an_archive_are_listed(node, members):
     link = tarfile.TarInfo("data.vmdk")
     link.type, link.linkname = tarfile.SYMTYPE, "../other"
-    listed = manifest({"vm.ovf": b"edited", "../other": b""})
+    listed = manifest({"vm.ovf": b"edited"})
     rest = {"vm.ovf": OVF.encode(), "system.vmdk": b"<html>", "../up": b"", "vm.mf": listed}
     assert obstacles(node, ova(node.inbox / "vm.ova", rest, link)) == [
         "vm.ova: '../up' names a file outside the archive",
@@ -174,7 +191,6 @@ def test_all_faults_of_an_archive_are_listed(node, members):
         "system.vmdk is not a VMDK, qcow2 or raw disk",
         "data.vmdk is missing",
         "vm.ovf does not have the checksum in the manifest",
-        "vm.mf names a file that is not beside it: '../other'",
     ]
     os.truncate(ova(node.inbox / "vm.ova", members), 30000)
     with pytest.raises(KvmhaError, match="not a whole tar archive"):
@@ -207,6 +223,8 @@ def test_a_disk_that_names_another_file_reaches_no_program(node, raw, monkeypatc
         ("is not a VMDK", disguised),
         ("is not a sparse VMDK", b'RW 1 SPARSE "disguised"'),
         ("is shorter than", b'RW 4097 FLAT "data-flat.vmdk" 1'),
+        ("type VMFSSPARSE", b'RW 1 VMFSSPARSE "data-flat.vmdk"'),
+        ("type SESPARSE", b'RW 1 SESPARSE "data-flat.vmdk"'),
         ("type VMFSRDM", b'RW 1 VMFSRDM "data-flat.vmdk"'),
     ]
     for words, kind in (("is a snapshot", "vmdk"), ("refers to a backing file", "qcow2")):
@@ -222,6 +240,92 @@ def test_a_disk_that_names_another_file_reaches_no_program(node, raw, monkeypatc
 def test_a_lock_of_vmware_and_a_full_filesystem_are_obstacles(node, raw, monkeypatch):
     path = workstation(node, raw)
     (node.inbox / "vm.vmx.lck").mkdir()
-    monkeypatch.setattr("kvmha.host.system.free_space", lambda _folder: 1024)
+    monkeypatch.setattr(room, "_free_and_reserve", lambda _mount: (1024, 0))
     locked, full = obstacles(node, path)
     assert "may be running" in locked and "only 1KiB are free" in full
+
+
+def test_the_quirks_of_a_vendor_s_archive(node, members):
+    iso = '<File ovf:id="cd" ovf:href="media/tools.iso" ovf:compression="gzip"/></References>'
+    ovf = OVF.replace("data.vmdk", "./M%C3%BCll%20disk.vmdk").replace("</References>", iso)
+    listed = manifest({"/build/system.vmdk": members["system.vmdk"], "a.mf": b"", "a.nvram": b""})
+    packed = {
+        "./Mu\u0308ll disk.vmdk": members["data.vmdk"],
+        "./system.vmdk": members["system.vmdk"],
+        "./a.mf": listed,
+        "./VM.OVF": f"\r\n{ovf}\0\0".encode(),
+    }
+    survey = node.survey(ova(node.inbox / "vm.ova", packed))
+    assert not survey.obstacles
+    assert survey.machine.left_out[1:] == ("the larger capacity of scsi0:2 (32MiB)",)
+    packed["./system.vmdk"] = members["data.vmdk"]
+    assert obstacles(node, ova(node.inbox / "vm.ova", packed)) == [
+        "system.vmdk does not have the checksum in the manifest"
+    ]
+
+
+def test_only_the_first_import_of_a_source_gets_its_identity(node, members):
+    path = ova(node.inbox / "vm.ova", members | {"vm.ovf": ovf_with(IDENTITY).encode()})
+    first = node.run(path)
+    assert first["domain"] == {"uuid": UUID, "genid": GENID}
+    assert node.survey(path, name="b").twin == str(node.store / NAME)
+    second = node.run(path, name="b")
+    assert "domain" not in second
+    assert node.run(path) == first
+    files.remove_folder(node.store / NAME)
+    assert node.run(path, name="b") == second
+    node.pillar["vms"].append(first)
+    assert node.survey(path, name="c").twin == NAME
+
+
+def test_a_draft_that_knew_no_boot_order_is_continued(node, members, raw):
+    path = ova(node.inbox / "vm.ova", members | {"vm.ovf": BOOTS_DATA.encode()})
+    draft, stamp = node.store / f".{NAME}.import", node.survey(path).stamp
+    files.write(draft / "import.json", f'{{"source": "{path}", "stamp": "{stamp}", "version": 1}}')
+    files.write(draft / "copies/partial", "left by a killed run")
+    disks.run("qemu-img", "convert", "-fraw", "-Oqcow2", str(raw[0]), f"{draft}/copies/disk0.qcow2")
+    assert node.survey(path).copied == ("disk0.qcow2",)
+    assert node.run(path)["disks"][0]["file"] == "disk1.qcow2"
+    assert_same(node, raw)
+
+
+def test_a_cut_disk_does_not_reach_virt_v2v(node, raw):
+    path, data = workstation(node, raw, "monolithicSparse"), node.inbox / "data.vmdk"
+    os.truncate(data, data.stat().st_size // 2)
+    with pytest.raises(KvmhaError, match=r"^data\.vmdk is incomplete"):
+        node.run(path, uses_v2v=True)
+
+
+@pytest.mark.parametrize("end", ["are changing", "was cancelled", "its reserve", "not responded"])
+def test_a_copy_that_must_end_leaves_nothing(node, archive, monkeypatch, end):
+    folder, full, convert = str(node.store / NAME), node.inbox / "full", images.convert
+    faults = {
+        "are changing": lambda: os.truncate(archive, archive.stat().st_size + 512),
+        "was cancelled": lambda: lock.ask_to_end(folder, "by a test"),
+        "its reserve": full.touch,
+        "not responded": signal.pause,  # a stand-in for a NAS that hangs
+    }
+
+    def disturbed(*args):
+        held = {os.path.realpath(link) for link in Path("/proc/self/fd").iterdir()}
+        assert {path for path in held if str(node.store) in path} == {str(archive)}
+        assert '"driver": "nbd"' in args[3]
+        faults[end]()
+        convert(*args)
+
+    monkeypatch.setattr(images, "convert", disturbed)
+    monkeypatch.setattr(tasks, "_CHECK_SECONDS", 0)
+    monkeypatch.setattr(system_reader, "STALL_SECONDS", 2 if end == "not responded" else 600)
+    monkeypatch.setattr(room, "_free_and_reserve", lambda _: (0 if full.exists() else 99 * MIB, 1))
+    with pytest.raises(KvmhaError, match=end):
+        node.run(archive)
+    assert end in tasks.latest(folder, "import").outcome
+    assert names(node.store) == [f".{NAME}.lock", ".tasks", "inbox"]
+
+
+def test_a_vmx_that_has_lost_its_end_is_noticed(node, raw):
+    path, first_part = workstation(node, raw), VMX.partition("scsi0:2")[0]
+    path.write_text(first_part, encoding="utf-8")
+    assert node.survey(path).machine.left_out == ("system.vmdk",)
+    path.write_text(f"{first_part}scsi0:2.pre", encoding="utf-8")
+    assert obstacles(node, path) == ["vm.vmx is incomplete: it ends within a setting"]

@@ -24,6 +24,6 @@ class NodeWithImports(Node):
         is_there = f"{survey.folder}/import.json" in self.cluster.files
         return replace(survey, imported=Drivers() if is_there else None)
 
-    def vm_import__convert(self, request: dict[str, Any], **_: Any) -> Drivers:
+    def vm_import__convert(self, request: dict[str, Any], **_: Any) -> Survey:
         self.cluster.files.append(f"{self.vm_import__survey(request).folder}/import.json")
-        return Drivers()
+        return self.vm_import__survey(request)

@@ -337,11 +337,16 @@ def convert(
     )
 
 
-def measure(runner: Runner, source: Readable) -> int:
+def measure(runner: Runner, source: Readable, on_tick: Callable[[], None] = lambda: None) -> int:
     """Return the most bytes that ``source`` takes as a qcow2 file."""
     output: list[str] = []
     arguments = ["measure", "--output=json", "-O", "qcow2", _as_json(source.options)]
-    _read(runner, arguments, source, output.append)
+
+    def keep(text: str) -> None:
+        output.append(text)
+        on_tick()
+
+    _read(runner, arguments, source, keep)
     return int(json.loads("".join(output))["required"])
 
 

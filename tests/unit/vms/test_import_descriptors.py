@@ -15,15 +15,25 @@ from kvmha.operations.vm_import.machine import Card, Machine, SourceDisk
 from kvmha.pillar import load
 from kvmha.vms.domain.desired import complete
 from tests.check_all import check_all
-from tests.contract.exported_vms import CASES, OVF, VMX
+from tests.contract.exported_vms import (
+    BOOTS_DATA,
+    CASES,
+    GENID,
+    IDENTITY,
+    OVF,
+    UUID,
+    VMX,
+    ovf_with,
+    vmx_with,
+)
 
 VSPHERE = Machine(
     "Büro 1",
     "debian12_64Guest",
     160 * MIB,
     disks=(
-        SourceDisk("scsi0:2", "system.vmdk"),
-        SourceDisk("scsi0:10", "data.vmdk"),
+        SourceDisk("scsi0:2", "system.vmdk", 32 * MIB),
+        SourceDisk("scsi0:10", "data.vmdk", 2 * MIB),
         SourceDisk("scsi1:0", "", 3 * MIB),
     ),
     cards=(Card("VM Network", "00:50:56:ab:02:c9"),),
@@ -36,7 +46,7 @@ WORKSTATION = Machine(
     2,
     is_uefi=True,
     has_secure_boot=True,
-    disks=VSPHERE.disks[:2],
+    disks=tuple(replace(disk, size=0) for disk in VSPHERE.disks[:2]),
     cards=(Card("bridged", "00:0c:29:00:00:01"), Card("nat", "00:50:56:00:00:02")),
     left_out=("CD drive sata0:1",),
 )
@@ -46,7 +56,8 @@ VIRTUALBOX = Machine(
     2048 * MIB,
     2,
     is_uefi=True,
-    disks=(SourceDisk("sata0:0", "till-disk001.vmdk"),),
+    disks=(SourceDisk("sata0:0", "till-disk001.vmdk", 2 * MIB),),
+    cores=2,
     cards=(Card("Bridged", "08:00:27:ab:00:02"),),
 )
 
@@ -133,3 +144,66 @@ def test_the_entry_keeps_firmware_and_macs(case, example):
     paths = ("os/@firmware", "os/firmware/*[@name='enrolled-keys']/@enabled", "clock/@offset")
     assert (*(root.xpath(f"string({p})") for p in paths), len(root.xpath("//tpm"))) == expected
     assert root.xpath("//interface/mac/@address") == [card.mac for card in machine.cards]
+
+
+def deployed(machine, example):
+    """Return the domain XML and the preview."""
+    survey, places = Survey(machine, "new", "", ""), [{"bridge": "br0"}] * len(machine.cards)
+    entry = desired.entry(survey, "vmstore", places, desired.own_drivers(machine))
+    pillar = example("lab")
+    cluster = load(pillar | {"vms": [*pillar["vms"], entry]})
+    return complete(cluster, cluster.vms[-1], None, {}), "\n".join(desired.hardware(survey))
+
+
+def test_ovf_and_vmx_give_the_same_machine(example):
+    keys = {"numvcpus": "8", "cpuid.coresPerSocket": "4", "bios.hddOrder": "ide0:0, scsi0:10"}
+    vmx = vmx_with(IDENTITY | keys | {"ethernet0.startConnected": "FALSE"})
+    ovf = ovf_with(IDENTITY | {"virtualHW.version": ""}, BOOTS_DATA)
+    for old, new in {
+        ">1</rasd:VirtualQuantity>": ">8</rasd:VirtualQuantity><CoresPerSocket>4</CoresPerSocket>",
+        "00:50:56:AB:02:C9</rasd:Address>": "</rasd:Address>",
+        "<rasd:Connection>": "<AutomaticAllocation>false</AutomaticAllocation><rasd:Connection>",
+        "<Item>": "<System><VirtualSystemType>vmx-11 vmx-13</VirtualSystemType></System><Item>",
+    }.items():
+        ovf = ovf.replace(old, new, 1)
+    for machine in (format_vmx.parse(vmx.encode(), "a"), format_ovf.parse(ovf.encode(), "a")):
+        root, preview = deployed(machine, example)
+        assert (root.findtext("uuid"), root.findtext("genid")) == (UUID, GENID)
+        assert root.find("cpu/topology").attrib == {"sockets": "2", "cores": "4", "threads": "1"}
+        assert root.findtext("cpu/model")
+        assert root.xpath("//disk/source/@file")[0].endswith("disk1.qcow2")
+        links = [card.xpath("string(link/@state)") for card in root.xpath("//interface")]
+        assert links == ["down", ""][: len(machine.cards)]
+        assert re.search(r"data\.vmdk.*, boots", preview) and "link down" in preview
+
+
+def test_the_uuid_is_the_one_that_the_guest_saw():
+    plain, old = "421f245c-7fa8-60fa-6af6-a46351ced0eb", {"virtualHW.version": "11"}
+    for keys, expected in (
+        (old, plain),
+        ({"acpi.smbiosVersion2.7": "FALSE"}, plain),
+        (old | {"guestOS": "windows7-64"}, UUID),
+        ({"uuid.bios": "00" * 16}, ""),
+    ):
+        assert format_vmx.parse(vmx_with(IDENTITY | keys).encode(), "a").uuid == expected
+    text = (CASES / "virtualbox.ovf").read_text().replace('name="till"', f'uuid="{{{plain}}}"')
+    assert format_ovf.parse(text.encode(), "a").uuid == UUID
+    text = text.replace("<Network>", '<SmbiosUuidLittleEndian enabled="true"/><Network>')
+    machine = format_ovf.parse(text.replace('slot="1"', 'cable="false"').encode(), "a")
+    assert (machine.uuid, machine.cards[0].is_connected) == (plain, False)
+
+
+def test_unchanged_windows_boots_from_sata_and_can_use_all_cpus(example):
+    root, preview = deployed(replace(VIRTUALBOX, is_uefi=False, vcpus=8, cores=3), example)
+    assert root.xpath("//disk/target/@bus") == ["sata"]
+    assert root.xpath("cpu/topology/@sockets") == ["1"] and root.findtext("genid")
+    for words in ("no usable layout", "UUID: a new one", "generation ID: a new one"):
+        assert words in preview
+
+
+@check_all("line", ["SHA2-256(a b)= {}", "sha-256 (./a b) = {}", "{}  a b", "{} *C:\\out\\a b"])
+def test_the_spellings_of_a_checksum(line):
+    data = f"# built today\r\n{line.format('AB' * 32)}\r\n".encode("utf-8-sig")
+    assert format_ovf.checksums(data, "a.mf") == [("a b", f"sha256:{'ab' * 32}")]
+    with pytest.raises(KvmhaError, match="line 2: expected"):
+        format_ovf.checksums(data.replace(b"AB", b"", 1), "a.mf")

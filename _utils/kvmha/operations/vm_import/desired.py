@@ -6,14 +6,16 @@ import json
 import re
 import shlex
 import unicodedata
+import uuid
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import values
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.operations.vm_import.machine import LINUX, WINDOWS, Machine
+from kvmha.operations.vm_import.machine import LINUX, WINDOWS, Machine, SourceDisk
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.domain.identity import derived_mac
 
 NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}")
 Networks = str | Mapping[str, Any]
@@ -44,7 +46,8 @@ class Survey:
     """What a node says of an import. ``stamp`` identifies the files that it has read.
 
     ``unverified`` are files whose checksums the run verifies, ``copied`` the disks that an earlier
-    run has finished, and ``imported`` is set once the VM's folder exists.
+    run has finished, and ``imported`` is set once the VM's folder exists. ``twin`` has the
+    source's UUID already, so ``machine`` has none.
     """
 
     machine: Machine
@@ -55,6 +58,7 @@ class Survey:
     unverified: tuple[str, ...] = ()
     copied: tuple[str, ...] = ()
     imported: Drivers | None = None
+    twin: str = ""
 
 
 @dataclass(frozen=True)
@@ -72,24 +76,62 @@ def default_name(text: str) -> str:
     return re.sub(r"[^A-Za-z0-9_.]+", "-", plain)[:64].strip("-.")
 
 
-def disk_files(machine: Machine) -> list[str]:
-    """Return the names of the disks in the VM's folder."""
-    return [f"disk{index}.qcow2" for index in range(len(machine.disks))]
+def disk_files(machine: Machine) -> dict[str, SourceDisk]:
+    """Return the disks by their names in the VM's folder, the one that boots first."""
+    numbered = sorted(enumerate(machine.disks), key=lambda pair: pair[0] != machine.boot)
+    return {f"disk{index}.qcow2": disk for index, disk in numbered}
 
 
-def hardware(machine: Machine) -> Iterator[str]:
-    """Yield the lines that describe ``machine``."""
+def own_drivers(machine: Machine) -> Drivers:
+    """Return the devices of an unchanged guest. Windows boots only from a bus that it has used."""
+    return Drivers(bus="sata") if machine.system == WINDOWS else Drivers()
+
+
+def unchanged(machine: Machine) -> str:
+    """Return the note for an import without virt-v2v."""
+    if machine.system == WINDOWS:
+        return (
+            "the disks are copied unchanged, and get bus: sata, from which Windows boots; "
+            "to switch to virtio afterwards, see docs/how-to/import-vm.md#drivers"
+        )
+    return "the disks are copied unchanged: the guest needs virtio drivers, also in its initrd"
+
+
+def _cores(machine: Machine) -> int:
+    """Return the cores of a socket. Windows uses only as many sockets as its licence permits."""
+    if machine.cores and not machine.vcpus % machine.cores:
+        return machine.cores
+    return machine.vcpus if machine.system == WINDOWS else 1
+
+
+def _identity(survey: Survey) -> Iterator[str]:
+    machine = survey.machine
+    why = f"{survey.twin} has that of the source" if survey.twin else "the source has none"
+    yield f"UUID: {machine.uuid or f'a new one, because {why}'}"
+    if machine.genid or machine.system == WINDOWS:
+        yield f"generation ID: {machine.genid or 'a new one'}"
+    yield "the CPU model, and the serial numbers of the machine and its disks, are not imported"
+
+
+def hardware(survey: Survey) -> Iterator[str]:
+    """Yield the lines that describe the VM, with all that differs from its source."""
+    machine, cores = survey.machine, _cores(survey.machine)
     firmware = "UEFI" if machine.is_uefi else "BIOS"
     yield (
         f"{machine.name or 'VM'}: {machine.guest or 'unknown guest'}, {machine.vcpus} vCPU, "
         f"{values.size(machine.memory)}, {firmware}"
         f"{' with Secure Boot' if machine.has_secure_boot else ''}"
     )
-    for disk in machine.disks:
+    if machine.vcpus > 1:
+        chosen = "" if cores == machine.cores else "; the source has no usable layout"
+        yield f"CPU: {machine.vcpus // cores} socket(s) of {cores} core(s){chosen}"
+    for index, disk in enumerate(disk_files(machine).values()):
         size = f", {values.rounded_size(disk.size)}" if disk.size else ""
-        yield f"disk {disk.place}: {disk.file or 'blank'}{size}"
+        yield f"disk {disk.place}: {disk.file or 'blank'}{size}{'' if index else ', boots'}"
     for card in machine.cards:
-        yield f"card on {card.network}: {card.mac or 'the source has no MAC, so it gets a new one'}"
+        mac = card.mac or "the source has no MAC, so it gets a new one"
+        yield f"card on {card.network}{'' if card.is_connected else ', link down'}: {mac}"
+    yield from _identity(survey)
     if machine.left_out:
         yield f"not imported: {', '.join(machine.left_out)}"
     if machine.has_tpm:
@@ -107,9 +149,14 @@ def obstacles(machine: Machine, *, has_drivers: bool) -> Iterator[str]:
     if not machine.disks:
         yield "the VM has no disk (hint: add it to vms in the pillar; there is nothing to import)"
     if not has_drivers and machine.system != LINUX:
+        other = (
+            "or add virtio=True, boot it on bus: sata, and then switch to virtio"
+            if machine.system == WINDOWS
+            else "if the guest has them, add virtio=True"
+        )
         yield (
             f"the guest ({machine.guest or 'unknown'}) may lack virtio drivers, and no node has "
-            "virt-v2v (hint: install virt-v2v on one node; if the guest has them, add virtio=True)"
+            f"virt-v2v (hint: install virt-v2v on one node; {other})"
         )
 
 
@@ -150,6 +197,16 @@ def entry(
     is_uefi = machine.is_uefi or drivers.is_uefi
     bus = {} if drivers.bus == "virtio" else {"bus": drivers.bus}
     model = {} if drivers.card == "virtio" else {"model": drivers.card}
+    interfaces, unplugged = [], []
+    for index, (card, place) in enumerate(zip(machine.cards, places, strict=True)):
+        mac = place.get("mac") or card.mac
+        if not card.is_connected:  # domain.devices finds a card by its MAC
+            mac = mac or derived_mac(survey.stamp, survey.name, index)
+            unplugged.append({"mac": mac, "link": "down"})
+        interfaces.append({**({"mac": mac} if mac else {}), **model, **place})
+    domain = _same_machine(survey) | _domain(machine, is_uefi=is_uefi)
+    if unplugged:
+        domain.setdefault("devices", {})["interfaces"] = unplugged
     item = {
         "name": survey.name,
         "filesystem": filesystem,
@@ -159,15 +216,24 @@ def entry(
         "vcpus": machine.vcpus,
         "disks": [
             {"file": file, "size": values.size(disk.size or values.MIB), "format": "qcow2", **bus}
-            for file, disk in zip(disk_files(machine), machine.disks, strict=True)
+            for file, disk in disk_files(machine).items()
         ],
-        "interfaces": [
-            {**({"mac": card.mac} if card.mac else {}), **model, **place}
-            for card, place in zip(machine.cards, places, strict=True)
-        ],
-        "domain": _domain(machine, is_uefi=is_uefi),
+        "interfaces": interfaces,
+        "domain": domain,
     }
     return {key: value for key, value in item.items() if value}
+
+
+def _same_machine(survey: Survey) -> dict[str, Any]:
+    machine, cores = survey.machine, _cores(survey.machine)
+    domain: dict[str, Any] = {"uuid": machine.uuid, "genid": machine.genid}
+    is_windows = machine.system == WINDOWS
+    if is_windows and not (machine.genid or machine.is_uefi):  # os: windows would bring one
+        domain["genid"] = str(uuid.uuid5(uuid.NAMESPACE_URL, survey.stamp + survey.folder))
+    if cores > 1 or (is_windows and machine.vcpus > 1):
+        layout = {"sockets": machine.vcpus // cores, "cores": cores, "threads": 1}
+        domain["cpu"] = {"topology": layout}
+    return {key: value for key, value in domain.items() if value}
 
 
 def _domain(machine: Machine, *, is_uefi: bool) -> dict[str, Any]:
@@ -196,7 +262,7 @@ def plan(survey: Survey, *, uses_v2v: bool) -> Plan:
     ]
     changes += [
         Change(Action.CREATE, f"{address}:{file}", None, disk.file or "blank")
-        for file, disk in zip(disk_files(machine), machine.disks, strict=True)
+        for file, disk in disk_files(machine).items()
         if file not in survey.copied
     ]
     if uses_v2v:

@@ -8,19 +8,23 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.saved_text import decode
+from kvmha.operations.vm_import.format_vmx import with_settings
 from kvmha.operations.vm_import.machine import (
     BUSES,
+    WINDOWS,
     Card,
     Machine,
     SourceDisk,
     mac_address,
     number,
     outside,
+    uuid_in,
 )
 
 Item = dict[str, str]
@@ -38,7 +42,12 @@ _LEFT_OUT = {
 }
 _FOREIGN_DEVICE = re.compile("passthr|nvdimm|vgpu|sriov", re.IGNORECASE)
 _PREFIXES = {"": 0, "k": 1, "kilo": 1, "m": 2, "mega": 2, "g": 3, "giga": 3, "t": 4, "tera": 4}
-_CHECKSUM = re.compile(r"sha-?(1|256|512) *\((.+)\) *= *([0-9a-f]+)", re.IGNORECASE)
+_CHECKSUMS = (  # as openssl and as sha256sum write them
+    re.compile(r"(?i)(sha(2?-)?[0-9]+|md5)\s*\((?P<file>.+)\)\s*=\s*(?P<sum>[0-9a-f]+)(\s.*)?"),
+    re.compile(r"(?i)(?P<sum>[0-9a-f]+)\s[ *]?(?P<file>.+)"),
+)
+_ALGORITHMS = {32: "md5", 40: "sha1", 56: "sha224", 64: "sha256", 96: "sha384", 128: "sha512"}
+_BLANK = " \t\n\0\x1a"
 _EXPORT = "export the VM again"
 
 
@@ -63,11 +72,12 @@ def parse(data: bytes, name: str) -> Machine:
     )
     secure = ("bootoptions.efisecurebootenabled", "uefi.secureboot.enabled")
     memory, cpu = (next(iter(_of_type(items, kind)), {}) for kind in (_MEMORY, _CPU))
-    obstacles = list(_file_obstacles(root, name))
+    obstacles: list[str] = []
     if (count := cpu.get("virtualquantity", "")) and not number(count):
         obstacles.append(f"{name}: the number of CPUs is {count!r} (hint: write a whole number)")
     disks = tuple(_disks(root, items, obstacles))
-    return Machine(
+    obstacles += _file_obstacles(root, name, {disk.file for disk in disks})
+    machine = Machine(
         name=next((_text(element) for element in _children(system, "name")), _get(system, "id")),
         guest=_guest(system),
         memory=_bytes(memory.get("virtualquantity", ""), memory.get("allocationunits") or "MB"),
@@ -81,20 +91,53 @@ def parse(data: bytes, name: str) -> Machine:
         left_out=tuple(dict.fromkeys(_left_out(system, items))),
         obstacles=tuple(obstacles),
     )
+    stated = _as_settings(system, items) | {
+        "cpuid.corespersocket": cpu.get("corespersocket", ""),
+        "uuid.bios": config.get("uuid", ""),
+    }
+    machine = with_settings(machine, config | {key: text for key, text in stated.items() if text})
+    return _of_virtualbox(machine, vbox[0]) if vbox else machine
+
+
+def _as_settings(system: Any, items: list[Item]) -> dict[str, str]:
+    """Return the boot order and the hardware version as a VMX file has them."""
+    sections = _all(system, "bootordersection")
+    disks = {item.get("instanceid"): _place(items, item) for item in _of_type(items, *_DISKS)}
+    kinds = " ".join(map(_text, _all(system, "virtualsystemtype")))
+    return {
+        "bios.hddorder": " ".join(disks.get(_get(it, "instanceid"), "") for it in sections).strip(),
+        "bios.bootorder": "ethernet0" if sections and _get(sections[0], "type") == "net" else "",
+        "virtualhw.version": str(max(map(number, re.findall(r"vmx-(\d+)", kinds)), default="")),
+    }
+
+
+def _of_virtualbox(machine: Machine, hardware: Any) -> Machine:
+    """VirtualBox has one socket, tries IDE before SATA before the rest, and has SMBIOS 2.5."""
+    flags = [_get(element, "enabled") for element in _all(hardware, "smbiosuuidlittleendian")]
+    text = _get(hardware, "uuid") or _get(hardware.getparent(), "uuid")
+    places = list(enumerate(disk.place for disk in machine.disks))
+    first = (n for bus in ("ide", "sata") for n, place in places if place.startswith(bus))
+    uuid = uuid_in(text, swapped=("true" in flags) != (machine.system == WINDOWS))
+    return replace(machine, cores=machine.vcpus, uuid=uuid, boot=next(first, 0))
 
 
 def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
     """Return each file in the manifest ``name`` with its checksum, such as ``sha256:9f86...``."""
-    text = decode(data, name, legacy=True)
-    lines = [line.strip() for line in text.split("\n") if line.strip()]
-    matches = [match for match in map(_CHECKSUM.fullmatch, lines) if match]
-    if len(matches) != len(lines):
-        raise KvmhaError(f"{name} has lines that are no SHA checksums", hint=_EXPORT)
-    return [(match[2], f"sha{match[1]}:{match[3].lower()}") for match in matches]
+    found = []
+    for row, text in enumerate(decode(data, name, legacy=True).split("\n"), 1):
+        if not (line := text.strip(_BLANK)) or line.startswith("#"):
+            continue
+        match = next(filter(None, (form.fullmatch(line[:4096]) for form in _CHECKSUMS)), None)
+        if not match or len(match["sum"]) not in _ALGORITHMS:
+            hint = "copy it again; or unpack the package, remove that line, and name the .ovf file"
+            raise KvmhaError(f"{name}, line {row}: expected SHA256(FILE)= CHECKSUM", hint=hint)
+        file = re.split(r"[/\\]", match["file"].strip())[-1]  # without the vendor's directory
+        found.append((file, f"{_ALGORITHMS[len(match['sum'])]}:{match['sum'].lower()}"))
+    return found
 
 
 def _root(data: bytes, name: str) -> Any:
-    root = xml_text.parse(decode(data, name, legacy=True), name, hint=_EXPORT)
+    root = xml_text.parse(decode(data, name, legacy=True).strip(_BLANK), name, hint=_EXPORT)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(f"{name} has a DOCTYPE, which can name files outside it", hint="remove it")
     return root
@@ -169,39 +212,47 @@ def _files(root: Any) -> list[Any]:
     return [file for section in _children(root, "references") for file in _all(section, "file")]
 
 
-def _file_obstacles(root: Any, name: str) -> Iterator[str]:
+def _file_obstacles(root: Any, name: str, disks: set[str]) -> Iterator[str]:
     for file in _files(root):
-        href = _get(file, "href")
+        if (href := _get(file, "href")) not in disks:
+            continue
         yield from outside(name, href)
-        if _get(file, "compression") not in ("", "identity") or _get(file, "chunksize"):
-            yield f"{href} is compressed or split (hint: {_EXPORT} without these options)"
+        is_packed = _get(file, "compression").lower() not in ("", "identity", "none")
+        if is_packed or number(_get(file, "chunksize")):
+            hint = f"{_EXPORT} without these options, or repack it: ovftool SOURCE new.ova"
+            yield f"{href} is compressed or split (hint: {hint})"
 
 
 def _disks(root: Any, items: list[Item], obstacles: list[str]) -> Iterator[SourceDisk]:
     """Yield the disks by bus and address; add to ``obstacles`` for those that cannot be read."""
     files = {_get(file, "id"): _get(file, "href") for file in _files(root)}
+    lengths = {_get(file, "href"): number(_get(file, "size")) for file in _files(root)}
     disks = {_get(disk, "diskid"): disk for disk in _all(root, "disk")}
     properties = {f"${{{_get(e, 'key')}}}": _get(e, "value") for e in _all(root, "property")}
-    placed = [(_address(items, item), item) for item in _of_type(items, *_DISKS)]
-    for (bus, controller, unit), item in sorted(placed, key=lambda pair: pair[0]):
-        place, resource = f"{BUSES[bus]}{controller}:{unit}", item.get("hostresource", "")
+    for item in sorted(_of_type(items, *_DISKS), key=lambda disk: _address(items, disk)):
+        place, resource = _place(items, item), item.get("hostresource", "")
         kind, _, key = resource.rpartition("/")
         disk, file, size = disks.get(key), "", 0
         if kind.endswith("file"):
             file = files.get(key, "")
-        elif disk is not None and _get(disk, "fileref"):
-            file = files.get(_get(disk, "fileref"), "")
         elif disk is not None:
+            file = files.get(_get(disk, "fileref"), "") if _get(disk, "fileref") else ""
             capacity = properties.get(_get(disk, "capacity"), _get(disk, "capacity"))
-            size = _bytes(capacity, _get(disk, "capacityallocationunits"))
+            if file or not _get(disk, "fileref"):
+                size = _bytes(capacity, _get(disk, "capacityallocationunits"))
         elif not resource:
             size = _bytes(item.get("virtualquantity", ""), item.get("allocationunits", ""))
         if disk is not None and _get(disk, "parentref"):
             obstacles.append(f"disk {place} has a parent disk (hint: {_EXPORT} without deltas)")
         if file or size:
-            yield SourceDisk(place, file, size)
+            yield SourceDisk(place, file, size, lengths.get(file, 0))
         else:
             obstacles.append(f"disk {place} has neither a file nor a size (hint: {_EXPORT})")
+
+
+def _place(items: list[Item], disk: Item) -> str:
+    bus, controller, unit = _address(items, disk)
+    return f"{BUSES[bus]}{controller}:{unit}"
 
 
 def _address(items: list[Item], disk: Item) -> tuple[int, int, int]:
@@ -215,17 +266,19 @@ def _address(items: list[Item], disk: Item) -> tuple[int, int, int]:
 
 
 def _cards(items: list[Item], vbox: list[Any]) -> Iterator[Card]:
-    """VirtualBox has the MAC addresses in a section of its own."""
+    """VirtualBox has the MAC addresses and the cables in a section of its own."""
     adapters = [
         adapter
         for part in vbox
         for adapter in _all(part, "adapter")
         if _get(adapter, "enabled") == "true"
     ]
-    macs = iter([_get(adapter, "macaddress") for adapter in adapters])
+    own = iter([(_get(adapter, "macaddress"), _get(adapter, "cable")) for adapter in adapters])
     for item in _of_type(items, _CARD):
-        own = next(macs, "")
-        yield Card(item.get("connection") or "none", mac_address(item.get("address") or own))
+        mac, cable = next(own, ("", ""))
+        is_connected = (cable or item.get("automaticallocation", "")).lower() not in ("false", "0")
+        network = item.get("connection") or "none"
+        yield Card(network, mac_address(item.get("address") or mac), is_connected)
 
 
 def _left_out(system: Any, items: list[Item]) -> Iterator[str]:
@@ -235,3 +288,5 @@ def _left_out(system: Any, items: list[Item]) -> Iterator[str]:
             yield _LEFT_OUT.get(kind, subtype)
     if any(_children(section, "property") for section in _all(system, "productsection")):
         yield "vApp properties"
+    if _all(system, "bootdevicesection"):
+        yield "the boot order"

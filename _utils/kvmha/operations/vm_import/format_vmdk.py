@@ -75,9 +75,8 @@ def is_whole(read: Read, length: int) -> bool:
         head = read(max(rounded_up(length) - 2 * SECTOR, 0), SECTOR).ljust(SECTOR, b"\0")
     flags, grain, entries, directory, overhead = _LAYOUT.unpack_from(head)
     valid = header(head)
-    if not (first and valid and first.size == valid.size and grain and directory):
-        return False
-    if not 0 < entries <= _MOST_ENTRIES or overhead * SECTOR > length:
+    is_sound = grain and directory and 0 < entries <= _MOST_ENTRIES and overhead * SECTOR <= length
+    if not (first and valid and first.size == valid.size and is_sound):
         return False
     count = -(-valid.size // (entries * grain * SECTOR))
     if count > _MOST_TABLES or directory * SECTOR + 4 * count > length:

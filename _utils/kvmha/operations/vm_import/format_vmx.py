@@ -4,31 +4,36 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from kvmha.core.saved_text import decode
 from kvmha.core.values import MIB
 from kvmha.operations.vm_import.format_text import settings
 from kvmha.operations.vm_import.machine import (
     BUSES,
+    WINDOWS,
     Card,
     Machine,
     SourceDisk,
     mac_address,
     number,
     outside,
+    uuid_in,
 )
 
 _DRIVE = re.compile(rf"({'|'.join(BUSES)})([0-9]{{1,3}}):([0-9]{{1,3}})")
 _CARD = re.compile(r"ethernet([0-9]{1,3})")
 _LEFT_OUT = re.compile(r"(floppy|serial|parallel|pcipassthru|sharedfolder|nvdimm)[0-9:]+|sound|usb")
 _TRUE, _FALSE = ("true", "yes", "1"), ("false", "no", "0")
-_SWITCH = re.compile(r".*\.present|uefi\.secureboot\.enabled")
+_SWITCH = re.compile(r".*\.present|ethernet\d+\.startconnected|uefi\.secureboot\.enabled")
+_FIRST_WITH_SMBIOS_27 = 13  # of the hardware versions
 Settings = Mapping[str, str]
 
 
 def parse(data: bytes, name: str) -> Machine:
     """Return the VM in the VMX file ``name``."""
-    keys = settings(decode(data, name, legacy=True))
+    text = decode(data, name, legacy=True)
+    keys = settings(text)
     devices = [
         key.removesuffix(".present") for key in keys if key.endswith(".present") and _on(keys, key)
     ]
@@ -36,7 +41,7 @@ def parse(data: bytes, name: str) -> Machine:
     disks = [place for place in drives if _is_disk(keys, place)]
     cards = sorted((int(match[1]), match[0]) for match in map(_CARD.fullmatch, devices) if match)
     is_uefi = keys.get("firmware", "").strip().lower() == "efi"
-    return Machine(
+    machine = Machine(
         name=keys.get("displayname", ""),
         guest=keys.get("guestos", ""),
         memory=number(keys.get("memsize", "")) * MIB,
@@ -50,8 +55,44 @@ def parse(data: bytes, name: str) -> Machine:
             *(_other_drive(keys, place) for place in drives if place not in disks),
             *filter(_LEFT_OUT.fullmatch, devices),
         ),
-        obstacles=(*_unreadable(keys, name), *_obstacles(keys, name, disks)),
+        obstacles=(*_cut(text, name), *_unreadable(keys, name), *_obstacles(keys, name, disks)),
     )
+    return with_settings(machine, keys)
+
+
+def with_settings(machine: Machine, keys: Settings) -> Machine:
+    """Add the boot disk, CPU layout and identity in VMware's ``keys``, which an OVF has too."""
+    places = [disk.place for disk in machine.disks]
+    named, kinds = (
+        re.findall(r"[\w:]+", keys.get(key, "").lower())
+        for key in ("bios.hddorder", "bios.bootorder")
+    )
+    from_network = ["booting from the network"] if kinds and _CARD.fullmatch(kinds[0]) else []
+    # Linux swaps the bytes of the UUID since SMBIOS 2.6 (VMware KB 53609); Windows always does.
+    is_recent = number(keys.get("virtualhw.version", "")) >= _FIRST_WITH_SMBIOS_27
+    swaps = machine.system == WINDOWS or _on(keys, "acpi.smbiosversion2.7", str(is_recent))
+    return replace(
+        machine,
+        boot=next((places.index(place) for place in named if place in places), 0),
+        cores=number(keys.get("cpuid.corespersocket", "")),
+        uuid=uuid_in(keys.get("uuid.bios", ""), swapped=swaps),
+        genid=_generation(keys),
+        left_out=(*machine.left_out, *from_network),
+    )
+
+
+def _generation(keys: Settings) -> str:
+    """Return the ID from which QEMU gives the guest the same two numbers, as virt-v2v does."""
+    halves = [keys.get(key, "").strip() for key in ("vm.genid", "vm.genidx")]
+    if not all(re.fullmatch("-?[0-9]{1,20}", half) for half in halves):
+        return ""
+    data = b"".join((int(half) % (1 << 64)).to_bytes(8, "little") for half in halves)
+    return uuid_in(data.hex(), swapped=True)
+
+
+def _cut(text: str, name: str) -> Iterator[str]:
+    if re.fullmatch(r'[\w.:-]+ *(= *("[^"]*)?)?', text.rpartition("\n")[2]):
+        yield f"{name} is incomplete: it ends within a setting (hint: copy it again)"
 
 
 def _on(keys: Settings, key: str, default: str = "false") -> bool:
@@ -90,7 +131,8 @@ def _card(keys: Settings, card: str) -> Card:
     network = next(filter(None, (keys.get(f"{card}.{name}") for name in names)), kind)
     fixed, generated = keys.get(f"{card}.address", ""), keys.get(f"{card}.generatedaddress", "")
     is_fixed = keys.get(f"{card}.addresstype", "").lower() == "static"
-    return Card(network, mac_address((fixed or generated) if is_fixed else (generated or fixed)))
+    mac = mac_address((fixed or generated) if is_fixed else (generated or fixed))
+    return Card(network, mac, keys.get(f"{card}.startconnected", "").strip().lower() not in _FALSE)
 
 
 def _unreadable(keys: Settings, name: str) -> Iterator[str]:

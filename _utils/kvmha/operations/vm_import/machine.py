@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import uuid
 from dataclasses import dataclass
 
 from kvmha.core import values
@@ -17,11 +18,15 @@ _SYSTEMS = {
 
 @dataclass(frozen=True)
 class SourceDisk:
-    """A disk at ``place`` (scsi0:1). Without a ``file`` it is blank, and has ``size`` bytes."""
+    """A disk of ``size`` bytes at ``place`` (scsi0:1); without a ``file`` it is blank.
+
+    ``length`` is that of the file, if the descriptor states it.
+    """
 
     place: str
     file: str = ""
     size: int = 0
+    length: int = 0
 
 
 @dataclass(frozen=True)
@@ -30,6 +35,7 @@ class Card:
 
     network: str
     mac: str = ""
+    is_connected: bool = True
 
 
 @dataclass(frozen=True)
@@ -37,6 +43,8 @@ class Machine:
     """``guest`` is the source's word for the operating system, and ``memory`` is in bytes.
 
     ``left_out`` are devices that are not imported; ``obstacles`` prevent the import.
+    ``boot`` is an index of ``disks``. ``cores`` are those of one socket, and ``uuid`` and ``genid``
+    are as the guest saw them; these three are empty if the source does not have them.
     """
 
     name: str = ""
@@ -50,6 +58,10 @@ class Machine:
     cards: tuple[Card, ...] = ()
     left_out: tuple[str, ...] = ()
     obstacles: tuple[str, ...] = ()
+    boot: int = 0
+    cores: int = 0
+    uuid: str = ""
+    genid: str = ""
 
     @property
     def system(self) -> str:
@@ -62,6 +74,14 @@ def mac_address(text: str) -> str:
     """Return a MAC address as libvirt writes it; any other text as it is."""
     digits = re.sub(r"[:.-]", "", text.strip().lower())
     return ":".join(re.findall("..", digits)) if re.fullmatch("[0-9a-f]{12}", digits) else text
+
+
+def uuid_in(text: str, *, swapped: bool) -> str:
+    """Return the UUID in ``text``, or nothing; ``swapped`` reverses its first three fields."""
+    digits = re.sub(r"[\s{}-]", "", text.lower())
+    if not re.fullmatch("[0-9a-f]{32}", digits) or len(set(data := bytes.fromhex(digits))) == 1:
+        return ""
+    return str(uuid.UUID(bytes_le=data) if swapped else uuid.UUID(bytes=data))
 
 
 def number(text: str) -> int:

@@ -18,8 +18,6 @@ from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.schema.written import yaml_line
 from kvmha.vms.adopt.desired import with_vm
 
-_UNCHANGED = "the disks are copied unchanged: the guest needs virtio drivers, also in its initrd"
-
 
 def apply(
     master: Master, request: Request, *, networks: Networks, virtio: bool, test: bool
@@ -46,8 +44,9 @@ def _work(
     request = replace(request, filesystem=filesystem, uses_v2v=bool(with_v2v))
     survey = job.ask(node, system_node.survey, request)
     request = replace(request, name=survey.name)
+    faults = [printable.line(f"check the source: {text}") for text in survey.machine.obstacles]
     if survey.imported and any(vm.name == survey.name for vm in job.cluster.vms):
-        return Work(notes=[f"{survey.name} is imported, and in the pillar"])
+        return Work(notes=[*faults, f"{survey.name} is imported, and in the pillar"])
     places, unmapped = desired.connections(job.cluster, survey.machine, networks, nodes)
     entry_with = partial(desired.entry, survey, filesystem, places)
 
@@ -57,15 +56,16 @@ def _work(
         yield "keep the original VM off, and start this one with: salt-run kvmha.deploy"
 
     def convert() -> None:
-        drivers = job.ask(node, system_node.convert, request, survey.stamp)
-        entry.update(entry_with(drivers))
+        done = job.task(node, system_node.convert, request, survey.stamp)
+        drivers = done.imported or Drivers()
+        entry.update(desired.entry(done, filesystem, places, drivers))
         warnings.extend(f"virt-v2v: {printable.line(text)}" for text in drivers.warnings)
 
     if survey.imported:
         refuse(unmapped)
         entry.update(entry_with(survey.imported))
-        return Work(notes=list(closing()))
-    hardware = [printable.line(line) for line in desired.hardware(survey.machine)]
+        return Work(notes=[*faults, *closing()])
+    hardware = [printable.line(line) for line in desired.hardware(survey)]
     obstacles = [
         *survey.obstacles,
         *desired.obstacles(survey.machine, has_drivers=virtio or request.uses_v2v),
@@ -74,7 +74,7 @@ def _work(
     ]
     if obstacles:
         refuse([*(f"# {line}" for line in hardware), *map(printable.line, obstacles)])
-    warnings = [] if request.uses_v2v else [_UNCHANGED]
+    warnings = [] if request.uses_v2v else [desired.unchanged(survey.machine)]
     plan = desired.plan(survey, uses_v2v=request.uses_v2v)
     return Work(
         [Step(plan, convert, f"{survey.name}: importing on {node}")],

@@ -2,22 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kvmha.core import files, records
-from kvmha.core.errors import KvmhaError, Refused, StalePlan
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.operations.vm_import import desired, system_package, system_source, system_v2v
+from kvmha.host import system_room as room
+from kvmha.jobs.system_node_calls import Here, lasts, looks
+from kvmha.operations.vm_import import desired, system_reader, system_v2v
 from kvmha.operations.vm_import.desired import Abilities, Drivers, Request, Survey
-from kvmha.operations.vm_import.system_package import Package
-from kvmha.operations.vm_import.system_source import Source, noting
-from kvmha.salt_adapter.progress_events import percents
+from kvmha.operations.vm_import.machine import Machine
+from kvmha.operations.vm_import.system_reader import Reader
+from kvmha.operations.vm_import.system_source import Findings, noting
 from kvmha.spec.rule_helpers import known
 from kvmha.storage.schema import Filesystem
-from kvmha.vms import system_images as images
-from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.system_lock import refuse_busy
+from kvmha.vms.tasks.record import IMPORT
+from kvmha.vms.tasks.system import running
 
 _RECORD, _VERSION = "import.json", 1
 _COPIES = "copies"  # in the unfinished folder: the disks as the source has them
@@ -25,11 +29,15 @@ _COPIES = "copies"  # in the unfinished folder: the disks as the source has them
 
 @dataclass(frozen=True)
 class Record:
-    """Which files a folder was made from, and in the end what its guest has drivers for."""
+    """Which files a folder was made from, and in the end what its guest has drivers for.
+
+    ``uuid`` is that of the source, if this VM has it.
+    """
 
     source: str
     stamp: str
     drivers: Drivers | None = None
+    uuid: str = ""
     version: int = _VERSION
 
 
@@ -44,55 +52,67 @@ def abilities(here: Here) -> Abilities:
 @looks
 def survey(here: Here, request: Request) -> Survey:
     """Return the VM, all obstacles on this node, and what earlier runs have done."""
-    with system_package.opened(here.cluster, request.path) as package:
-        return _survey(here, request, package, system_source.read(package))
+    seen = _survey(here, request, system_reader.preview(here, request.path))
+    if not seen.imported:
+        refuse_busy(seen.folder)
+    return seen
 
 
-@acts
-def convert(here: Here, request: Request, stamp: str) -> Drivers:
-    """Make the VM's folder from the files whose survey had ``stamp``."""
+@lasts
+def convert(here: Here, request: Request, stamp: str) -> Survey:
+    """Make the VM's folder from the files whose survey had ``stamp``; return a new survey."""
     folder = _folder(here, request.filesystem, _valid(request.name))
-    with (
-        vm_lock(str(folder), f"an import on {here.node}"),
-        system_package.opened(here.cluster, request.path) as package,
-    ):
-        source = system_source.read(package)
-        seen = _survey(here, request, package, source)
-        if seen.imported:
-            return seen.imported
-        if seen.obstacles:
-            raise Refused("\n".join(seen.obstacles))
-        _refuse_changed(package, stamp)
-        for member, checksum in source.unverified if seen.unverified else ():
-            here.tell(f"verifying {member.name}")
-            member.verify(checksum, percents(here.tell, f"verifying {member.name}"))
-        draft, record = _draft(folder), Record(request.path, stamp)
-        if not seen.copied:
-            files.remove_folder(draft)
-            _write(draft, record)
-        disks, drivers = _copy(here, source, draft / _COPIES), Drivers()
-        _refuse_changed(package, stamp)
-        if request.uses_v2v:
-            disks, drivers = system_v2v.convert(here.runner, source.machine, disks, here.tell)
-        for disk, file in zip(disks, desired.disk_files(source.machine), strict=True):
-            files.make_private(disk)
-            files.sync(disk)
-            files.rename(disk, draft / file)
-        files.remove_folder(draft / _COPIES)
-        _write(draft, replace(record, drivers=drivers))
-        files.rename(draft, folder)  # this cannot replace a folder that has files
-        return drivers
+    with running(str(folder), IMPORT, here.node, here.tell, request.path) as task:
+        reader = Reader(here, task, request.path, stamp)
+        seen = _survey(here, request, reader.examine())
+        if not seen.imported:
+            if seen.obstacles:
+                raise Refused("\n".join(seen.obstacles))
+            try:
+                seen = replace(seen, imported=_make(reader, seen, uses_v2v=request.uses_v2v))
+            finally:
+                if not any(_draft(folder).glob(f"{_COPIES}/*.qcow2")):  # nothing to continue from
+                    files.remove_folder(_draft(folder))
+        task.conclude("repeat kvmha.import_vm to print the pillar entry")
+        return seen
 
 
-def _survey(here: Here, request: Request, package: Package, source: Source) -> Survey:
-    machine, stamp = source.machine, package.stamp()
-    name = _valid(request.name or desired.default_name(machine.name or package.path.stem))
+def _make(reader: Reader, seen: Survey, *, uses_v2v: bool) -> Drivers:
+    here, task, machine, folder = reader.here, reader.task, seen.machine, Path(seen.folder)
+    draft, record = _draft(folder), Record(reader.path, seen.stamp, uuid=machine.uuid)
+    if not seen.copied:
+        files.remove_folder(draft)
+    for path in _leftovers(draft, seen.copied):
+        files.remove(path)
+    _write(draft, record)
+    if seen.unverified:
+        reader.verify()
+    with task.keeping_room(draft):
+        disks, drivers = _copy(reader, machine, draft / _COPIES), desired.own_drivers(machine)
+        if uses_v2v:
+            disks, drivers = system_v2v.convert(task, here.runner, machine, disks, here.tell)
+    for disk, file in zip(disks, desired.disk_files(machine), strict=True):
+        files.make_private(disk)
+        files.sync(disk)
+        files.rename(disk, draft / file)
+    files.remove_folder(draft / _COPIES)
+    _write(draft, replace(record, drivers=drivers))
+    files.rename(draft, folder)  # this cannot replace a folder that has files
+    return drivers
+
+
+def _survey(here: Here, request: Request, found: Findings) -> Survey:
+    machine, stamp = found.machine, found.stamp
+    name = _valid(request.name or desired.default_name(machine.name))
     folder = _folder(here, request.filesystem, name)
     seen = Survey(machine, name, str(folder), stamp)
+    other = replace(seen, machine=replace(machine, uuid="", genid=""))
     done, begun = _read(folder), _read(_draft(folder))
     if done and done.stamp == stamp:
-        return replace(seen, imported=done.drivers)
-    disks = dict(zip(desired.disk_files(machine), machine.disks, strict=True))
+        return replace(seen if done.uuid == machine.uuid else other, imported=done.drivers)
+    if machine.uuid and (twin := next(_having(here, machine.uuid, _draft(folder)), "")):
+        seen = replace(other, twin=twin)
+    disks = desired.disk_files(machine)
     earlier = _draft(folder).glob(f"{_COPIES}/*") if begun and begun.stamp == stamp else iter(())
     copied = tuple(sorted(path.name for path in earlier if path.name in disks))
     homes = (Path(filesystem.mount, name) for filesystem in here.cluster.storage.filesystems)
@@ -102,48 +122,56 @@ def _survey(here: Here, request: Request, package: Package, source: Source) -> S
         for home in homes
         if home.exists() or home.is_symlink()
     ]
-    needed = 0
-    for file, disk in disks.items():
-        if disk in source.images:
-            with noting(obstacles):
-                copies = (file not in copied) + request.uses_v2v
-                needed += copies * images.measure(here.runner, source.images[disk])
+    needed = sum(
+        ((file not in copied) + request.uses_v2v) * found.needs.get(disk.file, 0)
+        for file, disk in disks.items()
+    )
+    with suppress(FileNotFoundError):  # an import that runs
+        needed -= sum(path.stat().st_blocks * 512 for path in _leftovers(_draft(folder), copied))
     with noting(obstacles):
         hint = "free some space, or choose another filesystem: filesystem=NAME"
-        host.require_space(folder.parent, needed, "the import", hint)
-    unverified = () if copied else tuple(member.name for member, _ in source.unverified)
+        room.require([(folder, max(needed, 0))], "the import", hint)
+    unverified = () if copied else found.unverified
     return replace(seen, obstacles=tuple(obstacles), unverified=unverified, copied=copied)
 
 
-def _copy(here: Here, source: Source, folder: Path) -> list[Path]:
+def _having(here: Here, uuid: str, own: Path) -> Iterator[str]:
+    """Yield the VMs that have ``uuid``, and the folders of other imports, finished or not."""
+    for vm in here.cluster.vms:
+        if vm.domain and (vm.domain.uuid or "").lower() == uuid:
+            yield vm.name
+    for filesystem in here.cluster.storage.filesystems:
+        for path in sorted(Path(filesystem.mount).glob(f"*/{_RECORD}")):
+            with suppress(KvmhaError):
+                if path.parent != own and (record := _read(path.parent)) and record.uuid == uuid:
+                    yield str(path.parent)
+
+
+def _leftovers(draft: Path, copied: tuple[str, ...]) -> list[Path]:
+    kept = {draft / _RECORD, *(draft / _COPIES / file for file in copied)}
+    return [path for path in draft.rglob("*") if path.is_file() and path not in kept]
+
+
+def _copy(reader: Reader, machine: Machine, folder: Path) -> list[Path]:
     """Write the disks that ``folder`` lacks; return all."""
-    paths = [folder / file for file in desired.disk_files(source.machine)]
-    partial = folder / "partial"
+    disks = {folder / file: disk for file, disk in desired.disk_files(machine).items()}
+    here, partial = reader.here, folder / "partial"
     files.make_folder(folder, mode=0o700)
-    for path, disk in zip(paths, source.machine.disks, strict=True):
+    for path, disk in disks.items():
         if path.exists():
             continue
-        task = f"copying {disk.file or 'a blank disk'} to {path.name}"
-        here.tell(task)
-        files.remove(partial)
+        stage = f"copying {disk.file or 'a blank disk'} to {path.name}"
+        here.tell(stage)
         try:
             files.opened(partial, "create").close()
+            here.runner.run(["qemu-img", "create", "-f", "qcow2", str(partial), str(disk.size)])
             if disk.file:
-                options, image = ["-O", "qcow2"], source.images[disk]
-                images.convert(here.runner, options, image, partial, percents(here.tell, task))
-            else:
-                here.runner.run(["qemu-img", "create", "-f", "qcow2", str(partial), str(disk.size)])
+                reader.copy(disk.file, partial, stage)
             files.sync(partial)
             files.rename(partial, path)
         finally:
             files.remove(partial)
-    return paths
-
-
-def _refuse_changed(package: Package, stamp: str) -> None:
-    if package.stamp() != stamp:
-        hint = "wait until the copy has ended or the VM is off, and repeat the command"
-        raise StalePlan(f"the files of {package.path} are changing", hint=hint)
+    return list(disks)
 
 
 def _valid(name: str) -> str:

@@ -1,4 +1,7 @@
-"""The files of a VM that is imported: the members of an OVA, or those beside an OVF or VMX."""
+"""The files of a VM that is imported: the members of an OVA, or those beside an OVF or VMX.
+
+They may lie on a NAS, so only a child process opens them: see ``in_child``.
+"""
 
 from __future__ import annotations
 
@@ -6,17 +9,21 @@ import hashlib
 import os
 import shlex
 import tarfile
-from collections.abc import Callable, Iterator
+import unicodedata
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from itertools import islice
 from pathlib import Path, PurePosixPath
+from urllib.parse import unquote
 
 from kvmha.core import files, limits
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.values import MIB
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.tasks.system_child import Advance
 
+READING = "checking the source"
 COPY_AGAIN = "copy or export the VM again"
 
 
@@ -44,13 +51,13 @@ class Member:
         limits.DESCRIPTOR.check(self.length, self.name)
         return self.read(0, self.length)
 
-    def verify(self, checksum: str, on_progress: Callable[[int], None] = lambda _: None) -> None:
+    def verify(self, checksum: str, advance: Advance) -> None:
         """Raise KvmhaError unless the content has ``checksum``."""
         algorithm, _, expected = checksum.partition(":")
-        digest = hashlib.new(algorithm)
+        digest = hashlib.new(algorithm, usedforsecurity=False)
         for begin in range(0, self.length, MIB):
             digest.update(self.read(begin, MIB))
-            on_progress(100 * begin // self.length)
+            advance(f"verifying {self.name}", begin, self.length)
         if digest.hexdigest() != expected:
             hint = f"{COPY_AGAIN}; if you have edited the file, remove its line from the .mf file"
             raise KvmhaError(f"{self.name} does not have the checksum in the manifest", hint=hint)
@@ -62,15 +69,17 @@ class Package:
 
     path: Path
     stack: ExitStack
+    advance: Advance
     main: str = ""
     names: list[str] = field(default_factory=list)
     obstacles: list[str] = field(default_factory=list)
     members: dict[str, Member] = field(default_factory=dict)
+    statuses: dict[int, os.stat_result] = field(default_factory=dict)  # when each was opened
 
     def find(self, name: str) -> str:
-        """Return the name that the file ``name`` has here, where case matters; or nothing."""
+        """Return the name that the file ``name`` has here, however it is spelled; or nothing."""
         name = name.removeprefix("./")
-        similar = (other for other in self.names if other.lower() == name.lower())
+        similar = (other for other in self.names if _folded(other) == _folded(name))
         return name if name in self.names else next(similar, "")
 
     def member(self, name: str) -> Member:
@@ -80,7 +89,7 @@ class Package:
             raise KvmhaError(f"{name} is missing", hint=f"{COPY_AGAIN}, with all of its files")
         if found not in self.members:
             descriptor = self.open_file(self.path.with_name(found))
-            self.members[found] = Member(found, descriptor, 0, os.fstat(descriptor).st_size)
+            self.members[found] = Member(found, descriptor, 0, self.statuses[descriptor].st_size)
         return self.members[found]
 
     def open_file(self, path: Path) -> int:
@@ -88,29 +97,37 @@ class Package:
         if path.is_symlink() or not path.is_file():
             raise KvmhaError(f"{path} is a link, or not a file", hint="copy the file itself there")
         try:
-            return self.stack.enter_context(files.trusted(path)).fileno()
+            descriptor = self.stack.enter_context(files.trusted(path)).fileno()
         except UnsafePath as error:
             hint = f"chown root {shlex.quote(str(path))}; chmod go-w {shlex.quote(str(path))}"
             raise KvmhaError(error.message, hint=hint) from None
+        self.statuses[descriptor] = os.fstat(descriptor)
+        self.advance(READING, 0, 0)
+        return descriptor
 
     def stamp(self) -> str:
         """Return what changes with any of the files that were opened."""
-        statuses = ((name, os.fstat(file.descriptor)) for name, file in self.members.items())
+        statuses = ((name, self.statuses[file.descriptor]) for name, file in self.members.items())
         facts = sorted((name, status.st_size, int(status.st_mtime)) for name, status in statuses)
         return hashlib.sha256(repr((str(self.path), facts)).encode()).hexdigest()
 
 
 @contextmanager
-def opened(cluster: ClusterSpec, path: str) -> Iterator[Package]:
+def opened(cluster: ClusterSpec, path: str, advance: Advance) -> Iterator[Package]:
     """Yield the package at ``path``; raise KvmhaError if it is none, or may not be there."""
     with ExitStack() as stack:
-        package = Package(_permitted(cluster, path), stack)
+        package = Package(_permitted(cluster, path), stack, advance)
         if package.path.suffix.lower() == ".ova":
             _list_archive(package)
         else:
             package.main = package.path.name
             package.names = sorted(file.name for file in package.path.parent.iterdir())
         yield package
+
+
+def _folded(name: str) -> str:
+    """An OVF names a file by a URL, and macOS writes an accent as a character of its own."""
+    return unicodedata.normalize("NFC", unquote(name)).lower()
 
 
 def _permitted(cluster: ClusterSpec, text: str) -> Path:

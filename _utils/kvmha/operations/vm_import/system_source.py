@@ -2,59 +2,114 @@
 
 from __future__ import annotations
 
+import re
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import PurePath
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.core.values import MIB, rounded_up
+from kvmha.core.runner import Runner
+from kvmha.core.values import MIB, rounded_size, rounded_up
 from kvmha.operations.vm_import import format_ovf, format_vmdk, format_vmx
 from kvmha.operations.vm_import.format_vmdk import FLAT, Extent
 from kvmha.operations.vm_import.machine import Machine, SourceDisk, outside
-from kvmha.operations.vm_import.system_package import COPY_AGAIN, Member, Package
-from kvmha.vms.format_image import HEADER, identify
-from kvmha.vms.system_images import Readable
+from kvmha.operations.vm_import.system_package import COPY_AGAIN, READING, Member, Package
+from kvmha.vms.format_image import HEADER, Read, identify, is_whole_qcow2
+from kvmha.vms.system_images import Readable, measure
 
 _SMALL = 16 * MIB  # a preview verifies files up to this size
+_DISK = re.compile(r"(?i)[^.].*\.vmdk")
+_PART = re.compile(r"(?i)-(flat|ctk|[sf][0-9]{3,})\.vmdk")
+
+
+@dataclass(frozen=True)
+class Image:
+    """A disk of ``size`` bytes. ``sparse`` are its files with tables, which ``is_whole`` checks."""
+
+    size: int
+    readable: Readable
+    sparse: tuple[Member, ...] = ()
+    is_whole: Callable[[Read, int], bool] = format_vmdk.is_whole
 
 
 @dataclass
 class Source:
-    """The VM with the sizes of its disks, and ``images`` for those that can be read.
-
-    ``unverified`` are the large files in the manifest, with their checksums.
-    """
+    """The VM as its descriptor states it; the disks that can be read; and the files' checksums."""
 
     machine: Machine
-    images: dict[SourceDisk, Readable] = field(default_factory=dict)
-    unverified: list[tuple[Member, str]] = field(default_factory=list)
+    images: dict[str, Image] = field(default_factory=dict)
+    checksums: list[tuple[Member, str]] = field(default_factory=list)
+
+    @property
+    def large(self) -> list[tuple[Member, str]]:
+        """The checksums that a preview leaves to the run."""
+        return [pair for pair in self.checksums if pair[0].length > _SMALL]
+
+
+@dataclass(frozen=True)
+class Findings:
+    """The VM with all obstacles, and the bytes that the copy of each of its files ``needs``."""
+
+    machine: Machine
+    stamp: str
+    needs: dict[str, int]
+    unverified: tuple[str, ...]
+
+
+def examine(runner: Runner, package: Package) -> Findings:
+    """Check all of ``package`` but the data of large files."""
+    source = read(package)
+    machine, disks, needs = source.machine, [], {}
+    obstacles, left_out = list(machine.obstacles), [*machine.left_out, *_unused(package)]
+    for disk in machine.disks:
+        image = source.images.get(disk.file)
+        disks.append(replace(disk, size=image.size) if image else disk)
+        if not image:
+            continue
+        with noting(obstacles):
+            _refuse_cut(package, image)
+            member = package.member(disk.file)
+            if member not in dict(source.checksums):  # vendors often state wrong sizes
+                _refuse_short(package.main, member, disk, image)
+            needs[disk.file] = measure(
+                runner, image.readable, lambda: package.advance(READING, 0, 0)
+            )
+            if disk.size > image.size + MIB:
+                left_out.append(f"the larger capacity of {disk.place} ({rounded_size(disk.size)})")
+    for member, checksum in source.checksums:
+        if member.length <= _SMALL:
+            with noting(obstacles):
+                member.verify(checksum, package.advance)
+    machine = replace(
+        machine,
+        name=machine.name or package.path.stem,
+        disks=tuple(disks),
+        left_out=tuple(left_out),
+        obstacles=tuple(obstacles),
+    )
+    return Findings(machine, package.stamp(), needs, tuple(it.name for it, _ in source.large))
 
 
 def read(package: Package) -> Source:
-    """Return the VM in ``package``, with all obstacles that its files have."""
+    """Open the files of the VM in ``package``, and read their descriptors and headers."""
     is_vmx = package.main.lower().endswith(".vmx")
     parse = format_vmx.parse if is_vmx else format_ovf.parse
     machine = parse(package.member(package.main).whole(), package.main)
-    source, disks = Source(machine), []
-    obstacles = [*package.obstacles, *machine.obstacles]
+    source, obstacles = Source(machine), [*package.obstacles, *machine.obstacles]
     if lock := package.find(f"{package.main}.lck"):
         hint = f"shut it down and close it in VMware; in a copy made after that, delete {lock}"
         obstacles.append(f"VMware has locked the VM, so it may be running (hint: {hint})")
     for disk in machine.disks:
-        sized = disk
         if disk.file and not outside(package.main, disk.file):
             with noting(obstacles):
-                size, image = _image(package, package.member(disk.file))
-                sized = replace(disk, size=size)
-                source.images[sized] = image
-        disks.append(sized)
+                source.images[disk.file] = _image(package, package.member(disk.file))
     if not is_vmx:
         with noting(obstacles):
-            source.unverified = list(_check_manifest(package, obstacles))
-    source.machine = replace(machine, disks=tuple(disks), obstacles=tuple(obstacles))
+            source.checksums = list(_checksums(package))
+    source.machine = replace(machine, obstacles=tuple(obstacles))
     return source
 
 
@@ -67,41 +122,67 @@ def noting(obstacles: list[str]) -> Iterator[None]:
         obstacles += str(error).splitlines()
 
 
-def _check_manifest(package: Package, obstacles: list[str]) -> Iterator[tuple[Member, str]]:
-    """Verify the small files, and yield the large ones."""
+def _refuse_cut(package: Package, image: Image) -> None:
+    for member in image.sparse:
+
+        def part(begin: int, count: int, member: Member = member) -> bytes:
+            package.advance(READING, 0, 0)
+            return member.read(begin, count)
+
+        if not image.is_whole(part, member.length):
+            text = f"{member.name} is incomplete: data is missing after its {member.length} bytes"
+            raise KvmhaError(text, hint=COPY_AGAIN)
+
+
+def _refuse_short(main: str, member: Member, disk: SourceDisk, image: Image) -> None:
+    """Compare a file with its descriptor. Nothing else tells how long a raw one should be."""
+    is_raw = image.readable.options["driver"] == "raw"
+    expected = disk.length or (disk.size if is_raw else 0)
+    if is_raw and not expected:
+        hint = "if it is whole, convert it with qemu-img convert -f raw -O vmdk, and name that file"
+        raise KvmhaError(f"{member.name} may be incomplete: {main} states no size", hint=hint)
+    if member.length < expected:
+        raise KvmhaError(
+            f"{member.name} is incomplete: it has {member.length} bytes, {main} states {expected}",
+            hint=f'{COPY_AGAIN}; if the file is whole, give it ovf:size="{member.length}" there',
+        )
+
+
+def _unused(package: Package) -> list[str]:
+    """Return the disks that the descriptor does not name: a VMX file may have lost its end."""
+    others = (name for name in package.names if name not in package.members)
+    return [name for name in others if _DISK.fullmatch(name) and not _PART.search(name)]
+
+
+def _checksums(package: Package) -> Iterator[tuple[Member, str]]:
+    """A vendor's manifest may list itself, and files that were not shipped."""
     is_archive = package.main != package.path.name
     own = package.find(f"{PurePath(package.main).stem}.mf")
     for manifest in package.names:
         if manifest != own and not (is_archive and manifest.lower().endswith(".mf")):
             continue
         for name, checksum in format_ovf.checksums(package.member(manifest).whole(), manifest):
-            with noting(obstacles):
-                _refuse(outside(manifest, name))
-                member = package.member(name)
-                if member.length > _SMALL:
-                    yield member, checksum
-                else:
-                    member.verify(checksum)
+            if package.find(name) not in ("", manifest):
+                yield package.member(name), checksum
 
 
-def _image(package: Package, member: Member) -> tuple[int, Readable]:
-    """Return the size of the disk ``member``, and how qemu-img reads it."""
+def _image(package: Package, member: Member) -> Image:
     head = member.read(0, HEADER)
     image = identify(head, member.length)
     if format_vmdk.header(head):
-        return _sparse_size(member), _readable("vmdk", member)
+        return Image(_sparse_size(member), _readable("vmdk", member), (member,))
     if image.refers:
         raise KvmhaError(f"{member.name} refers to {image.refers} outside itself", hint=COPY_AGAIN)
-    if image.format == "qcow2" or (
-        image.format == "raw" and member.name.lower().endswith((".raw", ".img"))
-    ):
-        return rounded_up(image.size), _readable(image.format, member)
+    if image.format == "qcow2":
+        return Image(rounded_up(image.size), _readable("qcow2", member), (member,), is_whole_qcow2)
+    if image.format == "raw" and member.name.lower().endswith((".raw", ".img")):
+        return Image(rounded_up(image.size), _readable("raw", member))
     descriptor = format_vmdk.descriptor(member.read(0, MIB), member.name)
     _refuse(list(descriptor.obstacles))
     if member.length > MIB or not descriptor.extents:
         hint = "export the VM with VMDK disks; of a flat VMDK, name the small descriptor file"
         raise KvmhaError(f"{member.name} is not a VMDK, qcow2 or raw disk", hint=hint)
-    return sum(e.size for e in descriptor.extents), _joined(package, member, descriptor.extents)
+    return _joined(package, member, descriptor.extents)
 
 
 def _sparse_size(member: Member) -> int:
@@ -115,10 +196,10 @@ def _sparse_size(member: Member) -> int:
     return header.size
 
 
-def _joined(package: Package, disk: Member, extents: tuple[Extent, ...]) -> Readable:
+def _joined(package: Package, disk: Member, extents: tuple[Extent, ...]) -> Image:
     """Return a disk of several files, through a descriptor of our own that names the open ones."""
     obstacles: list[str] = []
-    checked, descriptors = [], set()
+    checked, sparse, descriptors = [], [], set()
     for extent in extents:
         with noting(obstacles):
             member = package.member(extent.file)
@@ -131,12 +212,15 @@ def _joined(package: Package, disk: Member, extents: tuple[Extent, ...]) -> Read
                 raise KvmhaError(f"{disk.name} is split into sparse files", hint=hint)
             checked.append(replace(extent, file=member.path, offset=member.offset + extent.offset))
             descriptors.add(member.descriptor)
+            if extent.kind != FLAT:
+                sparse.append(member)
     _refuse(obstacles)
     stream = package.stack.enter_context(tempfile.TemporaryFile())  # noqa: SIM115 - by the stack
     length = stream.write(format_vmdk.render(checked).encode())
     stream.flush()
     image = _readable("vmdk", Member(disk.name, stream.fileno(), 0, length))
-    return replace(image, descriptors=(*image.descriptors, *descriptors))
+    image = replace(image, descriptors=(*image.descriptors, *descriptors))
+    return Image(sum(extent.size for extent in extents), image, tuple(sparse))
 
 
 def _readable(driver: str, member: Member) -> Readable:

@@ -16,9 +16,9 @@ from kvmha.operations.vm_import.desired import Drivers
 from kvmha.operations.vm_import.machine import Machine
 from kvmha.vms.domain import format as domain
 from kvmha.vms.schema_disks import Disk
+from kvmha.vms.tasks.system import STALL_SECONDS, Task
 
 PROGRAM = "virt-v2v"
-_TIMEOUT = 24 * 3600.0
 _NAME = "guest"
 # Its helpers end with it.
 _ALONE = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
@@ -31,7 +31,7 @@ def is_installed(runner: Runner) -> bool:
 
 
 def convert(
-    runner: Runner, machine: Machine, disks: Sequence[Path], tell: Callable[[str], None]
+    task: Task, runner: Runner, machine: Machine, disks: Sequence[Path], tell: Callable[[str], None]
 ) -> tuple[list[Path], Drivers]:
     """Return converted copies of ``disks``, in a folder beside them; and the guest's drivers."""
     folder = disks[0].with_name(PROGRAM)
@@ -40,6 +40,7 @@ def convert(
     files.write(source, _domain(machine, disks))
 
     def report(text: str) -> None:
+        task.report(f"installing drivers with {PROGRAM}")
         *lines, output[-1] = (output[-1] + text).split("\n")
         output[-1:-1] = lines
         for line in lines:
@@ -48,7 +49,11 @@ def convert(
 
     argv = [*_ALONE, "env", "LIBGUESTFS_BACKEND=direct", PROGRAM, "--root", "first"]
     argv += ["-i", "libvirtxml", str(source), "-o", "local", "-os", str(folder), "-of", "qcow2"]
-    runner.follow(argv, report, timeout=_TIMEOUT, hint=_HINT)
+    try:
+        runner.follow(argv, report, timeout=STALL_SECONDS, hint=_HINT)
+    except KvmhaError:
+        files.remove_folder(folder)  # it may have used up the room
+        raise
     result = folder / f"{_NAME}.xml"
     root = domain.parse(files.read(result) or "", where=str(result))
     made = root.xpath("devices/disk[@device='disk']/source/@file")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 
 from kvmha.core import values, xml_text
@@ -72,6 +73,19 @@ def disks_of_a_domain_have_a_target(spec: ClusterSpec) -> Iterator[Problem]:
             (where, "", disk.target["dev"]) for where, disk in placed if disk.target.get("dev")
         ]
         yield from repeated(named, hint="give every disk its own target", code="DOMAIN_DISK_TARGET")
+
+
+@rule("vms[].domain.cpu.topology")
+def topology_has_all_vcpus(spec: ClusterSpec) -> Iterator[Problem]:
+    """Require a CPU topology to have as many CPUs as ``vcpus``: libvirt starts no other domain."""
+    for place, vm, domain in _domains(spec):
+        topology = domain.cpu.topology if domain.cpu else {}
+        counts = [count for count in topology.values() if isinstance(count, int)]
+        is_whole = {"sockets", "cores", "threads"} <= set(topology) and len(counts) == len(topology)
+        if is_whole and math.prod(counts) != vm.vcpus:
+            message = f"has {math.prod(counts)} CPUs, but vcpus is {vm.vcpus}"
+            hint = f"for example {{sockets: 1, cores: {vm.vcpus}, threads: 1}}"
+            yield Problem(f"{place}.cpu.topology", message, hint, "DOMAIN_TOPOLOGY")
 
 
 @rule("vms[].domain.uuid")

@@ -1,0 +1,97 @@
+"""Reading the source, which may lie on a NAS, in processes that have no file of the VM open."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import TypeVar
+
+from kvmha.core.errors import StalePlan
+from kvmha.jobs.system_node_calls import Here
+from kvmha.operations.vm_import import system_package, system_source
+from kvmha.operations.vm_import.system_source import Findings, Source
+from kvmha.vm_backup.transfer import system_nbd as nbd
+from kvmha.vms import system_images as images
+from kvmha.vms.tasks.system import STALL_SECONDS, Task
+from kvmha.vms.tasks.system_child import Advance, in_child
+
+R = TypeVar("R")
+
+
+def preview(here: Here, path: str) -> Findings:
+    """Examine the source ``path``; raise Hangs soon if it does not respond."""
+    return in_child(partial(_examine, here, path), path)
+
+
+def _examine(here: Here, path: str, advance: Advance) -> Findings:
+    with system_package.opened(here.cluster, path, advance) as package:
+        return system_source.examine(here.runner, package)
+
+
+@dataclass(frozen=True)
+class Reader:
+    """Reads the source ``path`` for ``task``; raises StalePlan unless its files have ``stamp``."""
+
+    here: Here
+    task: Task
+    path: str
+    stamp: str
+
+    def examine(self) -> Findings:
+        """Return what the preview has found, as it is now."""
+        found = self._apart(partial(_examine, self.here, self.path))
+        self._require(found.stamp)
+        return found
+
+    def verify(self) -> None:
+        """Raise KvmhaError unless the large files have their checksums."""
+
+        def work(advance: Advance) -> None:
+            with self._source(advance) as source:
+                for member, checksum in source.large:
+                    member.verify(checksum, advance)
+
+        self._apart(work)
+
+    def copy(self, file: str, target: Path, stage: str) -> None:
+        """Fill the empty qcow2 file ``target`` from the disk ``file``, through a socket."""
+        runner, options = self.here.runner, ["-n", "--target-is-zero", "-O", "raw"]
+
+        def work(uri: str, advance: Advance) -> None:
+            with self._source(advance) as source:
+                image = source.images[file].readable
+                images.convert(runner, options, image, uri, lambda done: advance(stage, done, 100))
+            with self._source(advance):  # NFS shows another client's writes at the next open
+                pass
+
+        copy = {"driver": "qcow2", "file": {"driver": "file", "filename": str(target)}}
+        with nbd.served(runner, copy, "--cache=writeback") as export:
+            self._apart(partial(work, nbd.name_of({"file": export})))
+            with nbd.connected(export) as client:  # qemu-img ignores a flush that fails
+                client.flush()
+                client.wait()
+
+    @contextmanager
+    def _source(self, advance: Advance) -> Iterator[Source]:
+        with system_package.opened(self.here.cluster, self.path, advance) as package:
+            source = system_source.read(package)
+            self._require(package.stamp())
+            if source.machine.obstacles:
+                raise StalePlan("\n".join(source.machine.obstacles))
+            yield source
+
+    def _require(self, stamp: str) -> None:
+        if stamp != self.stamp:
+            hint = "wait until the copy has ended or the VM is off, and repeat the command"
+            raise StalePlan(f"the files of {self.path} are changing", hint=hint)
+
+    def _apart(self, work: Callable[[Advance], R]) -> R:
+        """Unlike ``Task.apart``, let one percent take long: qemu-img has a limit of its own."""
+
+        def report(stage: str, done: int, total: int) -> None:
+            self.task.report(stage, 100 * done // total if total else 0)
+
+        return in_child(work, self.path, STALL_SECONDS, on_advance=report, on_tick=self.task.check)

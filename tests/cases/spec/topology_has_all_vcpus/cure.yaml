@@ -1,0 +1,1 @@
+vms[0].domain.cpu.topology: {sockets: 1, cores: 2, threads: 1}
