@@ -5,6 +5,7 @@ from typing import Any
 from kvmha.jobs.system_salt_run import job
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
+from kvmha.vm_backup.proof import system_master as proof
 from kvmha.vm_backup.restore import system_master as vm_restore
 from kvmha.vm_backup.restore.system_survey import Request
 
@@ -24,11 +25,12 @@ def restore_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     allow: str | dict[str, Any] = "",
     test: bool = False,
     minion: str = "",
+    delete_first: bool = False,
 ) -> dict[str, Any]:
     """Restore the disks, UEFI variables and TPM of a VM from a backup, or clone the VM.
 
     A running VM is shut down, and started again. For a VM that is not in the pillar, the result
-    has its pillar ``entry``. Repeat the command to resume an interrupted run.
+    has its pillar ``entry``. ``kvmha.tasks`` shows its progress and outcome.
 
     :param str name: Name of the VM whose backup is restored.
     :param str backup: Name of the backup. Default: the newest.
@@ -38,6 +40,8 @@ def restore_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     :param allow: Must permit the loss of replaced data: ``'{data_loss: [NAME]}'``.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param bool delete_first: For a VM that does not fit twice: verify the backup, stop the VM, and
+        delete its disk files before the copy. Default: False.
 
     CLI Example:
 
@@ -46,7 +50,7 @@ def restore_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.restore_vm web1 test=True
         salt-run kvmha.restore_vm web1 backup=20261227T020000Z to=web2
     """
-    request = Request(name, backup, to, cluster)
+    request = Request(name, backup, to, cluster, delete_first)
     options = {"request": request, "allow": allow, "confirm": confirm, "test": test}
     return job(__opts__, __context__, "restore_vm", vm_restore.apply, minion, **options)
 
@@ -61,7 +65,7 @@ def prove_backup(
 
     :param str name: Name of the VM.
     :param str backup: Name of the backup. Default: the newest.
-    :param str node: Node that boots the backup. Default: the VM's host.
+    :param str node: Node that boots the backup. Default: the least loaded one.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
 
@@ -72,4 +76,4 @@ def prove_backup(
         salt-run kvmha.prove_backup web1
     """
     options = {"vm": name, "backup": backup, "node": node, "test": test}
-    return job(__opts__, __context__, "prove_backup", vm_restore.prove_apply, minion, **options)
+    return job(__opts__, __context__, "prove_backup", proof.apply, minion, **options)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from kvmha.vm_backup.restore import domain as restore_domain
 from kvmha.vms.domain import format as domain
@@ -17,25 +17,25 @@ _UNWANTED = (
 )
 
 
-def isolate(root: Element, folder: str, layers: Mapping[str, Sequence[str]], log: str) -> None:
+def isolate(root: Element, folder: str, exports: Mapping[str, tuple[str, str]], log: str) -> None:
     """Turn a domain from ``restore_domain.hardware`` into that of a proof.
 
-    Each disk is ``folder/TARGET.qcow2`` over the block devices in ``layers``, whatever their
-    headers say. The UEFI variables are in ``folder``, and the console goes to ``log``.
+    Each disk is ``folder/TARGET.qcow2`` over one of the NBD ``exports``: a socket and a name.
+    The UEFI variables are in ``folder``, and the console goes to ``log``.
     """
     for element in root.xpath(_UNWANTED):
         element.getparent().remove(element)
     for event in ("on_poweroff", "on_reboot", "on_crash"):  # a boot loop is no heartbeat
         domain.add(root, event, "destroy")
-    for target, devices in layers.items():
+    for target, (socket, name) in exports.items():
         above = restore_domain.attach(root, target, f"{folder}/{target}.qcow2", "qcow2")
         above.find("driver").attrib.pop("io", None)
         above.find("driver").set("cache", "unsafe")
-        for device in devices:
-            above = domain.add(above, "backingStore", type="block")
-            domain.add(above, "format", type="qcow2")
-            domain.add(above, "source", dev=device)
-        domain.add(above, "backingStore")
+        below = domain.add(above, "backingStore", type="network")
+        domain.add(below, "format", type="raw")
+        source = domain.add(below, "source", protocol="nbd", name=name)
+        domain.add(source, "host", transport="unix", socket=socket)
+        domain.add(below, "backingStore")
     if store := firmware.store_name(root, folder):
         if root.find("os/nvram") is None:
             domain.add(root.find("os"), "nvram")

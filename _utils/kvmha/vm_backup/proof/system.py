@@ -1,213 +1,151 @@
-"""The proof of a backup: it boots on this host, in isolation, until its guest answers.
+"""The proof of a backup: it boots in isolation until its guest answers, and it is verified.
 
-The domain and its loop devices belong to this process, and end with it. See ADR 54.
+Only a fault of the backup fails it. Anything else means that it could not be tried. See ADR 54.
 """
 
 from __future__ import annotations
 
-import shlex
 import time
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
-from kvmha.core import files, printable, values
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut, of_system
-from kvmha.core.runner import Runner
+from kvmha.core import printable, values
+from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.values import MIB
-from kvmha.core.wait import eventually
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.vm_backup import format_records
-from kvmha.vm_backup.format_records import Attempt
-from kvmha.vm_backup.proof import domain as proof_domain
-from kvmha.vm_backup.restore import domain as restore_domain
+from kvmha.host import system_room as room
+from kvmha.jobs.system_node_calls import Here, lasts, looks
+from kvmha.vm_backup.format_records import PROOF, Attempt
+from kvmha.vm_backup.proof import system_boot
+from kvmha.vm_backup.proof.system_boot import Boot, Silent, Unbootable, agent_answers
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store.system_source import Backup, find
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as domain
+from kvmha.vm_backup.transfer.system_load import Damaged, verify
 from kvmha.vms.domain.defaults import size_of
-from kvmha.vms.domain.desired import QEMU_LOGS, domain_uuid
-from kvmha.vms.firmware.desired_xml import TPMS
-from kvmha.vms.libvirt.system_client import PROOF
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.system_lock import refuse_busy
+from kvmha.vms.system_processes import guest_processes
+from kvmha.vms.tasks.system import Task, running
 
-_SCRATCH = Path("/var/lib/libvirt/images")  # where AppArmor and SELinux expect disks
-_RESERVE = 256 * MIB  # of memory and of disk space, which stay for the host
-# Firmware and boot loaders write to the console too, but do not go on doing so.
-_BEATS, _BEAT_SECONDS = 4, 10.0
+# The host's spare memory at the boot, and later, when QEMU has taken its own share.
+_RESERVE, _LAST_RESERVE = 256 * MIB, 64 * MIB
+_MEMORY_SECONDS = 3.0
 
 
 @looks
 def provable(here: Here, vm: str, backup: str = "") -> str:
     """Return the backup that ``prove`` would boot; raise KvmhaError if it could not begin here."""
-    source = find(here.cluster, here.vm(vm).name, backup)
-    _domain(here, here.vm(vm), source)
-    return source.name
+    refuse_busy(here.cluster.folder_of(here.vm(vm)), PROOF)
+    return _fitting(here, here.vm(vm), find(here.cluster, vm, backup)).backup.name
 
 
-@acts
+@lasts
 def prove(here: Here, vm: str, backup: str = "") -> Attempt:
     """Boot ``backup`` of ``vm``, by default its newest; record the outcome, and return it.
 
-    Raises Refused, and records nothing, while another job has the VM.
+    Raises Refused, and adds nothing to the history, if the proof could not be tried.
     """
-    machine, error = here.vm(vm), ""
-    with vm_lock(here.cluster.folder_of(machine), f"a proof of its backup on {here.node}"):
+    machine = here.vm(vm)
+    folder = here.cluster.folder_of(machine)
+
+    def record(task: Task, error: str) -> Attempt:
+        name = task.record.subject or store.history(here.cluster, machine).backups.good.backup
+        attempt = Attempt(time.time(), printable.line(name), printable.line(error))
+        store.record_attempt(here.cluster, machine, PROOF, attempt)
+        return attempt
+
+    with (
+        suppress(Damaged, Unbootable),
+        running(folder, PROOF, here.node, here.tell, backup) as task,
+    ):
         try:
-            source = find(here.cluster, vm, backup)
-            backup = source.name
-            _boot(here, machine, source)
+            _prove(here, task, machine, find(here.cluster, vm, backup))
+        except (Damaged, Unbootable) as error:
+            attempt = record(task, str(error))
+            raise
+        except Refused:
+            raise
         except (KvmhaError, OSError) as failure:
-            error = str(of_system(failure) if isinstance(failure, OSError) else failure)
-        attempt = Attempt(time.time(), printable.line(backup), printable.line(error))
-        store.record_attempt(here.cluster, machine, format_records.PROOF, attempt)
+            cause = of_system(failure) if isinstance(failure, OSError) else failure
+            raise _untried(machine, cause.message, cause.hint) from None
+        attempt = record(task, "")
+        task.conclude("the guest answered")
     return attempt
 
 
-def _domain(here: Here, vm: Vm, backup: Backup) -> domain.Element:
-    """Return the hardware of the proof; raise Refused unless this host has the memory for it."""
-    name = f"{PROOF}{vm.name}"
-    root, _ = restore_domain.hardware(backup.xml(), name, backup.disks)
-    root.set("type", vm.type)
-    restore_domain.set_uuid(root, domain_uuid(here.cluster.cluster.first_name, name))
-    needed, free = (size_of(root.find("memory")) or 0) + _RESERVE, host.memory("MemAvailable")
-    if needed > free:
-        raise Refused(
-            f"the proof needs {values.rounded_size(needed)} of memory, but {here.node} has "
-            f"{values.rounded_size(free)} available",
-            hint=f"choose another host: salt-run kvmha.prove_backup {vm.name} node=NODE",
-        )
-    return root
+def _prove(here: Here, task: Task, vm: Vm, backup: Backup) -> None:
+    """The boot comes first: it takes minutes, and it is the part that may be impossible."""
+    task.write(replace(task.record, subject=backup.name))
+    with store.in_use(here.cluster, backup.folder, backup.name):
+        failure = _boot(here, task, vm, _fitting(here, vm, backup))
+        for layers in backup.layers.values():
+            verify(task, layers)
+    if failure:
+        raise failure
 
 
-def _boot(here: Here, vm: Vm, backup: Backup) -> None:
-    root = _domain(here, vm, backup)
-    name, virsh = root.findtext("name"), Virsh(here.runner, here.uri)
-    guest = _Guest(virsh, vm, name, Path(QEMU_LOGS, f"{name}-serial.log"))
-    folder, tpm = _SCRATCH / name, Path(TPMS, root.findtext("uuid"))
-    seconds = (vm.start_timeout + here.cluster.deadlines.heartbeat) / 1000
+def _boot(here: Here, task: Task, vm: Vm, boot: Boot) -> Unbootable | None:
+    checked = time.monotonic()
 
-    def clean_up() -> None:
-        with suppress(CommandFailed):
-            virsh.run("destroy", name)
-        files.remove_folder(folder)
-        files.remove_folder(tpm)
+    def keep_memory() -> None:
+        nonlocal checked
+        if time.monotonic() > checked + _MEMORY_SECONDS:
+            _require_memory(here, vm, boot, _LAST_RESERVE)
+            checked = time.monotonic()
 
-    def watch() -> None:
-        files.remove_folder(folder)  # QEMU has its files open, so a kill leaves none
-        here.tell(f"backup {backup.name} boots; waiting for the guest")
-        guest.wait(seconds)
-
-    clean_up()
-    with backup.verified(here.tell), ExitStack() as stack:
-        layers = {
-            disk.target: [
-                stack.enter_context(_loop(here.runner, path)) for path in backup.layers(disk.target)
-            ]
-            for disk in backup.disks
-        }
-        stack.callback(clean_up)
-        _write_scratch(here.runner, backup, name, folder, tpm)
-        files.remove(guest.log)
-        proof_domain.isolate(root, str(folder), layers, str(guest.log))
-        files.write(folder / "domain.xml", domain.render(root), mode=0o600)
-        _while_running(here, folder / "domain.xml", name, watch, seconds)
-
-
-def _write_scratch(runner: Runner, backup: Backup, name: str, folder: Path, tpm: Path) -> None:
-    files.make_folder(folder, mode=0o711)
-    for disk in backup.disks:
-        path = folder / f"{disk.target}.qcow2"
-        images.create(runner, path, format="qcow2", size=disk.size, owner="proof")
-    for file, data in backup.firmware(name).items():
-        path = tpm / file.removeprefix("tpm/") if file.startswith("tpm/") else folder / file
-        files.make_folder(path.parent, mode=0o711)
-        files.write(path, data, mode=0o600)
-
-
-@contextmanager
-def _loop(runner: Runner, path: Path) -> Iterator[str]:
-    """Yield a read-only device for the file ``path``, which libvirt would give to QEMU's user."""
-    device = runner.run(["losetup", "--find", "--show", "--read-only", str(path)]).stdout.strip()
-    with Path(device).open("rb"):
-        runner.run(["losetup", "--detach", device])  # takes effect when nobody has it open
-        status = Path(device).stat()
-        try:
-            yield device
-        finally:
-            runner.run(["chown", f"{status.st_uid}:{status.st_gid}", device])
-
-
-class _Over(Exception):
-    """The domain is not needed any more."""
-
-
-def _while_running(
-    here: Here, xml: Path, name: str, watch: Callable[[], None], seconds: float
-) -> None:
-    """Call ``watch`` while the domain runs. libvirt ends it with virsh, and virsh ends with us."""
-
-    def on_output(text: str) -> None:
-        if text.strip():  # virsh says that it has created the domain
-            watch()
-            raise _Over
-
-    limit = int(2 * seconds) + 60
-    create = shlex.join(["create", "--autodestroy", str(xml)])
-    stay = f"event --domain {name} --event lifecycle --loop --timeout {limit}"
-    argv = ["stdbuf", "-oL", "virsh", "--connect", here.uri, f"{create}; {stay}"]
     try:
-        here.runner.follow(argv, on_output, timeout=limit)
-    except _Over:
-        return
-    except CommandFailed as error:
-        why = " ".join(error.output.replace("error: ", "").splitlines()[1:-1]) or error.output
-        raise KvmhaError(f"the backup does not start: {why}") from None
-    raise KvmhaError(f"libvirt has not started {name}", hint=f"read {QEMU_LOGS}/{name}.log")
+        with task.guarded(keep_memory):
+            boot.run(task)
+    except Unbootable as error:
+        if isinstance(error, Silent) and not _can_answer(here, vm):
+            hint = "install qemu-guest-agent in the guest, or turn off its scheduled proofs"
+            raise _untried(vm, "it has neither a guest agent nor a heartbeat", hint) from None
+        return error
+    return None
 
 
-@dataclass
-class _Guest:
-    """The guest of the domain ``name``, whose console is in ``log``."""
+def _can_answer(here: Here, vm: Vm) -> bool:
+    """Return True if the guest is known to answer once it has booted."""
+    return bool(
+        vm.heartbeat == "serial"
+        or (vm.monitor and vm.monitor.guest_agent)
+        or store.history(here.cluster, vm).proofs.good.time
+        or agent_answers(Virsh(here.runner, here.uri), vm.name)
+    )
 
-    virsh: Virsh
-    vm: Vm
-    name: str
-    log: Path
-    beats: int = 0
-    size: int = 0
-    next_beat: float = 0.0
 
-    def wait(self, seconds: float) -> None:
-        """Return when the guest has answered; raise KvmhaError if it does not."""
-        try:
-            eventually(self._missing, timeout=seconds, interval=2)
-        except TimedOut as error:
-            hint = f"read {self.log}; a slow guest needs a longer vms[].start_timeout"
-            raise TimedOut(error.message, hint=hint) from None
+def _fitting(here: Here, vm: Vm, backup: Backup) -> Boot:
+    """Return the boot of ``backup``; raise Refused or NoRoom unless it fits onto this host."""
+    boot = Boot(here, vm, backup)
+    _require_memory(here, vm, boot, _RESERVE)
+    room.require([(system_boot.SCRATCH, 0)], f"the proof of {vm.name}")
+    return boot
 
-    def _missing(self) -> str:
-        with suppress(CommandFailed):
-            self.virsh.run("qemu-agent-command", self.name, '{"execute": "guest-ping"}')
-            return ""
-        if self.name not in self.virsh.run("list", "--name").split():
-            text = "the guest powered off, rebooted or crashed before it answered"
-            raise KvmhaError(text, hint=f"read {self.log}")
-        if host.free_space(_SCRATCH) < _RESERVE:
-            raise KvmhaError(f"{_SCRATCH} is too full for the guest's writes", hint="free space")
-        monitor = self.vm.monitor
-        if self.vm.heartbeat != "serial" or (monitor and monitor.guest_agent):
-            return "the guest agent does not respond"
-        return "" if self._has_heartbeat() else "neither the guest agent nor the console responds"
 
-    def _has_heartbeat(self) -> bool:
-        """Count a beat if the console has grown, and has a whole line, long after the last beat."""
-        now, (size, line) = time.monotonic(), images.tail(self.log)
-        if line and size != self.size and now >= self.next_beat:
-            self.beats, self.next_beat = self.beats + 1, now + _BEAT_SECONDS
-        self.size = size
-        return self.beats >= _BEATS
+def _require_memory(here: Here, vm: Vm, boot: Boot, reserve: int) -> None:
+    """Raise Refused unless ``reserve`` is left when all guests here use all their memory."""
+    sizes = {other.name: other.memory for other in here.cluster.vms}
+    used = {name: _resident(process) for name, process in guest_processes()}
+    own = size_of(boot.root.find("memory")) or 0
+    spare = host.memory("MemAvailable") + min(used.pop(boot.name, 0), own)
+    for name, size in used.items():
+        spare -= max(sizes.get(name.rpartition("@")[2], 0) - size, 0)  # other proofs too
+    if own + reserve > spare:
+        needed, free = values.rounded_size(own + reserve), values.rounded_size(max(spare, 0))
+        hint = f"choose another host: salt-run kvmha.prove_backup {vm.name} node=NODE"
+        raise _untried(
+            vm, f"it needs {needed} of memory, but {here.node} has {free} to spare", hint
+        )
+
+
+def _resident(process: int) -> int:
+    with suppress(OSError):  # it has ended
+        status = values.pairs(Path(f"/proc/{process}/status").read_text(), ":")
+        return 1024 * sum(int(status.get(key, "0").split()[0]) for key in ("VmRSS", "HugetlbPages"))
+    return 0
+
+
+def _untried(vm: Vm, why: str, hint: str) -> Refused:
+    return Refused(f"the proof of {vm.name} could not be tried: {why}", hint=hint)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import copy
+import math
 import re
 import uuid
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import astuple
 from typing import Any
 
+import yaml
 from lxml import etree
 
 from kvmha.core.errors import KvmhaError
@@ -16,6 +18,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import SavedDisk
 from kvmha.vms.adopt.desired import snippet
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import generation
 from kvmha.vms.domain import hardware as domain_hardware
 from kvmha.vms.domain.defaults import size_of
 from kvmha.vms.domain.desired import domain_uuid
@@ -63,10 +66,12 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     It has only ``disks``, without their sources, and no UUID. Raises KvmhaError if it is no VM.
     """
     root = copy.deepcopy(saved)
+    _add_unnamed(root, disks)
     anew, kept = set(root.xpath(_ANEW)), _kept(root, disks)
-    for store in root.xpath("os/nvram | genid"):  # a new genid tells Windows of the restore
+    for store in root.xpath("os/nvram"):
         store.text = None
         store.attrib.pop("type", None)
+    generation.renew(root)
     left_out = _prune(root, kept, anew)
     etree.cleanup_namespaces(root)
     root.attrib.clear()
@@ -90,6 +95,16 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     if created and all(map(_WORD.fullmatch, astuple(created))):
         domain_hardware.record(root, created)
     return root, list(dict.fromkeys(left_out))
+
+
+def _add_unnamed(root: Element, disks: Sequence[SavedDisk]) -> None:
+    """Release 1.0 saved the stored XML, which lacks disks that only the running domain had."""
+    has_scsi = root.xpath("devices/controller[@type='scsi']")
+    buses = {"vd": "virtio", "hd": "ide", "sd": "scsi" if has_scsi else "sata"}
+    for devices in root.iterfind("devices"):
+        for disk in disks:
+            if disk_of(root, disk.target) is None and (bus := buses.get(disk.target[:2])):
+                domain.add(domain.add(devices, "disk"), "target", dev=disk.target, bus=bus)
 
 
 def _kept(root: Element, disks: Sequence[SavedDisk]) -> set[Element]:
@@ -143,8 +158,7 @@ def _require_parts(root: Element, disks: Sequence[SavedDisk]) -> None:
         **{f"disk {disk.target}": disk_of(root, disk.target) is not None for disk in disks},
     }
     if lacking := [part for part, is_there in parts.items() if not is_there]:
-        text = f"the domain XML of the backup is damaged: it has no {', no '.join(lacking)}"
-        raise KvmhaError(text, hint="choose another backup with backup=NAME")
+        raise KvmhaError(f"it has no {', no '.join(lacking)}")
 
 
 def disk_of(root: Element, target: str) -> Element | None:
@@ -221,6 +235,18 @@ def with_identity(text: str, vm: Vm, source: Element) -> str:
     now, then = (item.xpath("devices/interface/mac/@address") for item in (root, source))
     macs = {old: new for old, new in zip(now, then, strict=False) if not {old, new} & named}
     return re.sub(r"\w\w(:\w\w){5}", lambda mac: macs.get(mac[0], mac[0]), domain.render(root))
+
+
+def with_new_generation(text: str) -> str:
+    """Return the domain XML ``text`` with a new generation ID, if it has one."""
+    generation.renew(root := domain.parse(text))
+    return domain.render(root) if root.xpath("genid") else text
+
+
+def entry_note(item: Mapping[str, Any]) -> str:
+    """Return the line from which a user copies an ``entry``."""
+    line = yaml.safe_dump(dict(item), default_flow_style=True, sort_keys=False, width=math.inf)
+    return f"for the pillar, under vms: {line.strip()}"
 
 
 def entry(

@@ -2,27 +2,26 @@
 
 from __future__ import annotations
 
-import json
-import re
+import time
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records, values
-from kvmha.core.errors import Refused
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
+from kvmha.core.wait import eventually
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
-from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.host import system_room as room
+from kvmha.jobs.system_node_calls import Here, lasts, looks
 from kvmha.jobs.system_runner import command_line
 from kvmha.operations.vm_power import system_node as vm_power
-from kvmha.pacemaker import retries
-from kvmha.pacemaker import system as pacemaker
-from kvmha.salt_adapter.progress_events import percents
 from kvmha.storage.lvm import system as lvm
+from kvmha.vm_backup.restore import system_stop as stop
+from kvmha.vm_backup.restore.domain import entry_note, with_new_generation
 from kvmha.vm_backup.restore.system_survey import (
     Destination,
     Record,
@@ -30,18 +29,20 @@ from kvmha.vm_backup.restore.system_survey import (
     Restore,
     record_path,
     refuse_small,
+    require_room,
     survey,
     xml_path,
 )
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.transfer.system_load import load, verify
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_disks import FINISHED
 from kvmha.vms.system_disks import note_install
-from kvmha.vms.system_lock import refuse_busy, vm_lock
-from kvmha.vms.system_processes import guests
+from kvmha.vms.system_lock import refuse_busy
+from kvmha.vms.tasks.record import RESTORE
+from kvmha.vms.tasks.system import Task, running
 
-_COPY_SECONDS = 24 * 3600.0
-_COPY_MEMORY = 4 * 1024**3  # bytes: a header can ask for any table
-_PERCENT = re.compile(r"\((\d+)\.\d+/100%\)")
+_FREEING_SECONDS = 120.0
 
 
 @dataclass(frozen=True)
@@ -57,58 +58,73 @@ class Preview:
 def preview(here: Here, request: Request) -> Preview:
     """Return what ``restore`` would do. It reads the manifests, and not yet the disks."""
     work = survey(here, request)
-    refuse_busy(str(work.folder))
-    return Preview(work.backup.name, _plan(work, _stopping(here, work)).to_dict(), work.entry)
+    notes = refuse_busy(str(work.folder))
+    todo = _plan(work, stop.plan(here, work))
+    return Preview(work.backup.name, todo.noted(*notes).to_dict(), work.entry)
 
 
-@acts
+@lasts
 def restore(here: Here, request: Request, expect: str) -> Plan:
     """Do what ``preview`` has returned with the digest ``expect``; return what is left to say."""
-    name = request.name
-    with vm_lock(str(survey(here, request).folder), f"a restore on {here.node}"):
-        work = survey(here, request)
-        stopping = _stopping(here, work)
-        todo = _plan(work, stopping)
-        todo.refuse_stale(expect)
-        if not todo:
-            return todo
-        record = replace(work.before, starts=_starts(work, stopping))
-        with _copies(here, work):
-            _write_record(work, record)
+    work = survey(here, request)
+    if work.is_done:
+        return _plan(work, None)
+    with (
+        running(str(work.folder), RESTORE, here.node, here.tell, work.backup.name) as task,
+        store.in_use(here.cluster, work.backup.folder, work.backup.name),
+    ):
+        work = survey(here, work.request)
+        stopping = stop.plan(here, work)
+        _plan(work, stopping).refuse_stale(expect)
+        _remove_drafts(work)
+        try:
+            _prepare(here, task, work)
             if stopping is not None:
-                here.tell(f"stopping {name}")
-                vm_power.stop(here, (name,))
-            if name in guests():
-                raise Refused(f"{name} still runs on {here.node}", hint=f"virsh shutdown {name}")
-            _exchange(here, work, replace(request, backup=work.backup.name))
-        if work.vm.install.is_wanted:  # a deployment would repeat an installation that was begun
-            note_install(here.cluster, work.vm, FINISHED)
-        if work.entry:
-            _write_record(work, replace(record, result=work.result()))
-        files.write(xml_path(work.folder), work.xml, mode=0o600)
-        return Plan() if work.entry else _finish(here, work, stopping)
+                stopping = stop.wait_until_possible(here, task, work)
+            with task.not_cancelled():
+                done = _replace(here, task, work, stopping)
+        finally:
+            _remove_drafts(work)
+    return Plan(notes=(*_notes(work), *done.notes))
 
 
-def _finish(here: Here, work: Restore, stopping: Plan | None) -> Plan:
-    name = work.vm.name
-    if _starts(work, stopping):
-        here.tell(f"starting {name}")
-        done = vm_power.start(here, (name,))
-    elif work.before.xml:
-        done = Plan(notes=(f"{name} stays stopped",))
-    else:
-        start = f", then: {command_line('start_vm', name)}" if stopping is not None else ""
-        done = Plan(notes=(f"now let the cluster take {name} over: {DEPLOY}{start}",))
-    files.remove(record_path(work.folder))
+def _replace(here: Here, task: Task, work: Restore, stopping: Plan | None) -> Plan:
+    """Stop the VM, give it the data of the backup, and start it if it ran."""
+    name, starts = work.vm.name, _starts(work, stopping)
+    _write_record(work, replace(work.before, starts=starts))
+    if stopping is not None:
+        task.report(f"stopping {name}")
+        stop.stop(here, work)
+    _exchange(here, task, work)
+    if work.vm.install.is_wanted:  # a deployment would repeat an installation that was begun
+        note_install(here.cluster, work.vm, FINISHED)
+    record = Record(work.before.xml, starts, backup=work.backup.name, time=time.time())
+    if work.entry:
+        record = replace(record, result=work.result(), entry=entry_note(work.entry))
+    _write_record(work, record)
+    files.write(xml_path(work.folder), with_new_generation(work.xml), mode=0o600)
+    task.conclude("; ".join(filter(None, [record.text(name), record.entry])))
+    if work.entry:
+        return Plan()
+    task.report(f"starting {name}" if starts else "finishing")
+    done = _start(here, work, stopping)
+    _write_record(work, replace(record, xml="", starts=False))
     return done
 
 
-def _stopping(here: Here, work: Restore) -> Plan | None:
-    """Return the stop of the VM; None if the cluster has no resource for it."""
+def _start(here: Here, work: Restore, stopping: Plan | None) -> Plan:
     name = work.vm.name
-    if work.entry or not retries.instances(pacemaker.status(here.runner), f"vm-{name}"):
-        return None
-    return vm_power.plan_stop(here, (name,))
+    command = command_line("start_vm", name)
+    if _starts(work, stopping):
+        here.tell(f"starting {name}")
+        try:
+            return vm_power.start(here, (name,))
+        except KvmhaError as error:  # unlike others, this error does not advise to repeat the job
+            raise Refused(f"the data of {name} is restored, but: {error}", hint=command) from None
+    if work.before.xml:
+        return Plan(notes=(f"{name} stays stopped",))
+    start = f", then: {command}" if stopping is not None else ""
+    return Plan(notes=(f"now let the cluster take {name} over: {DEPLOY}{start}",))
 
 
 def _starts(work: Restore, stopping: Plan | None) -> bool:
@@ -121,6 +137,7 @@ def _plan(work: Restore, stopping: Plan | None) -> Plan:
     name, source = work.vm.name, f"backup {work.backup.name}"
     if work.is_done:
         return Plan(notes=(f"{name} is restored from {source} already",))
+    require_room(work)
 
     def change(address: str, new: str, *, exists: bool) -> Change:
         if not exists:
@@ -136,103 +153,108 @@ def _plan(work: Restore, stopping: Plan | None) -> Plan:
         address = f"{'device' if disk.is_device else 'file'}:{disk.path}"
         new = f"{disk.disk.target} of {source}, {values.rounded_size(disk.disk.size)}"
         changes.append(change(address, new, exists=disk.is_device or disk.path.exists()))
-    if work.firmware or work.backup.has_firmware:
-        new = f"UEFI and TPM state of {source}" if work.backup.has_firmware else "none"
+    if (has_firmware := work.backup.variables or work.backup.tpm) or work.firmware:
+        new = f"UEFI and TPM state of {source}" if has_firmware else "none"
         changes.append(change(f"domain:{name}:firmware", new, exists=bool(work.firmware)))
     if work.xml != work.before.xml:
         old, new = ("as created", "UUID and MACs") if work.before.xml else (None, "hardware")
         changes.append(Change.between(f"domain:{name}", old, f"{new} of {source}"))
     if _starts(work, stopping):
         changes.append(Change(Action.RUN, f"vm:{name}", None, "start"))
-    left_out = f"not taken from the backup: {', '.join(work.left_out)}"
-    return Plan(tuple(changes), notes=(left_out,) if work.left_out else ())
+    return Plan(tuple(changes), notes=(*_warnings(work), *_notes(work)))
 
 
-@contextmanager
-def _copies(here: Here, work: Restore) -> Iterator[None]:
-    """Write each new file under a hidden name, whole and durably; remove the rest at the end."""
-    file_disks = [disk for disk in work.disks if not disk.is_device]
-
-    def remove() -> None:
-        for disk in file_disks:
-            files.remove(_hidden(disk.path))
-        files.remove_folder(_hidden(work.folder / "firmware"))
-
-    remove()
-    try:
-        with work.backup.verified(here.tell):
-            state = work.backup.firmware(work.vm.name)
-            files.make_folder(work.folder)
-            for disk in file_disks:
-                _copy_file(here, work, disk)
-            for file, data in state.items():
-                path = _hidden(work.folder / "firmware") / file
-                files.make_folder(path.parent, mode=0o711)
-                files.write(path, data, mode=0o600)
-                files.sync(path.parent.parent)
-        yield
-    finally:
-        remove()
+def _warnings(work: Restore) -> Iterator[str]:
+    """Yield what to know before the restore."""
+    name, last = work.vm.name, work.before
+    if last.backup == work.backup.name:
+        yield f"this restore has succeeded already: {last.text(name)}"
+        yield f"to repeat it discards all that {name} has written since"
+    elif last.backup:
+        yield last.text(name)
+    if work.request.delete_first:
+        yield f"once the backup is verified, the disk files of {name} are deleted"
+    if late := ", ".join(disk.disk.target for disk in work.late_disks):
+        yield f"{name} is down during the copy of {late}, which cannot be cancelled"
 
 
-def _copy_file(here: Here, work: Restore, disk: Destination) -> None:
-    path, saved = _hidden(disk.path), work.backup.layers(disk.disk.target)
-    files.make_folder(path.parent)
-    needed = min(disk.disk.size, sum(layer.stat().st_size for layer in saved))
-    hint = "free some space, or grow the filesystem"
-    host.require_space(path.parent, needed, f"the restore of {disk.path.name}", hint)
-    files.opened(path, "create").close()
-    _convert(here, work, disk, [], path)
-    files.sync(path)
+def _notes(work: Restore) -> Iterator[str]:
+    """Yield what to know about the restored VM."""
+    yield from work.backup.notes
+    if work.left_out:
+        yield f"not taken from the backup: {', '.join(work.left_out)}"
+    if work.encrypted:
+        yield f"{work.encrypted} was encrypted: see docs/how-to/restore-vm.md#clone-a-vm"
 
 
-def _exchange(here: Here, work: Restore, request: Request) -> None:
-    """Replace disks and firmware state. From the first change on, the VM has no domain XML."""
-    devices = [disk for disk in work.disks if disk.is_device]
-    volumes = [disk.volume for disk in work.vm.disks if disk.volume]
-    if volumes:  # Pacemaker may move them now, and fences a node that has one open
-        pacemaker.settle(here.runner, here.cluster.deadlines.resources / 1000)
-    with lvm.active(here.runner, volumes):
-        for disk in devices:
-            refuse_small(disk)
-        command = command_line("restore_vm", *request.words(), "test=True")
-        files.write(xml_path(work.folder), domain.unfinished(work.vm.name, command), mode=0o600)
-        with work.backup.unchanged():
-            for disk in devices:
-                with blockdev.held(str(disk.path)) as taken:
-                    whole = replace(disk, size=disk_io.size(taken.path))
-                    _convert(here, work, whole, ["-n", "-t", "none"], Path(taken.path))
-                    files.sync(taken.path)
+def _prepare(here: Here, task: Task, work: Restore) -> None:
+    """Read all of the backup while the VM runs: copy what has room, and verify the rest."""
+    files.make_folder(work.folder)
     for disk in work.disks:
-        if not disk.is_device:
-            files.rename(_hidden(disk.path), disk.path)
+        if disk in work.late_disks:
+            verify(task, work.backup.layers[disk.disk.target])
+        else:
+            _copy(here, task, work, disk)
+
+
+def _copy(here: Here, task: Task, work: Restore, disk: Destination) -> None:
+    """Write a device, or the draft of a file. No bitmap comes along."""
+    layers = work.backup.layers[disk.disk.target]
+    if disk.is_device:
+        with blockdev.held(str(disk.path)) as taken:
+            size = disk_io.size(taken.path)
+            load(task, here.runner, layers, Path(taken.path), format=disk.format, size=size)
+        return
+    files.make_folder(disk.path.parent)
+    _await_room(task, disk.path, work.backup.room(disk.disk))
+    with task.keeping_room(disk.path.parent):
+        load(task, here.runner, layers, disk.draft, format=disk.format, size=disk.size)
+
+
+def _await_room(task: Task, path: Path, size: int) -> None:
+    """Cluster filesystems free the blocks of a deleted file in the background."""
+
+    def lacking() -> str:
+        try:
+            room.require([(path, size)], path.name)
+        except room.NoRoom as error:
+            task.report("waiting for room")
+            return error.message
+        return ""
+
+    with suppress(TimedOut):  # it may fit all the same
+        eventually(lacking, timeout=_FREEING_SECONDS)
+
+
+def _exchange(here: Here, task: Task, work: Restore) -> None:
+    """Replace disks and firmware state. From the first change on, the VM has no domain XML."""
+    with lvm.active(here.runner, [disk.volume for disk in work.vm.disks if disk.volume]):
+        for disk in work.disks:
+            if disk.is_device:
+                refuse_small(disk)
+        stop.refuse_running(here, work)
+        command = command_line("restore_vm", *work.request.words(), "test=True")
+        files.write(xml_path(work.folder), domain.unfinished(work.vm.name, command), mode=0o600)
+        for disk in work.file_disks if work.request.delete_first else ():
+            files.remove(disk.path)
+        for disk in work.late_disks:
+            _copy(here, task, work, disk)
+    for disk in work.file_disks:
+        files.rename(disk.draft, disk.path)
     for path in work.firmware:
         (files.remove_folder if path.is_dir() else files.remove)(path)
-    for path in sorted(_hidden(work.folder / "firmware").glob("*")):
-        files.rename(path, work.folder / path.name)
+    if work.backup.variables:
+        files.write(work.variables, work.backup.variables, mode=0o600)
+    for file, data in work.backup.tpm.items():
+        files.make_folder((work.folder / file).parent, mode=0o711)
+        files.write(work.folder / file, data, mode=0o600)
+        files.sync(work.folder / "tpm")
 
 
-def _convert(here: Here, work: Restore, disk: Destination, options: list[str], path: Path) -> None:
-    """Write ``disk`` to ``path``, and zeros up to its size. No bitmap comes along."""
-    chain: dict[str, Any] | None = None
-    for layer in reversed(work.backup.layers(disk.disk.target)):
-        file = {"driver": "file", "filename": str(layer)}
-        chain = {"driver": "qcow2", "file": file, "backing": chain}  # whatever the header says
-    zeros = {"driver": "null-co", "size": disk.size - disk.disk.size, "read-zeroes": True}
-    sources = [chain, zeros] if zeros["size"] else [chain]
-    tell = percents(here.tell, f"{work.vm.name}: restoring {disk.disk.target}")
-
-    def report(text: str) -> None:
-        for percent in _PERCENT.findall(text)[-1:]:
-            tell(int(percent))
-
-    argv = ["qemu-img", "convert", "-p", "-O", disk.format, *options]
-    argv += [*(f"json:{json.dumps(source)}" for source in sources), str(path)]
-    here.runner.follow(argv, report, timeout=_COPY_SECONDS, memory=_COPY_MEMORY)
-
-
-def _hidden(path: Path) -> Path:
-    return path.with_name(f".{path.name}.restored")
+def _remove_drafts(work: Restore) -> None:
+    for disk in work.file_disks:
+        files.remove(disk.draft)
+    files.remove_folder(work.folder / ".firmware.restored")  # of release 1.0
 
 
 def _write_record(work: Restore, record: Record) -> None:

@@ -13,7 +13,9 @@ from kvmha.core.plan import DEPLOY
 from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system as host
+from kvmha.host import system_room as room
 from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_runner import command_line
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.reader import read_part
 from kvmha.vm_backup.format_records import SavedDisk
@@ -24,6 +26,7 @@ from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import complete
 from kvmha.vms.domain.desired_disks import unwritten
+from kvmha.vms.firmware.desired_xml import store_name, store_path
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_catalogue as catalogue
 
@@ -33,12 +36,16 @@ _OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or
 
 @dataclass(frozen=True)
 class Request:
-    """Restore ``backup`` of ``vm``, which the ``cluster`` of this name made, as the VM ``to``."""
+    """Restore ``backup`` of ``vm``, which the ``cluster`` of this name made, as the VM ``to``.
+
+    With ``delete_first``, the VM's disk files make room for the copy.
+    """
 
     vm: str
     backup: str = ""
     to: str = ""
     cluster: str = ""
+    delete_first: bool = False
 
     @property
     def name(self) -> str:
@@ -47,7 +54,7 @@ class Request:
 
     def words(self) -> list[str]:
         """Return the arguments of ``salt-run kvmha.restore_vm``."""
-        named = {"backup": self.backup, "to": self.to, "cluster": self.cluster}
+        named = {key: value for key, value in vars(self).items() if key != "vm"}
         return [self.vm, *(f"{key}={value}" for key, value in named.items() if value)]
 
 
@@ -55,13 +62,21 @@ class Request:
 class Record:
     """``.restore.json``: the domain ``xml`` that the VM had before, and whether it ``starts``.
 
-    It stays for a VM that is not in the pillar, with the ``result`` by which a second run knows it.
+    The last restore that finished was of ``backup``, at ``time``. A VM that is not in the pillar
+    has a note with its ``entry``, and the ``result`` by which a second run knows it.
     """
 
     xml: str = ""
     starts: bool = False
     result: str = ""
     version: int = _VERSION
+    backup: str = ""
+    time: float = 0.0
+    entry: str = ""
+
+    def text(self, vm: str) -> str:
+        """Return a sentence on the last restore."""
+        return f"{vm} was restored from backup {self.backup} at {values.utc(self.time)}"
 
 
 @dataclass(frozen=True)
@@ -74,6 +89,11 @@ class Destination:
     size: int
     is_device: bool
 
+    @property
+    def draft(self) -> Path:
+        """The hidden name under which a file is written."""
+        return self.path.with_name(f".{self.path.name}.restored")
+
 
 @dataclass(frozen=True)
 class Restore:
@@ -82,6 +102,7 @@ class Restore:
     ``before`` is what to remember of it meanwhile. ``entry`` is for a pillar that lacks the VM.
     """
 
+    request: Request
     backup: Backup
     vm: Vm
     folder: Path
@@ -92,9 +113,37 @@ class Restore:
     left_out: tuple[str, ...]
 
     @property
+    def file_disks(self) -> list[Destination]:
+        """The disks that are neither volumes nor LUNs."""
+        return [disk for disk in self.disks if not disk.is_device]
+
+    @property
+    def late_disks(self) -> list[Destination]:
+        """The disks that are written after their old data is given up."""
+        return [disk for disk in self.disks if disk.is_device or self.request.delete_first]
+
+    @property
+    def variables(self) -> Path:
+        """The file for the UEFI variables."""
+        root = domain.parse(self.xml)
+        named = store_name(root, str(self.folder)) or store_path(root)
+        return self.folder / (named or f"{self.vm.name}_VARS.fd")
+
+    @property
     def firmware(self) -> list[Path]:
-        """The UEFI variables and the TPM that the VM has now."""
-        return sorted([*self.folder.glob(f"{self.vm.name}_VARS.*"), *self.folder.glob("tpm")])
+        """The UEFI variables and the TPM that the VM has now, and loses."""
+        is_own = self.variables.parent == self.folder and "_VARS." in self.variables.name
+        variables = [self.variables] if is_own or self.backup.variables else []
+        return [path for path in (*variables, self.folder / "tpm") if path.exists()]
+
+    @property
+    def encrypted(self) -> str:
+        """The targets of the disks that libvirt encrypts, or did at the backup."""
+        path = f"{_OWN_DISKS}[.//encryption]/target/@dev"
+        named = {*domain.parse(self.xml).xpath(path), *self.backup.xml().xpath(path)}
+        return ", ".join(
+            it.target for it in self.backup.disks if it.is_encrypted or it.target in named
+        )
 
     def result(self) -> str:
         """Return a text that changes with the backup, and when anybody touches the disks."""
@@ -134,7 +183,8 @@ def survey(here: Here, request: Request) -> Restore:
     disks = _destinations(cluster, vm, domain.parse(xml), backup)
     written = [disk.disk for disk in disks]
     left_out += [f"shared disk {disk.target}" for disk in backup.disks if disk not in written]
-    restore = Restore(backup, vm, folder, xml, disks, before, entry, tuple(left_out))
+    request = replace(request, backup=backup.name)
+    restore = Restore(request, backup, vm, folder, xml, disks, before, entry, tuple(left_out))
     if (is_clone or not listed) and not restore.is_done:
         _refuse_taken(restore, is_listed=bool(listed))
     if listed:
@@ -165,9 +215,26 @@ def refuse_small(disk: Destination) -> None:
         raise Refused(f"{disk.path} has {sizes}", hint="grow it, or restore with to=NAME")
 
 
+def require_room(restore: Restore) -> None:
+    """Raise NoRoom unless the new files fit; offer ``delete_first`` if they would fit then."""
+    disks, what = restore.file_disks, f"the restore of {restore.vm.name}"
+    needs = [(it.path, restore.backup.room(it.disk) - _allocated(it.draft)) for it in disks]
+    room.require([*needs, *((it.path, -_allocated(it.path)) for it in disks)], what)
+    if not restore.request.delete_first:
+        words = replace(restore.request, delete_first=True).words()
+        command = command_line("restore_vm", *words, "test=True")
+        room.require(needs, what, f"free some space, or give up its present disks: {command}")
+
+
+def _allocated(path: Path) -> int:
+    return path.stat().st_blocks * values.SECTOR if path.exists() else 0
+
+
 def _before(folder: Path) -> Record:
     text, record = files.read(xml_path(folder)) or "", read_record(folder)
-    return Record(record.xml if domain.is_unfinished(text) else text, record.starts)
+    if not text or domain.is_unfinished(text):
+        return Record(record.xml if text else "", record.starts)
+    return replace(record, xml=text)
 
 
 def _folder(cluster: ClusterSpec, name: str, listed: Vm | None, saved: domain.Element) -> Path:
@@ -227,7 +294,9 @@ def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
     if any(restore.folder.glob("[!.]*")) and not is_interrupted:
         delete = f", or delete its files: salt-run kvmha.delete_disks {name} test=True"
         hint = f"choose another name with to=NAME{'' if is_listed else delete}"
-        raise Refused(f"{name} exists already in {restore.folder}", hint=hint)
+        last, lines = restore.before, [f"{name} exists already in {restore.folder}"]
+        lines += [last.text(name), last.entry] if last.entry and not is_listed else []
+        raise Refused("; ".join(lines), hint=hint)
 
 
 def _refuse_unfit(here: Here, restore: Restore) -> None:
@@ -235,6 +304,9 @@ def _refuse_unfit(here: Here, restore: Restore) -> None:
     if names := catalogue.names(cluster, vm):
         hint = f"delete them, see salt-run kvmha.snapshots {vm.name}; or restore with to=NAME"
         raise Refused(f"{vm.name} has snapshots: {', '.join(names)}", hint=hint)
+    if restore.encrypted and restore.before.xml:
+        text = f"kvmha cannot restore the encrypted disk {restore.encrypted} of {vm.name} in place"
+        raise Refused(text, hint="restore with to=NAME")
     if moves.begun(cluster, vm):
         raise Refused(f"a disk of {vm.name} is being moved", hint=f"finish that: {DEPLOY}")
     # Only a deployment decides that a volume or LUN may be written, and knows it again.

@@ -1,159 +1,74 @@
-"""A backup as untrusted input: what it consists of, and whether all of it is intact. See ADR 54."""
+"""A backup as untrusted input: what it consists of, and whether it can be restored. See ADR 54."""
 
 from __future__ import annotations
 
 import hashlib
+import os
 import re
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.records import NewerFormat
 from kvmha.core.values import MIB
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import Manifest, SavedDisk
+from kvmha.vm_backup.restore.domain import hardware
 from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.transfer.system_load import Damaged, Layer
 from kvmha.vms.domain import format as domain
+from kvmha.vms.firmware.desired_xml import store_path
 from kvmha.vms.format_image import HEADER, identify
+from kvmha.vms.tasks.system_child import Advance, in_child
 
 _XML, _FIRMWARE = "domain.xml", "firmware/"
 _NAME = r"\w[\w.-]*"
 _TARGET = r"[a-z]{3,8}"
-_STATE = rf"{_NAME}_VARS\.[a-z0-9]+|tpm/tpm(2|1\.2)/\.?{_NAME}"
-_FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_STATE})", re.ASCII)
+_TPM = rf"tpm/tpm(2|1\.2)/\.?{_NAME}"
+_STRAY = rf"{_NAME}_VARS\.[^/]*|tpm/{_NAME}/tpm[^/]*"  # release 1.0 saved an admin's copies too
+_FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_TPM}|{_STRAY})", re.ASCII)
 _LARGEST = 128 * MIB  # of a file that is no disk
 
 
 @dataclass(frozen=True)
 class Backup:
-    """A backup in the ``folder`` of its VM; ``chain`` is its manifest, then those it builds on."""
+    """A backup in the ``folder`` of its VM, with all but its disks in memory.
+
+    ``layers`` has the files of each disk, the full one last, and ``lengths`` the bytes of each.
+    ``variables`` are UEFI's, and ``tpm`` has files by their paths in the folder of a VM.
+    """
 
     folder: Path
-    chain: tuple[Manifest, ...]
-    stamps: tuple[tuple[int, int, int], ...] = ()
+    manifest: Manifest
+    text: str
+    variables: bytes
+    tpm: Mapping[str, bytes]
+    layers: Mapping[str, Sequence[Layer]]
+    lengths: Mapping[Path, int]
+    notes: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
         """The name of the backup."""
-        return self.chain[0].name
+        return self.manifest.name
 
     @property
     def disks(self) -> tuple[SavedDisk, ...]:
         """The disks that it has."""
-        return self.chain[0].disks
-
-    @property
-    def has_firmware(self) -> bool:
-        """Whether it has UEFI variables or TPM state."""
-        return any(file.startswith(_FIRMWARE) for file in self.chain[0].checksums)
+        return self.manifest.disks
 
     def xml(self) -> domain.Element:
         """Return the domain XML as it was saved. It may name any file of the host."""
-        text = self._read(_XML).decode(errors="replace")
-        if domain.is_unfinished(text):  # its error would recommend a command from the backup
-            raise self._damaged(self.name, _XML, "it describes no domain")
-        return domain.parse(text, where=str(self.folder / self.name / _XML))
+        return domain.parse(self.text)
 
-    def firmware(self, vm: str) -> dict[str, bytes]:
-        """Return the UEFI variables and the TPM state, by their paths in the folder of ``vm``."""
-        state = {}
-        for file in (file for file in self.chain[0].checksums if file.startswith(_FIRMWARE)):
-            data = self._read(file)
-            if refers := identify(data[:HEADER], len(data)).refers:
-                raise self._damaged(self.name, file, f"it refers to {refers}")
-            state[re.sub(r"^[^/]*_VARS\.", f"{vm}_VARS.", file.removeprefix(_FIRMWARE))] = data
-        return state
-
-    def layers(self, target: str) -> list[Path]:
-        """Return the qcow2 files of a disk, the full one last."""
-        layers = []
-        for manifest in self.chain:
-            disk = next((disk for disk in manifest.disks if disk.target == target), None)
-            if disk is None:
-                break
-            layers.append(self.folder / manifest.name / f"{target}.qcow2")
-            if not disk.is_incremental:
-                return layers
-        raise self._damaged(self.name, store.MANIFEST, f"{target} builds on no full backup")
-
-    @contextmanager
-    def verified(self, tell: Callable[[str], None]) -> Iterator[None]:
-        """Verify all files of the chain before a block, and afterwards that none has changed."""
-        with self.unchanged():
-            for manifest in self.chain:
-                tell(f"verifying backup {manifest.name}")
-                for file in manifest.checksums:
-                    digest = hashlib.sha256()
-                    with self._opened(manifest.name, file) as stream:
-                        while block := stream.read(MIB):
-                            digest.update(block)
-                    self._compare(manifest, file, digest.hexdigest())
-                for disk in manifest.disks:
-                    self._check_header(manifest, disk)
-            yield
-
-    @contextmanager
-    def unchanged(self) -> Iterator[None]:
-        """Raise KvmhaError, before and after a block, if a file has changed since ``find``."""
-
-        def check() -> None:
-            if _stamps(self.folder, self.chain) != self.stamps:
-                text = f"{self.folder / self.name} changed while it was being read"
-                raise KvmhaError(text, hint="repeat the command")
-
-        check()
-        yield
-        check()
-
-    def check_manifests(self, name: str) -> None:
-        """Raise KvmhaError unless the chain describes the backup ``name``, and only own files."""
-        names = [name, *(manifest.parent for manifest in self.chain[:-1])]
-        for place, manifest in zip(names, self.chain, strict=True):
-            if flaw := next(_flaws(manifest, self.folder.name, place), ""):
-                raise self._damaged(place, store.MANIFEST, flaw)
-        for disk in self.disks:
-            self.layers(disk.target)
-
-    def _check_header(self, manifest: Manifest, disk: SavedDisk) -> None:
-        file = f"{disk.target}.qcow2"
-        expected = f"../{manifest.parent}/{file}" if disk.is_incremental else ""
-        with self._opened(manifest.name, file) as stream:
-            head = stream.read(HEADER)
-            offset, length = int.from_bytes(head[8:16], "big"), int.from_bytes(head[16:20], "big")
-            stream.seek(min(offset, 2 * MIB))  # the name is in the first cluster
-            backing = stream.read(min(length, 1024)) if offset else b""
-        image = identify(head[:8] + bytes(8) + head[16:], 0)  # apart from its backing file
-        if (image.format, image.size) != ("qcow2", disk.size):
-            raise self._damaged(manifest.name, file, f"it is no qcow2 image of {disk.size} bytes")
-        if image.refers or backing != expected.encode():
-            raise self._damaged(manifest.name, file, "it refers to a file outside its chain")
-
-    def _read(self, file: str) -> bytes:
-        with self._opened(self.name, file) as stream:
-            data = stream.read(_LARGEST)
-        self._compare(self.chain[0], file, hashlib.sha256(data).hexdigest())
-        return data
-
-    def _compare(self, manifest: Manifest, file: str, digest: str) -> None:
-        if digest != manifest.checksums[file]:
-            raise self._damaged(manifest.name, file, "its checksum is wrong")
-
-    def _opened(self, name: str, file: str) -> BinaryIO:
-        path = self.folder / name / file
-        if path.resolve() != self.folder.resolve() / name / file:
-            raise self._damaged(name, file, "a symbolic link leads to it")
-        try:
-            return files.reading(path)
-        except FileNotFoundError:
-            raise self._damaged(name, file, "it is missing") from None
-
-    def _damaged(self, name: str, file: str, why: str) -> KvmhaError:
-        hint = f"choose another backup with backup=NAME; see: ls {self.folder}"
-        text = f"{self.folder / name / file} is damaged: {why}"
-        return KvmhaError(printable.line(text), hint=hint)
+    def room(self, disk: SavedDisk) -> int:
+        """Return the most that ``disk`` takes as a thin file."""
+        return min(disk.size, sum(self.lengths[layer.path] for layer in self.layers[disk.target]))
 
 
 def require_name(name: str) -> None:
@@ -165,14 +80,54 @@ def require_name(name: str) -> None:
 def find(cluster: ClusterSpec, vm: str, name: str = "", former: str = "") -> Backup:
     """Return the backup ``name`` of ``vm``, or its newest, by this or the ``former`` cluster.
 
-    Reads only manifests. Raises KvmhaError if there is none, or one is damaged.
+    A child reads the directory. Raises KvmhaError if there is none, Hangs, and Damaged.
     """
     require_name(vm)
+    identity = next((store.identity(cluster, it) for it in cluster.vms if it.name == vm), "")
     if former:
         require_name(former)
         cluster = replace(cluster, cluster=replace(cluster.cluster, name=former, former_names=()))
+    return in_child(partial(_find, cluster, vm, name, identity), cluster.vm_backups.directory)
+
+
+def check(folder: Path, chain: Sequence[Manifest], path: Path | None = None) -> Backup:
+    """Return the first backup of ``chain``; raise Damaged if a restore would reject its own files.
+
+    Call this in a child. ``path`` is the folder of a draft. The disks' checksums are not compared.
+    """
+    own = _Folder(path or folder / chain[0].name, chain[0])
+    lengths, text = own.check_disks(), own.read(_XML).decode(errors="replace")
+    if domain.is_unfinished(text):  # its error would recommend a command from the backup
+        raise own.damaged(_XML, "it describes no domain")
+    try:
+        hardware(root := domain.parse(text, where="it"), folder.name, chain[0].disks)
+    except KvmhaError as error:
+        raise own.damaged(_XML, error.message) from None
+    layers = {disk.target: _layers(folder, chain, disk) for disk in chain[0].disks}
+    return Backup(folder, chain[0], text, own.variables(root), own.tpm(), layers, lengths)
+
+
+def _find(cluster: ClusterSpec, vm: str, name: str, identity: str, advance: Advance) -> Backup:
     folder = store.folder_of(cluster, vm)
-    names = store.names(folder)
+    name, notes = _choose(folder, name, identity, advance)
+    try:
+        chain = store.chain(folder, name)
+    except NewerFormat:
+        raise
+    except KvmhaError as error:
+        raise Damaged(error.message, hint=error.hint) from None
+    lengths: dict[Path, int] = {}
+    for manifest, place in zip(chain, [name, *(it.parent for it in chain)], strict=False):
+        advance(place, 0, 0)
+        lengths |= _Folder(folder / place, manifest).check_disks()
+    return replace(check(folder, chain), lengths=lengths, notes=notes)
+
+
+def _choose(
+    folder: Path, name: str, identity: str, advance: Advance
+) -> tuple[str, tuple[str, ...]]:
+    """Return ``name``, or else the newest backup of the VM ``identity``; and notes on namesakes."""
+    vm, names = folder.name, store.names(folder)
     if not names:
         others = [path.parent.name for path in folder.parents[1].glob(f"*/{vm}") if path != folder]
         hint = f"add cluster=NAME for those of {printable.some(sorted(others), 5)}"
@@ -181,29 +136,118 @@ def find(cluster: ClusterSpec, vm: str, name: str = "", former: str = "") -> Bac
     if name and name not in names:
         hint = f"the newest are {printable.some(names[::-1], 5)}"
         raise KvmhaError(f"{folder} has no backup {name!r}", hint=hint)
-    backup = Backup(folder, tuple(store.chain(folder, name or names[-1])))
-    backup.check_manifests(name or names[-1])
-    return replace(backup, stamps=_stamps(folder, backup.chain))
+    owners = dict.fromkeys(names, "")
+    for item in names:
+        advance(item, 0, 0)
+        with suppress(KvmhaError):
+            owners[item] = store.manifest(folder, item).identity
+    newest = {owner: item for item, owner in owners.items() if owner}
+    foreign = [item for owner, item in newest.items() if owner != identity]
+    listed = printable.some(sorted(foreign, reverse=True), 5)
+    if identity in newest:
+        names = [item for item in names if owners[item] in (identity, "")]
+    elif len(foreign) > 1 and not name:
+        text = f"{folder} has backups of {len(foreign)} different VMs named {vm}"
+        raise KvmhaError(text, hint=f"choose one with backup=NAME; the newest of each: {listed}")
+    if owners[name := name or names[-1]] not in (identity, ""):
+        return name, (f"backup {name} is of an earlier VM named {vm}, or of another cluster's",)
+    return name, (f"another VM named {vm} has backups too, up to {listed}",) if foreign else ()
 
 
-def _stamps(folder: Path, chain: tuple[Manifest, ...]) -> tuple[tuple[int, int, int], ...]:
-    paths = (folder / item.name / file for item in chain for file in item.checksums)
-    found = (path.stat() for path in paths if path.exists())
-    return tuple((status.st_ino, status.st_size, status.st_mtime_ns) for status in found)
+def _layers(folder: Path, chain: Sequence[Manifest], disk: SavedDisk) -> list[Layer]:
+    layers, file = [], f"{disk.target}.qcow2"
+    for manifest in chain:
+        saved = next((it for it in manifest.disks if it.target == disk.target), None)
+        if saved is None or saved.size != disk.size or file not in manifest.checksums:
+            break
+        layers.append(Layer(folder / manifest.name / file, manifest.checksums[file], disk.size))
+        if not saved.is_incremental:
+            return layers
+    top = _Folder(folder / chain[0].name, chain[0])
+    raise top.damaged(store.MANIFEST, f"{disk.target} builds on no full backup")
 
 
-def _flaws(manifest: Manifest, vm: str, name: str) -> Iterator[str]:
-    if (manifest.vm, manifest.name) != (vm, name):
-        yield "it describes another backup"
-    for file in manifest.checksums:
-        if not _FILE.fullmatch(file):
-            yield f"it names the file {printable.short(ascii(file))}"
-    disks = [f"{disk.target}.qcow2" for disk in manifest.disks]
-    for file in (_XML, *disks):
-        if file not in manifest.checksums:
-            yield f"it has no checksum of {printable.short(ascii(file))}"
-    for disk in manifest.disks:
-        is_size = isinstance(disk.size, int) and 0 < disk.size < 2**63
-        is_valid = is_size and re.fullmatch(_TARGET, disk.target)
-        if not is_valid or disk.format not in ("raw", "qcow2") or len({*disks}) < len(disks):
-            yield "its list of disks is invalid"
+@dataclass(frozen=True)
+class _Folder:
+    """The files of one backup. A draft has a hidden ``path``."""
+
+    path: Path
+    manifest: Manifest
+
+    def check_disks(self) -> dict[Path, int]:
+        """Check the manifest and the disks' headers; return the lengths of their files."""
+        if flaw := next(self._flaws(), ""):
+            raise self.damaged(store.MANIFEST, flaw)
+        return dict(map(self._check_header, self.manifest.disks))
+
+    def variables(self, root: domain.Element) -> bytes:
+        """Return the UEFI variables that the domain ``root`` used."""
+        vm = self.manifest.vm
+        for name in (store_path(root).rpartition("/")[2], f"{vm}_VARS.fd", f"{vm}_VARS.qcow2"):
+            if (file := _FIRMWARE + name) in self.manifest.checksums:
+                data = self.read(file)
+                if refers := identify(data[:HEADER], len(data)).refers:
+                    raise self.damaged(file, f"it refers to {refers}")
+                return data
+        return b""
+
+    def tpm(self) -> dict[str, bytes]:
+        """Return the files of the TPM."""
+        names = (file.removeprefix(_FIRMWARE) for file in self.manifest.checksums)
+        return {it: self.read(_FIRMWARE + it) for it in names if re.fullmatch(_TPM, it, re.ASCII)}
+
+    def read(self, file: str) -> bytes:
+        """Return a small file, verified."""
+        with self._opened(file) as stream:
+            data = stream.read(min(os.fstat(stream.fileno()).st_size, _LARGEST))
+        if hashlib.sha256(data).hexdigest() != self.manifest.checksums[file]:
+            raise self.damaged(file, "its checksum is wrong")
+        return data
+
+    def damaged(self, file: str, why: str) -> Damaged:
+        """Return the error about ``file``."""
+        hint = f"choose another backup with backup=NAME; see: ls {self.path.parent}"
+        return Damaged(printable.line(f"{self.path / file} is damaged: {why}"), hint=hint)
+
+    def _check_header(self, disk: SavedDisk) -> tuple[Path, int]:
+        file = f"{disk.target}.qcow2"
+        expected = f"../{self.manifest.parent}/{file}" if disk.is_incremental else ""
+        with self._opened(file) as stream:
+            head, size = stream.read(HEADER), os.fstat(stream.fileno()).st_size
+            offset, length = int.from_bytes(head[8:16], "big"), int.from_bytes(head[16:20], "big")
+            stream.seek(min(offset, 2 * MIB))  # the name is in the first cluster
+            backing = stream.read(min(length, 1024)) if offset else b""
+        image = identify(head[:8] + bytes(8) + head[16:], 0)  # apart from its backing file
+        if (image.format, image.size) != ("qcow2", disk.size):
+            raise self.damaged(file, f"it is no qcow2 image of {disk.size} bytes")
+        if image.refers or backing != expected.encode():
+            raise self.damaged(file, "it refers to a file outside its chain")
+        return self.path / file, size
+
+    def _opened(self, file: str) -> BinaryIO:
+        path = self.path / file
+        if path.resolve() != self.path.parent.resolve() / self.path.name / file:
+            raise self.damaged(file, "a symbolic link leads to it")
+        try:
+            return files.reading(path)
+        except FileNotFoundError:
+            raise self.damaged(file, "it is missing") from None
+
+    def _flaws(self) -> Iterator[str]:
+        manifest, is_draft = self.manifest, self.path.name.startswith(".")
+        if manifest.vm != self.path.parent.name or not (
+            is_draft or manifest.name == self.path.name
+        ):
+            yield "it describes another backup"
+        for file in manifest.checksums:
+            if not _FILE.fullmatch(file):
+                yield f"it names the file {printable.short(ascii(file))}"
+        disks = [f"{disk.target}.qcow2" for disk in manifest.disks]
+        for file in (_XML, *disks):
+            if file not in manifest.checksums:
+                yield f"it has no checksum of {printable.short(ascii(file))}"
+        for disk in manifest.disks:
+            is_size = isinstance(disk.size, int) and 0 < disk.size < 2**63
+            is_valid = is_size and re.fullmatch(_TARGET, disk.target)
+            if not is_valid or disk.format not in ("raw", "qcow2") or len({*disks}) < len(disks):
+                yield "its list of disks is invalid"

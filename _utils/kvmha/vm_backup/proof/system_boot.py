@@ -1,0 +1,262 @@
+"""Booting a backup in a child, with which its domain and its NBD servers end. See ADR 54.
+
+Only that child and its qemu-nbd touch the NAS. libvirtd and QEMU see sockets.
+"""
+
+from __future__ import annotations
+
+import os
+import shlex
+import signal
+import tempfile
+import time
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from kvmha.core import files, xml_text
+from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
+from kvmha.core.wait import eventually
+from kvmha.jobs.system_node_calls import Here
+from kvmha.vm_backup.proof.domain import isolate
+from kvmha.vm_backup.restore import domain as restore_domain
+from kvmha.vm_backup.store.system_source import Backup
+from kvmha.vm_backup.transfer.system_load import Layer
+from kvmha.vm_backup.transfer.system_nbd import Options, served
+from kvmha.vms import system_images as images
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired import QEMU_LOGS, domain_uuid
+from kvmha.vms.firmware.desired_xml import TPMS, store_name
+from kvmha.vms.libvirt import system_selinux as selinux
+from kvmha.vms.libvirt.system_client import PROOF
+from kvmha.vms.libvirt.system_virsh import Virsh
+from kvmha.vms.schema import Vm
+from kvmha.vms.system_processes import guest_processes
+from kvmha.vms.tasks.system import STALL_SECONDS, Task
+from kvmha.vms.tasks.system_child import Advance
+
+# Where AppArmor and SELinux expect disks, and sockets.
+SCRATCH, SOCKETS = Path("/var/lib/libvirt/images"), Path("/run/libvirt")
+_SOCKET_LABEL = "system_u:object_r:svirt_socket_t:s0"
+_FILE_LABEL = "system_u:object_r:svirt_image_t:s0"
+_CACHE_BYTES = 256 * 1024  # for the tables of each layer; QEMU would take up to 32 MiB
+# Firmware and boot loaders write to the console too, but do not go on doing so.
+_BEATS, _BEAT_SECONDS = 4, 10.0
+
+
+class Unbootable(KvmhaError):
+    """The backup was tried, and its guest has not come up."""
+
+
+class Silent(Unbootable):
+    """The guest runs, but has not answered."""
+
+
+class Boot:
+    """The domain ``name``, with the hardware ``root``, in which ``backup`` of ``vm`` boots."""
+
+    def __init__(self, here: Here, vm: Vm, backup: Backup) -> None:
+        self._here, self._vm, self.backup = here, vm, backup
+        self._virsh, self.name = Virsh(here.runner, here.uri), f"{PROOF}{vm.name}"
+        uuid = domain_uuid(here.cluster.cluster.first_name, self.name)
+        self.root, _ = restore_domain.hardware(backup.xml(), self.name, backup.disks)
+        self.root.set("type", vm.type)
+        restore_domain.set_uuid(self.root, uuid)
+        self._scratch, self._tpm = SCRATCH / self.name, Path(TPMS, uuid)
+        self._sockets = SOCKETS / f"kvmha-{uuid[:8]}"
+        self._log = Path(QEMU_LOGS, f"{self.name}-serial.log")
+
+    def run(self, task: Task) -> None:
+        """Return when the guest has answered; raise Unbootable if it does not."""
+        self._clean_up()
+        try:
+            self._write_scratch()
+            self._here.tell(f"booting backup {self.backup.name}, and waiting for the guest")
+            with task.keeping_room(SCRATCH):
+                task.apart(self._boot, self.backup.folder)
+        finally:
+            self._clean_up()
+
+    def socket(self, target: str) -> Path:
+        """Return the socket for a disk.
+
+        virt-aa-helper has no rule for an NBD socket, but gives each domain the files of this name.
+        """
+        return self._sockets / target / f"{self.name}.pid"
+
+    def _write_scratch(self) -> None:
+        files.remove(self._log)
+        for folder in (self._scratch, self._sockets):
+            files.make_folder(folder, mode=0o711)
+        for disk in self.backup.disks:
+            path = self._scratch / f"{disk.target}.qcow2"
+            images.create(self._here.runner, path, format="qcow2", size=disk.size, owner="proof")
+        if self.backup.variables and (store := store_name(self.root, str(self._scratch))):
+            files.write(self._scratch / store, self.backup.variables, mode=0o600)
+        for file, data in self.backup.tpm.items():
+            path = self._tpm / file.removeprefix("tpm/")
+            files.make_folder(path.parent, mode=0o711)
+            files.write(path, data, mode=0o600)
+
+    def _boot(self, advance: Advance) -> None:
+        tempfile.tempdir = str(self._sockets)  # which the parent removes
+        seconds = (self._vm.start_timeout + self._here.cluster.deadlines.heartbeat) / 1000
+        guest = _Guest(self._virsh, self._vm, self.name, self._log, self.backup.folder)
+
+        def watch() -> None:
+            files.remove_folder(self._scratch)  # QEMU has its files open, so a kill leaves none
+            try:
+                guest.wait(seconds, advance)
+            finally:
+                self._kill()
+
+        advance("booting", 0, 0)
+        with ExitStack() as servers:
+            serve = partial(self._serve, servers, self._qemu_user())
+            exports = {target: serve(target) for target in self.backup.layers}
+            isolate(self.root, str(self._scratch), exports, str(self._log))
+            files.write(xml := self._sockets / "domain.xml", domain.render(self.root), mode=0o600)
+            _while_running(self._here, xml, self.name, watch, seconds)
+
+    def _qemu_user(self) -> str:
+        root = xml_text.parse(self._virsh.run("capabilities"), "the output of virsh capabilities")
+        return str(root.xpath("string(host/secmodel[model='dac']/baselabel)")) or "+0"
+
+    def _serve(self, servers: ExitStack, user: str, target: str) -> tuple[str, str]:
+        """Offer a disk to QEMU's ``user`` alone; return the socket and the export's name."""
+        runner, image = self._here.runner, _chain(self.backup.layers[target])
+        label = [f"--selinux-label={_SOCKET_LABEL}"] if selinux.is_enabled() else []
+        try:
+            export = servers.enter_context(served(runner, image, "--read-only", *label))
+        except TimedOut:
+            raise
+        except KvmhaError as error:  # QEMU quotes the whole chain before its reason
+            why = error.message.rpartition("}': ")[2]
+            raise Unbootable(f"the backup does not start: {target}: {why}") from None
+        private, socket = export["server"]["path"], self.socket(target)
+        runner.run(["chmod", "600", private])
+        runner.run(["chown", user, private])
+        if label:
+            files.set_label(private, _FILE_LABEL)
+        files.make_folder(socket.parent, mode=0o711)
+        files.rename(private, socket)
+        return str(socket), export["export"]
+
+    def _kill(self) -> None:
+        """A QEMU that waits for a read ignores SIGTERM, and libvirtd would wait for it."""
+        for name, process in guest_processes():
+            if name == self.name:
+                with suppress(ProcessLookupError):
+                    os.kill(process, signal.SIGKILL)
+
+    def _clean_up(self) -> None:
+        self._kill()
+        with suppress(CommandFailed):
+            self._virsh.run("destroy", self.name)
+        for folder in (self._scratch, self._sockets, self._tpm):
+            files.remove_folder(folder)
+
+
+def agent_answers(virsh: Virsh, name: str) -> bool:
+    """Return True if the domain ``name`` runs on this host, and its guest agent answers."""
+    with suppress(CommandFailed):
+        virsh.run("qemu-agent-command", name, '{"execute": "guest-ping"}')
+        return True
+    return False
+
+
+def _chain(layers: Sequence[Layer]) -> Options:
+    """Return ``layers`` as one image, whatever their headers name as backing files."""
+    image: Options = {}
+    for layer in reversed(layers):
+        file = {"driver": "file", "filename": str(layer.path), "locking": "off"}
+        image = {
+            "driver": "qcow2",
+            "file": file,
+            "l2-cache-size": _CACHE_BYTES,
+            "backing": image or None,
+        }
+    return image
+
+
+class _Over(Exception):
+    """The domain is not needed any more."""
+
+
+def _while_running(
+    here: Here, xml: Path, name: str, watch: Callable[[], None], seconds: float
+) -> None:
+    """Call ``watch`` while the domain runs. libvirt ends it with virsh, and virsh ends with us."""
+
+    def on_output(text: str) -> None:
+        if text.strip():  # virsh says that it has created the domain
+            watch()
+            raise _Over
+
+    limit = int(2 * (seconds + STALL_SECONDS))
+    create = shlex.join(["create", "--autodestroy", str(xml)])
+    stay = f"event --domain {name} --event lifecycle --loop --timeout {limit}"
+    argv = ["stdbuf", "-oL", "virsh", "--connect", here.uri, f"{create}; {stay}"]
+    try:
+        here.runner.follow(argv, on_output, timeout=limit)
+    except _Over:
+        return
+    except CommandFailed as error:
+        if error.returncode is None:
+            raise
+        why = " ".join(error.output.replace("error: ", "").splitlines()[1:-1]) or error.output
+        raise Unbootable(f"the backup does not start: {why}") from None
+    raise KvmhaError(f"libvirt has not started {name}", hint=f"read {QEMU_LOGS}/{name}.log")
+
+
+@dataclass
+class _Guest:
+    """The guest of the domain ``name``, whose console is in ``log`` and whose disks on ``nas``."""
+
+    virsh: Virsh
+    vm: Vm
+    name: str
+    log: Path
+    nas: Path
+    beats: int = 0
+    size: int = 0
+    next_beat: float = 0.0
+
+    def wait(self, seconds: float, advance: Advance) -> None:
+        """Return when the guest has answered. Time in which the NAS hangs does not count."""
+        began = time.monotonic()
+
+        def clock() -> float:
+            nonlocal began
+            spent = time.monotonic() - began
+            os.statvfs(self.nas)  # no cache answers this
+            began = time.monotonic() - spent
+            advance("waiting for the guest", int(1000 * spent), 0)
+            return spent
+
+        try:
+            eventually(self._missing, timeout=seconds, interval=2, clock=clock)
+        except TimedOut as error:
+            hint = f"read {self.log}; a slow guest needs a longer vms[].start_timeout"
+            raise Silent(error.message, hint=hint) from None
+
+    def _missing(self) -> str:
+        if agent_answers(self.virsh, self.name):
+            return ""
+        if self.name not in self.virsh.run("list", "--name").split():
+            text = "the guest powered off, rebooted or crashed before it answered"
+            raise Unbootable(text, hint=f"read {self.log}")
+        monitor = self.vm.monitor
+        if self.vm.heartbeat != "serial" or (monitor and monitor.guest_agent):
+            return "the guest agent does not respond"
+        return "" if self._has_heartbeat() else "neither the guest agent nor the console responds"
+
+    def _has_heartbeat(self) -> bool:
+        """Count a beat if the console has grown, and has a whole line, long after the last beat."""
+        now, (size, line) = time.monotonic(), images.tail(self.log)
+        if line and size != self.size and now >= self.next_beat:
+            self.beats, self.next_beat = self.beats + 1, now + _BEAT_SECONDS
+        self.size = size
+        return self.beats >= _BEATS

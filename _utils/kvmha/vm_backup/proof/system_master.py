@@ -1,0 +1,51 @@
+"""The master's side of the proof of a backup."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from kvmha.core import printable
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_node_calls import vm_named
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vm_backup.proof import system as system_proof
+
+
+def apply(
+    master: Master, vm: str, *, backup: str = "", node: str = "", test: bool = False
+) -> dict[str, Any]:
+    """Boot a backup of ``vm``; see ``salt-run kvmha.prove_backup``."""
+    vm_named(master.cluster(None)[1], vm)
+    work = partial(_prove, vm=vm, backup=backup, node=node)
+    return run(master, f"the proof of a backup of {vm}", work, confirm="", test=test, node=node)
+
+
+def _least_loaded(job: Job, name: str) -> str:
+    """Return the node whose VMs have the least memory, of those with the folder of ``name``."""
+    cluster, snapshot = job.cluster, job.snapshot
+    home = cluster.filesystem_of(vm_named(cluster, name))
+    used = {
+        node.name: sum(vm.memory for vm in cluster.vms if node.name in snapshot.hosts(vm.name))
+        for node in snapshot.nodes
+        if node.quorate and home and home.mount in node.mounts
+    }
+    return min(used, key=used.__getitem__) if used else job.leader()
+
+
+def _prove(job: Job, vm: str, backup: str, node: str) -> Work:
+    node = node or _least_loaded(job, vm)
+    backup = printable.line(job.ask(node, system_proof.provable, vm, backup))
+    todo = Plan(
+        (Change(Action.RUN, f"vm:{vm}", None, f"boot backup {backup} on {node}, isolated"),)
+    )
+
+    def prove() -> Plan:
+        if error := job.task(node, system_proof.prove, vm, backup).error:
+            raise KvmhaError(f"backup {backup} of {vm} is not proven: {error}")
+        return Plan(todo.changes, notes=(f"backup {backup} of {vm} boots: the guest answered",))
+
+    return Work([Step(todo, prove)])
