@@ -44,10 +44,10 @@ class Site:
         here = self.here
         return domain_system.apply(here.runner, MINION, here.cluster, here.vm(vm), None, live=False)
 
-    def preview(self, vm: str, **options: str) -> Plan:
+    def preview(self, vm: str, **options: Any) -> Plan:
         return Plan.from_dict(system_node.preview(self.here, Request(vm, **options)).plan)
 
-    def restore(self, vm: str, **options: str) -> dict[str, Any]:
+    def restore(self, vm: str, **options: Any) -> dict[str, Any]:
         """Restore as the preview says; return the entry for the pillar."""
         request = Request(vm, **options)
         seen = system_node.preview(self.here, request)

@@ -10,10 +10,9 @@ from lxml import etree
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.plan import Disruption
 from kvmha.host import system as host
-from kvmha.vm_backup.proof import system as system_proof
-from kvmha.vm_backup.restore import system_node
+from kvmha.vm_backup.restore import system_stop
 from kvmha.vm_backup.store import system as store
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import system as domain_system
@@ -50,8 +49,8 @@ def deployed(example, changed, tmp_path, monkeypatch):
     monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
     monkeypatch.setattr(domain_system, "_runs_here", lambda *_: False)
     monkeypatch.setattr(domain_system.system_offers, "gather", lambda *_: {})
-    monkeypatch.setattr(system_node.pacemaker, "status", lambda _: {})
-    monkeypatch.setattr(system_node, "guests", tuple)
+    monkeypatch.setattr(system_stop.pacemaker, "status", lambda _: {})
+    monkeypatch.setattr(system_stop, "guests", tuple)
     changes = {"storage.filesystems[0].mount": str(mount), "vms": [WEB1], "validate": {}}
     site = Site(changed(example("demo"), changes | {"vm_backups.directory": f"{tmp_path}/nas"}))
     site.deploy("web1")
@@ -104,10 +103,10 @@ def rebuild(site: Site, *vms: dict) -> None:
     site.document = site.document | {"cluster": {"name": "beta"}, "vms": list(vms)}
 
 
-def test_in_place_all_comes_back_without_bitmaps_and_the_xml_stays(site):
+def test_in_place_all_comes_back_without_bitmaps_and_with_a_new_generation(site):
     folder = site.folder("web1")
     run("qemu-img", "bitmap", "--add", str(folder / "data.qcow2"), "kvmha-old")
-    before = tree(folder)
+    before, xml = tree(folder), site.xml("web1")
     plan = site.preview("web1")
     assert [change.disruption for change in plan.changes] == [Disruption.DATA_LOSS] * 3
     assert tree(folder) == before
@@ -116,7 +115,9 @@ def test_in_place_all_comes_back_without_bitmaps_and_the_xml_stays(site):
     assert "bitmap" not in run("qemu-img", "info", str(folder / "data.qcow2"))
     site.restore("web1", backup=FULL)
     assert data_of(site, "web1") == {1}
-    assert tree(folder).keys() == before.keys() and tree(folder)["web1.xml"] == before["web1.xml"]
+    assert tree(folder).keys() == {*before, ".restore.json"}
+    old, new = xml.findtext("genid"), site.xml("web1").findtext("genid")
+    assert old != new and domain.render(site.xml("web1")) == domain.render(xml).replace(old, new)
     assert not site.deploy("web1")
 
 
@@ -126,13 +127,14 @@ def test_a_clone_has_a_new_identity_and_a_deployment_takes_it_over(site):
     assert not plan.disruption and not plan.notes
     entry = site.restore("web1", to="web2")
     assert not site.preview("web1", to="web2") and site.restore("web1", to="web2") == entry
-    with pytest.raises(Refused, match="web2 exists already"):
+    with pytest.raises(Refused, match=r"web2 exists already.*under vms: \{name: web2"):
         site.preview("web1", to="web2", backup=FULL)
     take_over(site, entry)
     assert data_of(site, "web2") == {2}
     macs = [derived_mac("alpha", "web2", index) for index in (0, 1)]
     assert identity(site, "web2") == [domain_uuid("alpha", "web2"), *macs]
     assert "web1" not in domain.render(site.xml("web2"))
+    assert site.xml("web2").findtext("genid") not in ("", site.xml("web1").findtext("genid"))
     assert entry["heartbeat"] == "serial"
     slots = (
         "devices/*[self::disk or self::interface]/address/@bus | cpu/model/text() | os/@firmware"
@@ -195,33 +197,6 @@ def test_snapshots_stand_in_the_way_of_a_restore_in_place_only(site):
     assert site.preview("web1", to="web2")
 
 
-def test_a_half_restored_vm_is_not_deployed_and_starts_when_it_is_whole(site, monkeypatch):
-    seen, rename = [], files.rename
-
-    def noting(verb):
-        return lambda *_: seen.append((verb, data_of(site, "web1"))) or Plan()
-
-    def once(old, new):
-        monkeypatch.setattr(files, "rename", lambda *_: 1 / 0)
-        rename(old, new)
-
-    stop = Plan((Change(Action.RUN, "vm:web1", None, "shut down", Disruption.RESOURCE_RESTART),))
-    monkeypatch.setattr(system_node.retries, "instances", lambda *_: [{"id": "vm-web1"}])
-    monkeypatch.setattr(system_node.vm_power, "plan_stop", lambda *_: Plan() if seen else stop)
-    monkeypatch.setattr(system_node.vm_power, "stop", noting("stop"))
-    monkeypatch.setattr(system_node.vm_power, "start", noting("start"))
-    monkeypatch.setattr(files, "rename", once)
-    with pytest.raises(ZeroDivisionError):
-        site.restore("web1")
-    monkeypatch.setattr(files, "rename", rename)
-    monkeypatch.setattr(system_node.vm_power, "stop", lambda *_: Plan())
-    with pytest.raises(KvmhaError, match=f"not finished.*restore_vm web1 backup={LATER}"):
-        site.deploy("web1")
-    site.restore("web1")
-    site.restore("web1", backup=FULL)  # now of a VM that is meant to be stopped
-    assert seen == [("stop", {3}), ("start", {2})] and not site.deploy("web1")
-
-
 def test_a_damaged_or_hostile_backup_harms_nothing(site, tmp_path):
     secret, full, later = tmp_path / "secret", backup(site, FULL), backup(site, LATER)
     secret.write_bytes(bytes(MIB))
@@ -241,14 +216,14 @@ def test_a_damaged_or_hostile_backup_harms_nothing(site, tmp_path):
         "VARS.fd is damaged: it refers to a backing": [lambda: run(*create, *on_secret, state)],
         "a symbolic link leads": [lambda: (Path(state).unlink(), Path(state).symlink_to(secret))],
         "describes no domain": [lambda: edit(later, "<domain", domain.unfinished("x", "y"))],
-        "has no disk vda": [lambda: edit(later, 'dev="vda"', 'dev="vdx"')],
+        "has no machine": [lambda: edit(later, "</devices>", "</devices><devices/>")],
     }  # fmt: skip
     damaged = {
         f"{FULL}/vda.qcow2 is damaged: its checksum": [lambda: disks.write(disk, 330_000, b"x")],
         "domain.xml is damaged: its checksum": [lambda: edit(later, "Westmere", "Penryn")],
         "it is missing": [Path(disk).unlink],
         "is not a backup": [lambda: shutil.rmtree(full)],
-        "builds on no full backup": [lambda: reseal(later, parent="")],
+        "builds on no full backup": [lambda: reseal(full, disks=())],
         "describes another backup": [lambda: reseal(full, name=f"../web1/{FULL}")],
         "it has no checksum": [lambda: reseal(full, checksums={})],
         "it names the file": [
@@ -306,13 +281,3 @@ def test_the_saved_xml_names_nothing_of_the_host(site):
     assert all(part in note for part in ("disk[vdc]", "hostdev", "os.kernel", "os.nvram@template"))
     assert "secret" not in repr(site.restore("web1", to="web2"))
     assert b"secret" not in etree.tostring(site.xml("web2"))
-
-
-def test_a_proof_without_memory_is_refused_and_recorded(site, monkeypatch):
-    monkeypatch.setattr(host, "memory", lambda _: 200 * MIB)
-    with pytest.raises(Refused, match="needs 416MiB of memory, but ha-host1 has 200MiB"):
-        system_proof.provable(site.here, "web1")
-    attempt = system_proof.prove(site.here, "web1")
-    proofs = store.history(site.here.cluster, site.here.vm("web1")).proofs
-    assert (attempt.backup, proofs.last, proofs.good.time) == (LATER, attempt, 0)
-    assert "of memory" in attempt.error

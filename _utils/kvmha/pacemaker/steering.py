@@ -16,7 +16,7 @@ from kvmha.core.values import utc
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.marks import TARGETS
 
-_STOP = "kvmha-stop-"
+_STOP, _STAY = "kvmha-stop-", "kvmha-stay-"
 _TARGET, _START = TARGETS
 _STRONG = "100000"  # below INFINITY, so that the pin of a failed migration wins
 
@@ -29,6 +29,17 @@ def keep_stopped(root: Any, resource: str, until: float) -> None:
 def let_start(root: Any, resource: str) -> None:
     """Undo ``keep_stopped``."""
     _remove(root, {_STOP + resource})
+
+
+def keep_on(root: Any, resources: Collection[str], node: str, until: float) -> None:
+    """Keep ``resources`` on ``node``, whatever other jobs do, ``until`` an epoch time."""
+    for resource in resources:
+        _put(root, _STAY, resource, "INFINITY", until, operation="eq", value=node)
+
+
+def let_move(root: Any, resources: Collection[str]) -> None:
+    """Undo ``keep_on``."""
+    _remove(root, {_STAY + resource for resource in resources})
 
 
 def send(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:

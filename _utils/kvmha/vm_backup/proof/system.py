@@ -61,7 +61,8 @@ def prove(here: Here, vm: str, backup: str = "") -> Attempt:
         running(folder, PROOF, here.node, here.tell, backup) as task,
     ):
         try:
-            _prove(here, task, machine, find(here.cluster, vm, backup))
+            with store.in_use(here.cluster, vm):
+                _prove(here, task, machine, find(here.cluster, vm, backup))
         except (Damaged, Unbootable) as error:
             attempt = record(task, str(error))
             raise
@@ -78,10 +79,9 @@ def prove(here: Here, vm: str, backup: str = "") -> Attempt:
 def _prove(here: Here, task: Task, vm: Vm, backup: Backup) -> None:
     """The boot comes first: it takes minutes, and it is the part that may be impossible."""
     task.write(replace(task.record, subject=backup.name))
-    with store.in_use(here.cluster, backup.folder, backup.name):
-        failure = _boot(here, task, vm, _fitting(here, vm, backup))
-        for layers in backup.layers.values():
-            verify(task, layers)
+    failure = _boot(here, task, vm, _fitting(here, vm, backup))
+    for layers in backup.layers.values():
+        verify(task, layers)
     if failure:
         raise failure
 
@@ -117,7 +117,10 @@ def _can_answer(here: Here, vm: Vm) -> bool:
 
 
 def _fitting(here: Here, vm: Vm, backup: Backup) -> Boot:
-    """Return the boot of ``backup``; raise Refused or NoRoom unless it fits onto this host."""
+    """Return the boot of ``backup``; raise Refused or NoRoom if it cannot be tried here."""
+    if backup.manifest.identity not in ("", store.identity(here.cluster, vm.name).id):
+        why = f"backup {backup.name} is of another VM of that name"
+        raise _untried(vm, why, f"salt-run kvmha.backup_vm {vm.name}")
     boot = Boot(here, vm, backup)
     _require_memory(here, vm, boot, _RESERVE)
     room.require([(system_boot.SCRATCH, 0)], f"the proof of {vm.name}")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -71,7 +71,7 @@ def restore(here: Here, request: Request, expect: str) -> Plan:
         return _plan(work, None)
     with (
         running(str(work.folder), RESTORE, here.node, here.tell, work.backup.name) as task,
-        store.in_use(here.cluster, work.backup.folder, work.backup.name),
+        store.in_use(here.cluster, request.vm),
     ):
         work = survey(here, work.request)
         stopping = stop.plan(here, work)
@@ -92,10 +92,8 @@ def _replace(here: Here, task: Task, work: Restore, stopping: Plan | None) -> Pl
     """Stop the VM, give it the data of the backup, and start it if it ran."""
     name, starts = work.vm.name, _starts(work, stopping)
     _write_record(work, replace(work.before, starts=starts))
-    if stopping is not None:
-        task.report(f"stopping {name}")
-        stop.stop(here, work)
-    _exchange(here, task, work)
+    with nullcontext() if stopping is None else stop.stopped(here, task, work):
+        _exchange(here, task, work)
     if work.vm.install.is_wanted:  # a deployment would repeat an installation that was begun
         note_install(here.cluster, work.vm, FINISHED)
     record = Record(work.before.xml, starts, backup=work.backup.name, time=time.time())
@@ -106,7 +104,6 @@ def _replace(here: Here, task: Task, work: Restore, stopping: Plan | None) -> Pl
     task.conclude("; ".join(filter(None, [record.text(name), record.entry])))
     if work.entry:
         return Plan()
-    task.report(f"starting {name}" if starts else "finishing")
     done = _start(here, work, stopping)
     _write_record(work, replace(record, xml="", starts=False))
     return done

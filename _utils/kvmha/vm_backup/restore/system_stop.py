@@ -5,23 +5,26 @@ from __future__ import annotations
 import fcntl
 import os
 import struct
-from collections.abc import Mapping
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from kvmha.core.errors import CommandFailed, Refused, TimedOut
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually, pause
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.vm_power import system_node as vm_power
-from kvmha.pacemaker import retries
+from kvmha.pacemaker import retries, steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import lvm
+from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.vm_backup.restore.system_survey import Restore
 from kvmha.vms.system_processes import guests
 from kvmha.vms.tasks.system import Task
 
-_POLL_SECONDS, _UNLOCK_SECONDS = 5.0, 15.0
+_POLL_SECONDS, _UNLOCK_SECONDS, _STAY_SECONDS = 5.0, 15.0, 7200.0
 _F_OFD_GETLK, _FLOCK = 36, struct.Struct("hhqqi4x")
 _WRITER_BYTE = 101  # which a QEMU that may write has locked: block/file-posix.c
 
@@ -48,19 +51,52 @@ def wait_until_possible(here: Here, task: Task, work: Restore) -> Plan:
         pause(_POLL_SECONDS)
 
 
-def stop(here: Here, work: Restore) -> None:
-    """Stop the VM; raise Refused unless Pacemaker confirms that for all nodes."""
+@contextmanager
+def stopped(here: Here, task: Task, work: Restore) -> Iterator[None]:
+    """Stop the VM for the block; raise TimedOut unless Pacemaker confirms that for all nodes."""
     name = work.vm.name
-    here.tell(f"stopping {name}")
-    vm_power.stop(here, (name,))
-    if any(disk.volume for disk in work.vm.disks):
-        # Pacemaker may move them now, and fences a node that has one open.
-        pacemaker.settle(here.runner, here.cluster.deadlines.resources / 1000)
-    status = pacemaker.status(here.runner)
-    _refuse_unsure(here, work, status)
-    _refuse_gone(here, work, status)
-    if any(resource["active"] for resource in _resources(status, work)):
-        raise Refused(f"{name} has not stopped", hint=f"salt-run kvmha.explain {name}")
+
+    def doubt() -> str:
+        status = pacemaker.status(here.runner)
+        is_active = any(resource["active"] for resource in _resources(status, work))
+        return f"{name} has not stopped" if is_active else _doubt(here, work, status)
+
+    with _volumes_kept(here, task, work):
+        here.tell(f"stopping {name}")
+        task.report(f"stopping {name}")
+        vm_power.stop(here, (name,))
+        eventually(doubt, timeout=here.cluster.deadlines.resources / 1000)
+        yield
+
+
+@contextmanager
+def _volumes_kept(here: Here, task: Task, work: Restore) -> Iterator[None]:
+    """Pacemaker may move the volumes of a stopped VM, and fences a node that has one open."""
+    volumes, renewed = _own_volumes(here, work), 0.0
+
+    def change(edit: Callable[[Any], None]) -> None:
+        if volumes:
+            transition(here.runner, plain(here.runner, "place volumes", edit, *volumes))
+
+    def renew() -> None:
+        nonlocal renewed
+        if (now := time.time()) > renewed + _STAY_SECONDS / 4:
+            change(lambda root: steering.keep_on(root, volumes, here.node, now + _STAY_SECONDS))
+            renewed = now
+
+    try:
+        renew()
+        with task.guarded(renew):
+            yield
+    finally:
+        with suppress(KvmhaError):  # it expires
+            change(lambda root: steering.let_move(root, volumes))
+
+
+def _own_volumes(here: Here, work: Restore) -> list[str]:
+    """Return the resources of the VM's exclusive volumes."""
+    found = {lvm.base(here.cluster, disk.volume) for disk in work.vm.disks if disk.volume}
+    return sorted(name for name in found if name and not name.endswith("-clone"))
 
 
 def refuse_running(here: Here, work: Restore) -> None:
@@ -80,20 +116,20 @@ def refuse_running(here: Here, work: Restore) -> None:
 
 
 def _plan(here: Here, work: Restore, status: Mapping[str, Any]) -> Plan:
-    _refuse_unsure(here, work, status)
+    if reason := _doubt(here, work, status):
+        raise Refused(reason, hint="salt-run kvmha.status")
     return vm_power.plan_stop(here, (work.vm.name,))
 
 
-def _refuse_unsure(here: Here, work: Restore, status: Mapping[str, Any]) -> None:
-    """Raise Refused unless Pacemaker knows where the VM runs, and would stop it."""
+def _doubt(here: Here, work: Restore, status: Mapping[str, Any]) -> str:
+    """Return why Pacemaker may not know where the VM runs, or would not stop it."""
     reasons = [] if status["quorate"] else [f"{here.node} has no quorum"]
     reasons += [
         f"{name} is not fenced yet" for name, it in status["nodes"].items() if it["unclean"]
     ]
     if any(it["blocked"] or not it["managed"] for it in _resources(status, work)):
         reasons.append(f"Pacemaker does not manage {work.vm.name} now")
-    if reasons:
-        raise Refused(reasons[0], hint="salt-run kvmha.status")
+    return "; ".join(reasons)
 
 
 def _refuse_gone(here: Here, work: Restore, status: Mapping[str, Any]) -> None:
@@ -101,10 +137,10 @@ def _refuse_gone(here: Here, work: Restore, status: Mapping[str, Any]) -> None:
     name = work.vm.name
     if all(resource["orphaned"] for resource in _resources(status, work)):
         raise Refused(f"{name} was removed from the cluster", hint="restore with to=NAME")
-    for volume in filter(None, (disk.volume for disk in work.vm.disks)):
-        hosts = retries.hosts(status, lvm.base(here.cluster, volume) or "")
+    for volume in _own_volumes(here, work):
+        hosts = retries.hosts(status, volume)
         if hosts and here.node not in hosts:
-            text = f"volume {volume} has moved to {hosts[0]}; {name} still has its data"
+            text = f"{volume} has moved to {hosts[0]}; {name} still has its data"
             raise Refused(text, hint="repeat the restore")
 
 

@@ -17,7 +17,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.records import NewerFormat
 from kvmha.core.values import MIB
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import Manifest, SavedDisk
+from kvmha.vm_backup.format_records import Identity, Manifest, SavedDisk
 from kvmha.vm_backup.restore.domain import hardware
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.transfer.system_load import Damaged, Layer
@@ -83,17 +83,23 @@ def find(cluster: ClusterSpec, vm: str, name: str = "", former: str = "") -> Bac
     A child reads the directory. Raises KvmhaError if there is none, Hangs, and Damaged.
     """
     require_name(vm)
-    identity = next((store.identity(cluster, it) for it in cluster.vms if it.name == vm), "")
+    try:
+        identity = store.identity(cluster, vm)
+    except KvmhaError:  # a damaged history must not prevent a restore
+        identity = Identity()
     if former:
         require_name(former)
         cluster = replace(cluster, cluster=replace(cluster.cluster, name=former, former_names=()))
     return in_child(partial(_find, cluster, vm, name, identity), cluster.vm_backups.directory)
 
 
-def check(folder: Path, chain: Sequence[Manifest], path: Path | None = None) -> Backup:
+def check(
+    folder: Path, chain: Sequence[Manifest], path: Path | None = None, *, firmware: bool = True
+) -> Backup:
     """Return the first backup of ``chain``; raise Damaged if a restore would reject its own files.
 
     Call this in a child. ``path`` is the folder of a draft. The disks' checksums are not compared.
+    Without ``firmware``, its files are left out.
     """
     own = _Folder(path or folder / chain[0].name, chain[0])
     lengths, text = own.check_disks(), own.read(_XML).decode(errors="replace")
@@ -104,10 +110,11 @@ def check(folder: Path, chain: Sequence[Manifest], path: Path | None = None) -> 
     except KvmhaError as error:
         raise own.damaged(_XML, error.message) from None
     layers = {disk.target: _layers(folder, chain, disk) for disk in chain[0].disks}
-    return Backup(folder, chain[0], text, own.variables(root), own.tpm(), layers, lengths)
+    variables, tpm = (own.variables(root), own.tpm()) if firmware else (b"", {})
+    return Backup(folder, chain[0], text, variables, tpm, layers, lengths)
 
 
-def _find(cluster: ClusterSpec, vm: str, name: str, identity: str, advance: Advance) -> Backup:
+def _find(cluster: ClusterSpec, vm: str, name: str, identity: Identity, advance: Advance) -> Backup:
     folder = store.folder_of(cluster, vm)
     name, notes = _choose(folder, name, identity, advance)
     try:
@@ -124,7 +131,7 @@ def _find(cluster: ClusterSpec, vm: str, name: str, identity: str, advance: Adva
 
 
 def _choose(
-    folder: Path, name: str, identity: str, advance: Advance
+    folder: Path, name: str, identity: Identity, advance: Advance
 ) -> tuple[str, tuple[str, ...]]:
     """Return ``name``, or else the newest backup of the VM ``identity``; and notes on namesakes."""
     vm, names = folder.name, store.names(folder)
@@ -136,22 +143,23 @@ def _choose(
     if name and name not in names:
         hint = f"the newest are {printable.some(names[::-1], 5)}"
         raise KvmhaError(f"{folder} has no backup {name!r}", hint=hint)
-    owners = dict.fromkeys(names, "")
+    foreign, is_known = {}, False
     for item in names:
         advance(item, 0, 0)
-        with suppress(KvmhaError):
-            owners[item] = store.manifest(folder, item).identity
-    newest = {owner: item for item, owner in owners.items() if owner}
-    foreign = [item for owner, item in newest.items() if owner != identity]
-    listed = printable.some(sorted(foreign, reverse=True), 5)
-    if identity in newest:
-        names = [item for item in names if owners[item] in (identity, "")]
-    elif len(foreign) > 1 and not name:
-        text = f"{folder} has backups of {len(foreign)} different VMs named {vm}"
-        raise KvmhaError(text, hint=f"choose one with backup=NAME; the newest of each: {listed}")
-    if owners[name := name or names[-1]] not in (identity, ""):
-        return name, (f"backup {name} is of an earlier VM named {vm}, or of another cluster's",)
-    return name, (f"another VM named {vm} has backups too, up to {listed}",) if foreign else ()
+        with suppress(KvmhaError):  # a damaged one is not passed over in silence
+            if identity.owns(manifest := store.manifest(folder, item)):
+                is_known = True
+            else:
+                foreign[item] = manifest.identity
+    name = name or [item for item in names if not (is_known and item in foreign)][-1]
+    notes = []
+    if name in foreign and (foreign[name] or identity != Identity()):
+        notes.append(
+            f"backup {name} is of another VM named {vm}: a former one, or another cluster's"
+        )
+    if rest := [item for item, owner in foreign.items() if owner != foreign.get(name)]:
+        notes.append(f"another VM named {vm} has backups too; its newest is {rest[-1]}")
+    return name, tuple(notes)
 
 
 def _layers(folder: Path, chain: Sequence[Manifest], disk: SavedDisk) -> list[Layer]:
