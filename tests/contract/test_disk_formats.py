@@ -25,6 +25,7 @@ from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.record import DISK_MOVE
+from tests import backup_site
 from tests.conftest import slow
 from tests.contract.libvirtd import QEMU_CONF, private
 from tests.contract.test_running_disks import MINION, Site, kill_after
@@ -198,6 +199,24 @@ def test_a_conversion_keeps_all_writes_despite_failed_polls(running):
     assert not system_live.compare(libvirt, spec, spec.vms[0], planned=True).outstanding
     running.apply()
     assert running.stored() == ("disk0.raw", "raw") and running.content() == expected
+
+
+@pytest.mark.slow
+def test_a_converted_disk_gets_incremental_backups(monkeypatch):
+    monkeypatch.setattr(host, "type_at", lambda _: "ocfs2")
+    vm = {"name": "saved", "memory": "32MiB", "disks": [{"file": "disk0.raw", "size": "1MiB"}]}
+    with backup_site.site(vm) as site:
+        (site.files / "disk0.raw").write_bytes(b"x" * MIB)
+        site.virsh("create")
+        site.back_up()
+        edited = replace(site.vm, disks=(replace(site.vm.disks[0], **QCOW2),))
+        site.here = replace(site.here, cluster=replace(site.here.cluster, vms=(edited,)))
+        system_copies.copy(site.here, "saved")
+        saved = [site.back_up().disks[0] for _ in range(2)]
+        assert [(it.format, it.is_incremental) for it in saved] == [
+            ("qcow2", False),
+            ("qcow2", True),
+        ]
 
 
 def leave_free(monkeypatch, free: int) -> None:

@@ -155,7 +155,8 @@ def test_an_image_that_another_user_can_write_is_no_source(tmp_path, source, mod
 
 def test_a_qemu_img_that_fails_leaves_nothing(tmp_path):
     broken = tmp_path / "broken.qcow2"
-    broken.write_bytes(b"QFI\xfb" + (99).to_bytes(4, "big") + bytes(MIB))
+    Runner().run(["qemu-img", "create", "-f", "qcow2", str(broken), "1M"])
+    broken.write_bytes(b"QFI\xfb" + (99).to_bytes(4, "big") + broken.read_bytes()[8:])
     disk = tmp_path / "disk0.raw"
     with pytest.raises(CommandFailed, match="qemu-img convert"):
         make(disk, source=str(broken))

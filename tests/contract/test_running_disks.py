@@ -170,5 +170,5 @@ def test_files_of_a_former_vm_go_unless_another_stands_on_them(site, tmp_path, m
     for name in ("direct", "clone", "base"):
         files.write(store / f".{name}.lock", "")
         leftovers.apply(site.spec(), name, leftovers.plan(runner, site.spec(), name))
-    assert [path.name for path in store.iterdir() if path.is_dir()] == ["web1"]
+    assert [path.name for path in store.glob("[!.]*")] == ["web1"]
     assert {path.name for path in store.glob(".*.lock")} <= {".web1.lock"}

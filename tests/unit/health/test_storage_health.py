@@ -170,3 +170,12 @@ def test_the_status_names_the_disk_that_a_booting_host_waits_for(spec, healthy):
     problems = "\n".join(judged(spec, healthy).problems)
     assert f"ha-host3: the cluster services wait for {SBD}" in problems
     assert "corosync is not running" not in problems
+
+
+def test_a_disk_move_is_a_problem_only_without_its_task(spec, healthy):
+    for answer in healthy.values():
+        answer["moving"] = ["web1"]
+    assert judged(spec, healthy).problem_codes == ("DISK_MOVING",)
+    for answer in healthy.values():
+        answer["jobs"] = {"web1": "a disk move on ha-host1"}
+    assert not judged(spec, healthy).problem_codes

@@ -255,8 +255,8 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
             address = f"domain:{vm.name}:file[{disk.file}]"
             changes.append(Change(Action.CREATE, address, None, description, cost))
             continue
-        if disk.format not in ("", image.format):
-            notes.append(f"{path} is {image.format}, not {disk.format}: left unchanged")
+        if image.format != (form := domain_disks.new_format(vm, disk)):
+            notes.append(f"{path} is {image.format}, not {form}: left unchanged")
         if values.rounded_up(image.size) != disk.size:  # a raw file may end within a sector
             have, want = values.size(image.size), values.size(disk.size)
             fate = (
