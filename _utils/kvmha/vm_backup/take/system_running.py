@@ -21,6 +21,7 @@ from kvmha.vm_backup.take import format_libvirt
 from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take.format_libvirt import Disk
 from kvmha.vm_backup.take.system_images import Instant, Source
+from kvmha.vm_backup.transfer.system_nbd import over_nbd
 from kvmha.vms import system_freeze as freezes
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import xml_path
@@ -73,7 +74,7 @@ class Running:
             xml, freeze = self._xml_with(disks), self._begin(root, [backup, *checkpoints])
             sources = []
             for disk in disks:
-                source = Source(disk, images.over_nbd(socket, disk.target))
+                source = Source(disk, over_nbd(socket, disk.target))
                 if disk.target in known:
                     marked = images.marked(self._here.runner, source.image, f"backup-{disk.target}")
                     source = replace(source, changes=marked)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -21,7 +20,8 @@ from kvmha.vm_backup.format_records import Manifest
 from kvmha.vm_backup.take import format_libvirt
 from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take.format_libvirt import Disk
-from kvmha.vm_backup.take.system_images import Instant, Options, Source
+from kvmha.vm_backup.take.system_images import Instant, Source
+from kvmha.vm_backup.transfer.system_nbd import Options, name_of
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
@@ -81,12 +81,7 @@ def _source(runner: Runner, disk: Disk, previous: Manifest | None) -> Source:
         return Source(disk, image)
     if not _has_all_writes(runner, image, previous.bitmap):
         return Source(disk, image)
-    with tempfile.TemporaryDirectory() as folder:
-        socket = f"{folder}/nbd"
-        serve = ["qemu-nbd", "--fork", "--read-only", f"--socket={socket}", "--export-name=disk"]
-        runner.run([*serve, f"--bitmap={previous.bitmap}", images.name_of(image)])  # for one client
-        changes = images.marked(runner, images.over_nbd(socket, "disk"), previous.bitmap)
-    return Source(disk, image, changes, is_tracked=True)
+    return Source(disk, image, images.marked(runner, image, previous.bitmap), is_tracked=True)
 
 
 def _has_all_writes(runner: Runner, image: Options, bitmap: str) -> bool:
@@ -94,7 +89,7 @@ def _has_all_writes(runner: Runner, image: Options, bitmap: str) -> bool:
 
     libvirt continues a bitmap with an empty namesake in each new overlay; qemu-nbd reads only one.
     """
-    argv = ["qemu-img", "info", "-U", "--backing-chain", "--output=json", images.name_of(image)]
+    argv = ["qemu-img", "info", "-U", "--backing-chain", "--output=json", name_of(image)]
     found = [
         (depth, it["flags"])
         for depth, layer in enumerate(json.loads(runner.run(argv).stdout))
