@@ -173,6 +173,17 @@ def test_a_stopped_vm_goes_back_to_before_its_disks_moved_and_stays_stopped(site
     assert len(list(layers.passed_over(base))) == 1
 
 
+def test_each_revert_gives_a_new_generation_id_and_no_overlay_number_comes_back(site):
+    first = "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e"
+    site.xml.write_text(site.xml.read_text().replace("</name>", f"</name><genid>{first}</genid>"))
+    seen, tops = {first}, set()
+    for job in (node.create, node.revert, node.revert, node.delete, node.create, node.delete):
+        job(site.here, "web1", "again")
+        seen.add(domain_format.parse(site.xml.read_text()).findtext("genid"))
+        tops.add(overlays.file_of(site.disks()[0]))
+    assert (len(seen), len(tops)) == (3, 5)
+
+
 def test_the_last_deletion_leaves_the_files_of_the_pillar(site):
     site.start()
     running_disks.apply(Runner(), site.blocks, site.spec, lambda _: print)

@@ -63,9 +63,9 @@ class Freezer:
         with tempfile.TemporaryDirectory() as folder, stalls.stalling(self.name):
             command = [*verb, self.name]
             for number, text in enumerate(documents):
-                files.write(f"{folder}/{number}.xml", text, mode=0o600)
+                files.write(f"{folder}/{number}", text, mode=0o600)
                 # This path ends with the job, so its command cannot come in the midst of the next.
-                command.append(f"{Path('/proc/self').resolve()}/root{folder}/{number}.xml")
+                command.append(f"{Path('/proc/self').resolve()}/root{folder}/{number}")
             said, outcome = self._frozen(command) if freeze else (self._all(command)[0], Freeze())
         if error := _error_in(said):
             raise failed(self.uri, (*verb, self.name), error)

@@ -17,7 +17,7 @@ from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_freeze as freezes
-from kvmha.vms.domain import overlays
+from kvmha.vms.domain import generation, overlays
 from kvmha.vms.domain.format import Element
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_apparmor as apparmor
@@ -77,6 +77,7 @@ def revert(
     for disk, layer in below:
         layers.create(machine.runner, overlays.at_layer(layer.path, begun.layer), layer)
         overlays.point(disk, overlays.at_layer(layer.path, begun.layer), overlays.FORMAT)
+    generation.renew(root)
     _require_off(machine)
     machine.store(root)
     machine.restore_firmware(name, root)

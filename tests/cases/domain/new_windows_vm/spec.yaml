@@ -16,5 +16,6 @@ vms:
   - name: win1
     os: windows
     memory: 8GiB
+    freeze: false
     disks: [{file: system.raw, size: 64GiB, target: vda}]
     driver_disk: /srv/vmstore/iso/virtio-win.iso
