@@ -44,7 +44,8 @@ def test_plan_of_case(case):
 
 
 @pytest.mark.parametrize("case", sorted(CASES.iterdir()), ids=lambda path: path.name)
-def test_the_written_xml_leaves_nothing_to_change(case):
+def test_the_written_xml_leaves_nothing_to_change(case, monkeypatch):
+    monkeypatch.setattr("uuid.uuid4", lambda: "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e")
     spec, vm, observed = case_parts(case)
     text = build.desired_xml(spec, vm, observed)
     if (case / "wanted.xml").exists():

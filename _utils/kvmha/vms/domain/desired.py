@@ -19,7 +19,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import desired_monitor
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import desired_hardware, overlays, pci
+from kvmha.vms.domain import desired_hardware, generation, overlays, pci
 from kvmha.vms.domain import desired_xml as domain_desired_xml
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
@@ -152,10 +152,12 @@ def complete(
     if hardware:
         desired_hardware.add(root, named, hardware, stored, _console_log(spec, vm))
         result = _with_settings(root, vm)
+    generation.keep(result, stored, is_preview=offers is None)
     if stored is None:
         domain_merge.mark_owned(result)
     else:
         result = domain_merge.merge(stored, result)
+        desired_hardware.fit_cores(result, vm)
     domain_disks.put_seed_last(result, spec, vm)
     if hardware:
         before = stored

@@ -62,7 +62,8 @@ def choose(
         )
     _refuse_unfit(vm, system, machine, plain)
     panic = was.panic if was else _PANIC if stored is None else ""
-    return Hardware(system, hypervisor, cpu, machine, panic)
+    version = was.version if was else "2" if stored is None and system == WINDOWS else ""
+    return Hardware(system, hypervisor, cpu, machine, panic, version)
 
 
 def _machine(spec: ClusterSpec, plain: Element, stored: Element | None) -> str:
@@ -147,7 +148,27 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
             domain.add(devices, "panic", model=hardware.panic)
     if hardware.os == WINDOWS:
         _add_windows(root, vm, stored)
+        if hardware.version:
+            domain.add(root, "genid")
+            _add_socket(root, vm, stored)
     domain_hardware.record(root, hardware)
+
+
+def fit_cores(root: Element, vm: Vm) -> None:
+    """Give a single socket all vCPUs, also in a restored VM: libvirt refuses any other number."""
+    if not (vm.domain and vm.domain.cpu and vm.domain.cpu.topology):
+        for topology in root.xpath("cpu/topology[not(@*[name() != 'cores'] != 1)]"):
+            topology.set("cores", str(vm.vcpus))
+
+
+def _add_socket(root: Element, vm: Vm, stored: Element | None) -> None:
+    """libvirt would make a socket of each vCPU, and desktop editions of Windows use only two."""
+    named = vm.domain.cpu if vm.domain else None
+    if (named and named.topology) or _is_foreign(stored, "cpu/topology", "cpu.topology"):
+        return
+    if root.find("cpu") is None:
+        domain.add(root, "cpu")
+    domain.add(root.find("cpu"), "topology", sockets="1", cores=str(vm.vcpus), threads="1")
 
 
 def add_agent_channel(devices: Element) -> None:

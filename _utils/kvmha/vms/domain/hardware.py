@@ -42,7 +42,8 @@ _QEMU_CPU = "qemu64"
 class Hardware:
     """What a VM was created with. ``type`` is the hypervisor for which ``cpu`` was chosen.
 
-    ``panic`` is the model of its panic device; VMs from before that default have none.
+    ``panic`` is the model of its panic device; VMs from before that default have none. With
+    ``version`` 2, Windows has a generation ID and a single CPU socket.
     """
 
     os: str
@@ -50,6 +51,7 @@ class Hardware:
     cpu: str
     machine: str
     panic: str = ""
+    version: str = ""
 
 
 @dataclass(frozen=True)

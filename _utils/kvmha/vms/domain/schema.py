@@ -50,7 +50,9 @@ class Domain:
         "c7a5fdbd-cdaf-9455-926a-d65c16db1809",
     )
     genid: str | None = xml_value(
-        "VM generation ID.", "genid#", "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e"
+        "First VM generation ID. Each restore or revert replaces it; a deployment does not.",
+        "genid#",
+        "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e",
     )
     title: str | None = xml_value("Short description.", "title#", "Books")
     description: str | None = xml_value(
