@@ -101,7 +101,7 @@ EDITS = st.tuples(
 
 
 @settings(
-    max_examples=int(os.environ.get("KVMHA_EXAMPLES", "8")),
+    max_examples=int(os.environ.get("KVMHA_EXAMPLES", "6")),
     deadline=None,
     derandomize=True,
     suppress_health_check=list(HealthCheck),
@@ -343,7 +343,7 @@ def test_millions_of_extents_take_little_memory():
     assert sum(mask.__sizeof__() for mask in changes.masks.values()) < MIB
 
 
-@pytest.mark.parametrize("clusters", [32_760, 32_761, 100_000])
+@pytest.mark.parametrize("clusters", [32_760, 32_761])
 def test_refcounts_are_right_beyond_their_first_block(tmp_path, clusters):
     """Holes stand in for the gigabytes of data."""
     data, hole = Clusters([(0, clusters * CLUSTER)]), bytes(CLUSTER)

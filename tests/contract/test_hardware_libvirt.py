@@ -7,6 +7,7 @@ import json
 import os
 import select
 import subprocess
+import uuid
 from functools import partial
 from pathlib import Path
 
@@ -21,8 +22,8 @@ from kvmha.pillar import load
 from kvmha.storage import system_answers
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import generation, system_offers
 from kvmha.vms.domain import system as vm_files
-from kvmha.vms.domain import system_offers
 from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
 from lab import linux_guest
 from tests.contract.libvirtd import QEMU_CONF, private
@@ -203,10 +204,40 @@ def test_the_windows_profile_follows_libvirts_schema(site):
 
 def test_the_windows_profile_starts_with_secure_boot_and_a_tpm(site, tmp_path):
     (tmp_path / "drivers.iso").write_bytes(bytes(2048))
-    spec = site.spec(os="windows", driver_disk=str(tmp_path / "drivers.iso"))
+    spec = site.spec(os="windows", vcpus=3, driver_disk=str(tmp_path / "drivers.iso"))
     site.deploy(spec)
     site.start("--paused")
     running = domain.parse(site.virsh("dumpxml", "web1"))
     assert running.xpath("os/loader[@type='pflash'][@secure='yes']")
     assert "tpm-crb" in site.virsh("qemu-monitor-command", "web1", "--hmp", "info tpm")
     assert vm_files.pending(Runner(), spec, planned=True) == {}
+    assert generation_id(site) == site.stored().findtext("genid")
+    cpus = site.virsh("qemu-monitor-command", "web1", '{"execute": "query-cpus-fast"}')
+    assert [cpu["props"]["socket-id"] for cpu in json.loads(cpus)["return"]] == [0, 0, 0]
+
+
+def generation_id(site):
+    return site.virsh("qemu-monitor-command", "web1", "--hmp", "info vm-generation-id").strip()
+
+
+@pytest.mark.slow
+def test_only_a_rollback_changes_the_generation_id(site, tmp_path_factory):
+    spec = site.spec(domain={"genid": (first := str(uuid.uuid4()))})
+    site.deploy(spec)
+    site.start("--paused")
+    assert generation_id(site) == first
+    site.virsh("destroy", "web1")
+    generation.renew(root := site.stored())
+    (site.folder / "web1.xml").write_text(domain.render(root))
+    assert not site.deploy(spec)
+    site.start("--paused")
+    assert (second := generation_id(site)) != first
+    assert vm_files.pending(Runner(), spec, planned=True) == {}
+    folder = tmp_path_factory.mktemp("other")
+    with private(folder, QEMU_CONF, settings=[f'host_uuid = "{uuid.uuid4()}"']) as uri:
+        other = Site(uri, site.pillar)
+        site.virsh("migrate", "--live", "web1", uri, f"unix://{folder}/migration")
+        assert generation_id(other) == second
+        other.virsh("destroy", "web1")
+        other.start("--paused")  # as after a failover
+        assert generation_id(other) == second

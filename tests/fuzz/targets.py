@@ -43,6 +43,8 @@ from kvmha.storage.multipath import format as multipath
 from kvmha.storage.ocfs2 import format as ocfs2
 from kvmha.storage.ocfs2 import format_o2cb
 from kvmha.vm_backup.take import format_libvirt
+from kvmha.vm_backup.transfer import format_qcow2
+from kvmha.vm_backup.transfer.clusters import CLUSTER, Clusters
 from kvmha.vms import format_image
 from kvmha.vms.domain import desired_xml as domain_xml
 from kvmha.vms.domain import format as domain
@@ -257,6 +259,15 @@ def _sbd(data):
 def _gfs2(data):
     with disk(data) as read, suppress(ValueError):  # the caller names the device
         gfs2.read(read)
+
+
+@target("backup_layer", bytes)
+def _backup_layer(data):
+    reader, length = format_qcow2.Reader(8 * CLUSTER, DISK_SIZE, "", Clusters()), 8 * CLUSTER
+    with disk(data) as read:
+        runs = [run for _ in range(3) for run in reader.feed(0, read(0, length))]
+    assert reader.is_done
+    assert all(0 <= offset < offset + len(part) <= DISK_SIZE for offset, part in runs)
 
 
 @target("image", bytes)

@@ -9,6 +9,7 @@ from kvmha.core.errors import InvalidInput, Refused
 from kvmha.pillar import load
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import generation
 from kvmha.vms.domain import live as domain_live
 from kvmha.vms.domain.hardware import Offer
 from kvmha.vms.format_image import Image
@@ -161,3 +162,48 @@ def test_vms_inherit_defaults_that_they_do_not_set(changed):
     with pytest.raises(InvalidInput) as error:
         load(changed(PILLAR, {"vm_defaults": {"type": "xen"}, "vms[1]": other}))
     assert [problem.place for problem in error.value.problems] == ["vm_defaults.type"]
+
+
+WINDOWS = {"vms[0].os": "windows", "vms[0].vcpus": 8}
+FIRST_ID = "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e"
+
+
+def topology(text):
+    return [int(number) for number in domain.parse(text).xpath("cpu/topology/@*")]
+
+
+def genid(text):
+    return domain.parse(text).findtext("genid")
+
+
+@pytest.mark.parametrize("cpu", [{}, {"vms[0].domain.cpu.mode": "host-passthrough"}])
+def test_windows_has_one_socket_unless_the_pillar_has_a_topology(stored, cpu):
+    assert topology(text := stored(WINDOWS | cpu)) == [1, 8, 1]
+    assert topology(text := stored(WINDOWS | cpu | {"vms[0].vcpus": 6}, text)) == [1, 6, 1]
+    named = {"vms[0].domain.cpu.topology": {"sockets": 2, "cores": 2, "threads": 2}}
+    assert topology(text := stored(WINDOWS | cpu | named, text)) == [2, 2, 2]
+    assert topology(stored(WINDOWS | cpu, text)) == [1, 8, 1]
+
+
+def test_a_socket_that_a_restore_has_brought_follows_the_vcpus(stored):
+    text = stored(WINDOWS).replace(" cpu.topology@", " gone@")  # it is not recorded as ours
+    assert topology(stored(WINDOWS | {"vms[0].vcpus": 6}, text)) == [1, 6, 1]
+
+
+@pytest.mark.parametrize("keys", [WINDOWS, {"vms[0].domain.genid": FIRST_ID}])
+def test_a_deployment_keeps_the_generation_id_of_a_rollback(stored, planned, keys):
+    generation.renew(root := domain.parse(first := stored(keys)))
+    assert genid(text := domain.render(root)) != genid(first)
+    assert planned(keys, text) == ""
+    assert genid(stored(keys | {"vms[0].vcpus": 3}, text)) == genid(text)
+
+
+def test_an_older_windows_gets_socket_and_generation_id_only_on_request(changed):
+    pillar = yaml.safe_load((CASES / "domain/new_windows_vm/spec.yaml").read_text())
+    observed = build.Observed(xml=released("1e032b12-windows"))
+    spec = load(pillar)
+    assert build.desired_xml(spec, spec.vms[0], observed) is None
+    both = {"genid": FIRST_ID, "cpu": {"topology": {"sockets": 1, "cores": 4, "threads": 1}}}
+    spec = load(changed(pillar, {"vms[0].vcpus": 4, "vms[0].domain": both}))
+    text = build.desired_xml(spec, spec.vms[0], observed)
+    assert (genid(text), topology(text)) == (FIRST_ID, [1, 4, 1])
