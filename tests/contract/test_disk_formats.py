@@ -203,7 +203,7 @@ def test_a_conversion_keeps_all_writes_despite_failed_polls(running):
 
 @pytest.mark.slow
 def test_a_converted_disk_gets_incremental_backups(monkeypatch):
-    monkeypatch.setattr(host, "type_at", lambda _: "ocfs2")
+    monkeypatch.setattr(host, "type_at", lambda mount: "ocfs2" if mount.endswith("/vms") else "")
     vm = {"name": "saved", "memory": "32MiB", "disks": [{"file": "disk0.raw", "size": "1MiB"}]}
     with backup_site.site(vm) as site:
         (site.files / "disk0.raw").write_bytes(b"x" * MIB)

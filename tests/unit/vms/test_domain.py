@@ -54,7 +54,7 @@ def test_the_written_xml_leaves_nothing_to_change(case, monkeypatch):
         mounted="ocfs2",
         folder=True,
         xml=text or observed.xml,
-        images={disk.file: Image(disk.format, disk.size) for disk in vm.disks},
+        images={disk.file: Image(disk.format or "raw", disk.size) for disk in vm.disks},
         monitor=guest_monitor.script(spec, vm) if vm.monitor else None,
     )
     assert build.plan(spec, vm, after).text() == ""
