@@ -22,6 +22,9 @@ log = logging.getLogger(__name__)
 
 _NO_PROGRAM = 127
 _DYING_SECONDS = 1.0
+_IDLE_RATE = 4096  # bytes a second: the timers of an idle program read and write less
+_SAMPLES = 10  # of its traffic, within a time limit
+_PROC = Path("/proc")
 _SBIN = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # SUSE's venv-salt-minion leads its own Python to its own libraries. A fence agent is a program of
 # the host, and ends at once with those (https://github.com/openSUSE/salt/pull/379).
@@ -130,7 +133,7 @@ class Runner:
         """Run ``argv`` and hand what it prints to ``on_output`` while it prints it.
 
         ``on_output`` gets an empty text for each silent second, and may raise to end the program.
-        ``timeout`` limits the time in which neither it nor its children read or write anything.
+        ``timeout`` limits the time in which it prints nothing, and it and its children do no I/O.
 
         It ends with this process, however that ends: nothing goes on to write what the next
         run begins again. ``memory`` is the most that it may map, in bytes; 0 is no limit. It gets
@@ -170,27 +173,44 @@ class Runner:
 def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], idle: float) -> None:
     """Hand on the output until the program ends; TimeoutExpired after ``idle`` seconds of rest."""
     assert process.stdout is not None
-    traffic, end = 0, time.monotonic() + idle
+    traffic, moved, sampled = 0, time.monotonic(), time.monotonic()
     with selectors.DefaultSelector() as selector:
         selector.register(process.stdout, selectors.EVENT_READ)
-        while (left := end - time.monotonic()) > 0:
-            is_ready = bool(selector.select(min(left, 1)))
+        while True:
+            is_ready = bool(selector.select(min(idle / _SAMPLES, 1)))
             chunk = os.read(process.stdout.fileno(), 4096) if is_ready else b""
             if is_ready and not chunk:
                 break
-            if traffic != (traffic := _traffic(process.pid)) or chunk:
-                end = time.monotonic() + idle
+            now = time.monotonic()
+            moved = now if chunk else moved
+            if now >= sampled + idle / _SAMPLES:
+                before, traffic = traffic, _traffic(process.pid)
+                if abs(traffic - before) > _IDLE_RATE * (now - sampled):
+                    moved = now
+                sampled = now
+                if now >= moved + idle:
+                    raise subprocess.TimeoutExpired(process.args, idle)
             on_output(chunk.decode(errors="replace"))
-    process.wait(max(end - time.monotonic(), 0))
+    process.wait(idle)
 
 
 def _traffic(pid: int) -> int:
-    """Return a number that changes whenever a process or one of its descendants does I/O."""
-    folder, total = Path(f"/proc/{pid}"), 0
-    with suppress(OSError):
-        total = sum(map(int, (folder / "io").read_text().split()[1::2]))
-        for children in folder.glob("task/*/children"):
-            total += sum(_traffic(int(child)) for child in children.read_text().split())
+    """Return the bytes that a process and its descendants have read and written.
+
+    Where the kernel does not count them, 1 % of a CPU stands for ``_IDLE_RATE``.
+    """
+    stats = {}
+    for folder in _PROC.iterdir():
+        with suppress(OSError, ValueError):
+            number = int(folder.name)
+            stats[number] = (folder / "stat").read_bytes().rpartition(b")")[2].split()
+    family, total = [pid] if stats.get(pid) else [], 0
+    for member in family:
+        family += [other for other, stat in stats.items() if stat and int(stat[1]) == member]
+        try:
+            total += sum(map(int, (_PROC / f"{member}/io").read_text().split()[1::2]))
+        except OSError:
+            total += _IDLE_RATE * sum(map(int, stats[member][11:15]))
     return total
 
 

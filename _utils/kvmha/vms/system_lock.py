@@ -6,14 +6,16 @@ OCFS2 and GFS2 take flock(2) for all nodes, and release the lock of a node that 
 from __future__ import annotations
 
 import fcntl
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, printable
 from kvmha.core.errors import TimedOut
+from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
-from kvmha.vms.tasks.record import GIVING_WAY, busy, cancellation, gives_way
+from kvmha.vms.tasks.record import GIVING_WAY, blocks, busy, cancellation, gives_way
 
 _WAIT_SECONDS = 10.0
 ENDING_SECONDS = 120.0  # that a cancelled task may take to clean up
@@ -46,6 +48,16 @@ def vm_lock(folder: str, job: str, *, wait: bool = True) -> Iterator[None]:
         yield
 
 
+@contextmanager
+def vm_locks(folders: Iterable[str], job: str) -> Iterator[None]:
+    """Lock several VMs, except those whose filesystem is not mounted here."""
+    with ExitStack() as stack:
+        for folder in folders:
+            if Path(folder).is_dir():
+                stack.enter_context(vm_lock(folder, job))
+        yield
+
+
 def holder(folder: str) -> str:
     """Return the job that has locked the VM of ``folder``; nothing if there is none."""
     path = _path(folder)
@@ -56,16 +68,41 @@ def holder(folder: str) -> str:
         return ""
 
 
+def holders(mount: str) -> dict[str, str]:
+    """Return VM -> job on a filesystem, also for VMs that are not in the pillar yet."""
+    names = sorted(path.stem[1:] for path in Path(mount).glob(".?*.lock") if "@" not in path.name)
+    return {name: job for name in names if (job := holder(f"{mount}/{name}"))}
+
+
+def is_blocked(folder: str) -> bool:
+    """Return True if a task that does not give way has the VM. Deployments leave it out."""
+    return blocks(holder(folder))
+
+
+def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
+    """Return a deployment's ``plan`` for a VM; only a note if that ``is_blocked``."""
+    vm, job = Path(folder).name, holder(folder)
+    if blocks(job):
+        return Plan(advice=(f"{vm} is left out, because it is busy with {job}",))
+    todo = plan()
+    if todo and gives_way(job):
+        return replace(todo, impact=(*todo.impact, cancellation(vm, job)))
+    return todo
+
+
+def cancellations(folder: str) -> tuple[str, ...]:
+    """Preview ``make_way``."""
+    return (cancellation(Path(folder).name, job),) if gives_way(job := holder(folder)) else ()
+
+
 def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
     """Preview ``vm_lock``: raise Refused, or return a note on the task that would be cancelled.
 
     A backup or proof gives its own ``kind``, because it cancels nothing.
     """
-    if not (job := holder(folder)):
-        return ()
-    if kind in GIVING_WAY or not gives_way(job):
+    if (job := holder(folder)) and (kind in GIVING_WAY or not gives_way(job)):
         raise busy(Path(folder).name, job)
-    return (cancellation(Path(folder).name, job),)
+    return cancellations(folder)
 
 
 def make_way(folder: str, job: str) -> None:

@@ -5,12 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from kvmha.core.errors import Refused
+from kvmha.core.plan import DEPLOY
 
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
 MERGE, DISK_MOVE = "merge", "disk move"
 KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE)
 GIVING_WAY = (BACKUP, PROOF)  # the schedule repeats them
 RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
+INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host has failed
 
 
 @dataclass(frozen=True)
@@ -37,6 +39,18 @@ class Record:
         """Its name in the VM's lock: "a backup on ha-host1"."""
         return f"{_with_article(self.kind)} on {self.node}"
 
+    @property
+    def next_step(self) -> str:
+        """The advice after an interruption."""
+        steps = {
+            BACKUP: f"to repeat it: salt-run kvmha.backup_vm {self.vm}",
+            PROOF: f"to repeat it: salt-run kvmha.prove_backup {self.vm}",
+            MERGE: f"to finish it: salt-run kvmha.delete_snapshot {self.vm} {self.subject} "
+            f"confirm={self.vm}",
+            DISK_MOVE: f"to finish it: {DEPLOY}",
+        }
+        return steps.get(self.kind, "to finish it, repeat its command")
+
 
 def is_task(job: str) -> bool:
     """Return True if the holder of a VM's lock may take hours, and can be cancelled."""
@@ -46,6 +60,11 @@ def is_task(job: str) -> bool:
 def gives_way(job: str) -> bool:
     """Return True if the holder of a VM's lock is cancelled for other jobs."""
     return job.partition(" on ")[0] in map(_with_article, GIVING_WAY)
+
+
+def blocks(job: str) -> bool:
+    """Return True if the holder of a VM's lock may take hours, and does not give way."""
+    return is_task(job) and not gives_way(job)
 
 
 def cancellation(vm: str, job: str) -> str:

@@ -12,13 +12,18 @@ from typing import TypeVar
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused, TimedOut, of_system
 from kvmha.host import system_room as room
+from kvmha.notifications import system_outbox as outbox
 from kvmha.vms import system_lock as lock
-from kvmha.vms.tasks.record import CANCELLED, DONE, FAILED, Record
+from kvmha.vms.tasks.record import CANCELLED, DONE, FAILED, GIVING_WAY, INTERRUPTED, RUNNING, Record
 from kvmha.vms.tasks.system_child import Advance, in_child
 
 R = TypeVar("R")
 STALL_SECONDS = 600.0  # a NAS reboots in less
 _CHECK_SECONDS, _REPORT_SECONDS = 0.5, 5.0
+_KEPT_SECONDS = 30 * 86_400  # for a record
+_LEAVING = Path("/run/kvmha/leaving")
+_LEAVING_SECONDS = 300  # by then the node is in standby
+_RECORDS = ".tasks"
 
 
 class Cancelled(Refused):
@@ -45,10 +50,14 @@ class Task:
             self._position, self._advanced = (stage, done), now
         elif now > self._advanced + STALL_SECONDS:
             raise TimedOut(f"{stage} has made no progress for {STALL_SECONDS:g} s")
-        self.report(stage, min(100 * done // total, 100) if total else 0)
+        self._show(stage, min(100 * done // total, 100) if total else 0)
 
     def report(self, stage: str, percent: int = 0) -> None:
         """Like ``advance``, for work that has a limit of its own, such as ``Runner.follow``."""
+        self._advanced = time.monotonic()
+        self._show(stage, percent)
+
+    def _show(self, stage: str, percent: int) -> None:
         now = time.monotonic()
         is_due = now >= self._reported + _REPORT_SECONDS and percent != self.record.percent
         if is_due or stage != self.record.stage:
@@ -63,7 +72,8 @@ class Task:
         if (now := time.monotonic()) < self._checked + _CHECK_SECONDS:
             return
         self._checked = now
-        if self._may_cancel and (reason := lock.asked_to_end(self._folder)):
+        asked = lock.asked_to_end(self._folder) if self._may_cancel else ""
+        if reason := _ended_since(self.record.began) or asked:
             raise Cancelled(f"the {self.record.kind} of {self.record.vm} was cancelled {reason}")
         for guard in self._guards:
             guard()
@@ -85,17 +95,18 @@ class Task:
 
     @contextmanager
     def not_cancelled(self) -> Iterator[None]:
-        """Ignore cancellations during a block that would leave the VM unusable."""
+        """Ignore cancellations, except ``end_all``, where they would leave the VM unusable."""
         self._checked = 0.0
         self.check()
-        self._may_cancel = False
+        before, self._may_cancel = self._may_cancel, False
         try:
             yield
         finally:
-            self._may_cancel = True
+            self._may_cancel = before
 
     def apart(self, work: Callable[[Advance], R], place: str | Path) -> R:
         """Do ``work`` on the storage ``place``, which may hang: see ``in_child``."""
+        self._advanced = time.monotonic()
         return in_child(work, place, STALL_SECONDS, on_advance=self.advance, on_tick=self.check)
 
     def conclude(self, outcome: str) -> None:
@@ -115,24 +126,74 @@ def running(
 ) -> Iterator[Task]:
     """Lock the VM of ``folder``, which need not exist, and record how the block ends."""
     record = Record(Path(folder).name, kind, node, time.time(), subject)
+    if kind in GIVING_WAY and (reason := _ended_since(record.began - _LEAVING_SECONDS)):
+        text = f"the tasks on {node} have just been cancelled {reason}"
+        raise Refused(text, hint=f"repeat the {kind} in five minutes")
     with lock.vm_lock(folder, record.job):
         task = Task(folder, record, tell)
-        task.write(task.record)
+        task.write(record)
+        _forget_old(_path(folder, kind).parent)
         try:
             yield task
-        except (KvmhaError, OSError) as error:
+        except Exception as error:
             state = CANCELLED if isinstance(error, Cancelled) else FAILED
             text = str(of_system(error) if isinstance(error, OSError) else error)
             task.write(replace(task.record, state=state, ended=time.time(), outcome=text))
+            if state == FAILED and kind not in GIVING_WAY:  # those have a history of their own
+                outbox.post("task_failed", f"The {kind} of {record.vm} has failed: {text}")
             raise
         task.write(replace(task.record, state=DONE, ended=time.time()))
 
 
+def end_all(reason: str) -> None:
+    """Cancel the tasks of this node, which is about to unmount; for a while, no backup begins.
+
+    This touches no cluster storage, which blocks without quorum.
+    """
+    files.write(_LEAVING, reason)
+
+
+def admit() -> None:
+    """Undo ``end_all`` for new backups."""
+    files.remove(_LEAVING)
+
+
+def _ended_since(moment: float) -> str:
+    with suppress(OSError):
+        if _LEAVING.stat().st_mtime >= moment:
+            return files.read(_LEAVING) or ""
+    return ""
+
+
+def listed(mount: str) -> Iterator[Record]:
+    """Yield the tasks on a filesystem; one that has lost its lock is interrupted."""
+    for path in sorted(Path(mount, _RECORDS).glob("*.json")):
+        record = _read(path)
+        if record and record.state == RUNNING:
+            is_alive = lock.holder(f"{mount}/{path.name.rpartition('@')[0]}") == record.job
+            again = _read(path)  # it may have ended meanwhile
+            if not is_alive and again == record:
+                again = replace(record, state=INTERRUPTED, outcome=record.next_step)
+            record = again
+        if record:
+            yield record
+
+
+def _forget_old(folder: Path) -> None:
+    with suppress(OSError):
+        for path in folder.iterdir():
+            if path.stat().st_mtime < time.time() - _KEPT_SECONDS:
+                files.remove(path)
+
+
 def latest(folder: str, kind: str) -> Record | None:
     """Return the latest task of ``kind`` on the VM of ``folder``, as it was recorded."""
-    path = _path(folder, kind)
+    return _read(_path(folder, kind))
+
+
+def _read(path: Path) -> Record | None:
     return records.parse_cache(Record, files.read(path), path)
 
 
 def _path(folder: str, kind: str) -> Path:
-    return Path(folder).with_name(".tasks") / f"{Path(folder).name}@{kind.replace(' ', '-')}.json"
+    return Path(folder).with_name(_RECORDS) / f"{Path(folder).name}@{kind.replace(' ', '-')}.json"

@@ -19,6 +19,7 @@ from multiprocessing.connection import Connection, Pipe
 from pathlib import Path
 from typing import NoReturn, TypeVar
 
+from kvmha.core import files
 from kvmha.core.errors import KvmhaError, TimedOut, of_system
 from kvmha.core.wait import eventually
 
@@ -26,6 +27,9 @@ R = TypeVar("R")
 Advance = Callable[[str, int, int], None]  # the stage, how much of it is done, and of how much
 _TICK_SECONDS, _DYING_SECONDS = 0.5, 2.0
 _PR_SET_PDEATHSIG = 1
+_LEFT_BEHIND = Path("/run/kvmha/left-behind")  # has a file MOUNT.PID for each
+_MOST_LEFT_BEHIND = 8  # for each mount
+_HINT = "check its server and the network; see: dmesg"
 
 
 class Hangs(TimedOut):
@@ -44,11 +48,13 @@ def in_child(
 
     The fork has none of our files open, and must open none on the cluster's storage. It is killed,
     without running its ``finally``, if this process ends or a callback raises. Raises Hangs if
-    ``work`` has not called its argument for ``seconds``.
+    ``work`` has not called its argument for ``seconds``, and at once if many forks still hang.
     """
+    _refuse_pile(place)
     reader, writer = Pipe(duplex=False)
+    parent = os.getpid()
     if not (child := os.fork()):
-        _serve(work, writer)
+        _serve(work, writer, parent)
     writer.close()
     try:
         heard = time.monotonic()
@@ -63,19 +69,20 @@ def in_child(
                 heard = time.monotonic()
                 on_advance(*value)
             elif time.monotonic() > heard + seconds:
-                hint = "check its server and the network; see: dmesg"
-                raise Hangs(f"{place} has not responded for {seconds:g} s", hint=hint)
+                raise Hangs(f"{place} has not responded for {seconds:g} s", hint=_HINT)
             on_tick()
     except EOFError:
         raise KvmhaError(f"the process for {place} was killed", hint="see: dmesg") from None
     finally:
         reader.close()
-        _end(child)
+        _end(child, place)
 
 
-def _serve(work: Callable[[Advance], object], writer: Connection) -> NoReturn:
+def _serve(work: Callable[[Advance], object], writer: Connection, parent: int) -> NoReturn:
     try:
         _let_go(keep=writer.fileno())
+        if os.getppid() != parent:  # it has died before the kernel knew to end us with it
+            raise SystemExit
         try:
             writer.send(("result", work(lambda *position: writer.send(("advance", position)))))
         except (KvmhaError, OSError) as failure:
@@ -90,6 +97,7 @@ def _serve(work: Callable[[Advance], object], writer: Connection) -> NoReturn:
 def _let_go(keep: int) -> None:
     """Drop the parent's files and locks. Their numbers stay taken: its objects still have them."""
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+    os.setpgid(0, 0)
     for handled in (signal.SIGINT, signal.SIGTERM):
         signal.signal(handled, signal.SIG_DFL)
     logging.disable()
@@ -108,11 +116,44 @@ def _error(kind: type[Exception], args: tuple[object, ...], state: dict[str, obj
     return error
 
 
-def _end(child: int) -> None:
-    with suppress(ChildProcessError, ProcessLookupError, TimedOut):
-        os.kill(child, signal.SIGKILL)
-        eventually(
-            lambda: "" if os.waitpid(child, os.WNOHANG)[0] else "it runs",
-            timeout=_DYING_SECONDS,
-            interval=0.005,
-        )
+def _end(child: int, place: str | Path) -> None:
+    """Kill the fork and its programs; note one that takes no signal."""
+    for kill in (os.kill, os.killpg):
+        with suppress(ProcessLookupError):
+            kill(child, signal.SIGKILL)
+    with suppress(OSError):
+        try:
+            eventually(
+                lambda: "" if os.waitpid(child, os.WNOHANG)[0] else "it runs",
+                timeout=_DYING_SECONDS,
+                interval=0.005,
+            )
+        except TimedOut:
+            files.write(_LEFT_BEHIND / f"{_mount_id(place)}.{child}", "")
+
+
+def _refuse_pile(place: str | Path) -> None:
+    """Each fork that is left behind keeps its memory until the storage responds."""
+    mounts = []
+    with suppress(OSError):
+        for path in _LEFT_BEHIND.iterdir():
+            if _is_blocked(path.suffix[1:]):
+                mounts.append(path.stem)
+            else:
+                files.remove(path)
+    if mounts and (count := mounts.count(_mount_id(place))) >= _MOST_LEFT_BEHIND:
+        raise Hangs(f"{place} has not responded to {count} earlier processes", hint=_HINT)
+
+
+def _is_blocked(pid: str) -> bool:
+    with suppress(OSError):
+        threads = Path("/proc", pid, "task").iterdir()
+        return any(b") D " in (thread / "stat").read_bytes() for thread in threads)
+    return False
+
+
+def _mount_id(place: str | Path) -> str:
+    """Return the mount of ``place`` without touching it. A new mount there has another ID."""
+    rows = [line.split() for line in (files.read("/proc/self/mountinfo") or "").splitlines()]
+    above = {row[4]: row[0] for row in rows if Path(place).is_relative_to(row[4])}
+    return above[max(above, key=len)] if above else "0"
