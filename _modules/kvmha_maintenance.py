@@ -6,6 +6,7 @@
 
 import platform
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -17,6 +18,7 @@ from kvmha.fencing.system_watchdog import nowayout
 from kvmha.health.gates import gate
 from kvmha.health.system_incidents import incidents
 from kvmha.host import system_packages as packages
+from kvmha.jobs.system_node_calls import vm_named
 from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.node_removal import system_node as removal
@@ -27,6 +29,7 @@ from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import at_work, disruptive, user_errors
 from kvmha.salt_adapter.progress_events import tell
+from kvmha.vms import system_lock as lock
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -75,6 +78,7 @@ def restart_vm_apply(
     cluster, plan = load_own(__pillar__, spec), _restart(vm, to, spec, force)
     plan.refuse_stale(expect)
     limit = vm_restart.longest(cluster, plan) or gate("vms").deadline(cluster) / 1000
+    lock.make_way(_folder(spec, vm), "a restart")
     done = vm_restart.apply(
         Runner(), vm, plan, limit, force=force, tell=partial(tell, __salt__, __opts__)
     )
@@ -365,4 +369,9 @@ def _restart(vm: str, to: str, spec: dict[str, Any] | None, force: bool) -> Plan
         lines = "; ".join(change.text() for change in missing.changes)
         text = f"{vm} would start without these changes, which are not deployed: {lines}"
         raise Refused(text, hint="salt-run kvmha.plan")
-    return plan
+    return replace(plan, impact=(*lock.refuse_busy(_folder(spec, vm)), *plan.impact))
+
+
+def _folder(spec: dict[str, Any] | None, vm: str) -> str:
+    cluster = load_own(__pillar__, spec)
+    return cluster.folder_of(vm_named(cluster, vm))

@@ -9,6 +9,7 @@ from kvmha.operations.vm_list import system_master as vm_list
 from kvmha.operations.vm_move import system_master as vm_move
 from kvmha.operations.vm_power import system_master as vm_power
 from kvmha.operations.vm_restart import system_master as vm_restart
+from kvmha.operations.vm_tasks import system_master as vm_tasks
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
 
@@ -142,10 +143,30 @@ def move_vm(
 
 
 @typed
-def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[str, Any]:
-    """Cancel the live migrations of VMs. They keep running where they are.
+def tasks(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
+    """List backups, proofs, restores, imports, merges and disk moves. Changes nothing.
 
-    Works while another command runs: the one that began the migration then fails.
+    Shows the progress or outcome of each VM's latest task of each kind, for at least 30 days.
+    Returns a table, or structured data with ``--out=json`` and over salt-api.
+
+    :param name: Name of a VM, or several separated by commas. Default: all.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.tasks
+    """
+    shown = (vm_tasks.listing, vm_tasks.text)
+    return view(__opts__, __context__, "tasks", shown, minion, vms=names_in(name))
+
+
+@typed
+def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Cancel the tasks and live migrations of VMs, and wait until they have ended.
+
+    Works while another command runs: the one that began the work then fails.
 
     :param name: Name of the VM, or several separated by commas.
     :param bool test: Only show the progress. Default: False.
@@ -157,7 +178,7 @@ def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[
 
         salt-run kvmha.cancel web1
     """
-    return _job("cancel", vm_move.cancel, minion, vms=names_in(name), test=test)
+    return _job("cancel", vm_tasks.cancel, minion, vms=names_in(name), test=test)
 
 
 @typed

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import multiprocessing
+import os
 import subprocess
 
 import pytest
@@ -14,6 +15,9 @@ from kvmha.health import system_host
 from kvmha.host import system as host
 from kvmha.host import system_packages as packages
 from kvmha.pillar import load
+from kvmha.vms.system_lock import holder, vm_lock
+from kvmha.vms.tasks import system_child
+from kvmha.vms.tasks.system_child import Hangs, in_child
 
 
 @pytest.fixture
@@ -48,6 +52,25 @@ def test_a_program_that_cannot_be_killed_is_left_behind(disk):
             Runner().follow(["touch", f"{disk}/b"], print, timeout=2)
     finally:
         subprocess.run(["fsfreeze", "--unfreeze", disk], check=True)
+
+
+@pytest.mark.filterwarnings("ignore:.*fork")
+def test_forks_that_cannot_be_killed_hold_no_lock_and_do_not_pile_up(disk, tmp_path, monkeypatch):
+    monkeypatch.setattr(system_child, "_LEFT_BEHIND", tmp_path / "left")
+    monkeypatch.setattr(system_child, "_MOST_LEFT_BEHIND", 1)
+    monkeypatch.setattr(system_child, "_DYING_SECONDS", 0.2)
+    subprocess.run(["fsfreeze", "--freeze", disk], check=True)
+    try:
+        with vm_lock(f"{tmp_path}/db1", "a job"), pytest.raises(Hangs, match="for 1 s"):
+            in_child(lambda _: (disk / "a").touch(), disk, 1)
+        assert not holder(f"{tmp_path}/db1")
+        with pytest.raises(Hangs, match="1 earlier process"):
+            in_child(lambda _: 1, disk / "other")
+        assert in_child(lambda _: 1, tmp_path) == 1
+    finally:
+        subprocess.run(["fsfreeze", "--unfreeze", disk], check=True)
+    os.waitpid(int(next((tmp_path / "left").iterdir()).suffix[1:]), 0)
+    assert in_child(lambda _: 1, disk) == 1
 
 
 @pytest.mark.filterwarnings("ignore:.*fork")

@@ -16,8 +16,8 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.pillar import load_part
-from kvmha.vm_backup.take import system_turn
 from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.tasks import system as tasks
 from tests.contract import cluster_of_one
 from tests.contract.cluster_of_three import HOSTS, PATIENCE, cib_with, until
 from tests.contract.commands_on_three import site, spec, three  # noqa: F401
@@ -49,7 +49,7 @@ def test_list_and_start(site, spec):
 def test_all_hosts_power_off_in_order_during_a_migration(site, tmp_path, monkeypatch):
     three, events = site.three, []
     monkeypatch.setattr(command.log, "propagate", False)  # Salt's handler prints it after pytest
-    monkeypatch.setattr(system_turn, "PAUSED", tmp_path / "paused")
+    monkeypatch.setattr(tasks, "_LEAVING", tmp_path / "leaving")
     monkeypatch.setattr(command, "pause", lambda seconds: time.sleep(min(seconds, 2)))
     site.start_ap1()
     site.db1.hold("migrate_to")

@@ -13,6 +13,7 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
+from kvmha.host import system_room
 from kvmha.operations.vm_snapshot import system_node as node
 from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_running_disks as running_disks
@@ -20,10 +21,13 @@ from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays, system_live
 from kvmha.vms.domain import system as vm_files
 from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.snapshots import system_guest
+from kvmha.vms.snapshots import system_checks, system_guest
 from kvmha.vms.snapshots import system_layers as layers
+from kvmha.vms.system_lock import ask_to_end
+from kvmha.vms.tasks.record import BACKUP, RESTORE
 from tests.contract.snapshot_site import opened
 from tests.contract.test_running_disks import MINION
+from tests.contract.test_vm_tasks import working
 
 BASES = ["a.raw", "b.qcow2"]
 MIB = 1024**2
@@ -117,7 +121,43 @@ def test_all_layers_are_deleted_with_a_former_vm(site, monkeypatch):
     assert doomed >= {f"file:{path}" for path in site.fast.iterdir()}
 
 
-def test_an_aborted_deletion_is_finished_by_a_deployment(site, monkeypatch):
+def test_a_deployment_leaves_out_a_vm_that_is_restored_and_ends_a_backup(site, monkeypatch):
+    monkeypatch.setitem(site.vm, "memory", "512MiB")
+    spec, xml = site.spec, site.xml.read_text()
+    with working(site.home, BACKUP):
+        todo = vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+        assert "web1 is busy with a backup on a, which is cancelled" in todo.impact
+    with working(site.home, RESTORE):
+        done = vm_files.apply(Runner(), MINION, spec, spec.vms[0], None, live=False)
+        assert done.text() == "# web1 is left out, because it is busy with a restore on a"
+        assert vm_files.not_done(spec, spec.vms[0], runs=True) == list(done.notes)
+    assert site.xml.read_text() == xml
+
+
+def test_a_merge_needs_room_for_all_disks_together(site, monkeypatch):
+    layer = site.catalogue().find("four").layer
+    sizes = dict(system_checks.growth(node._machine(site.here, "web1"), layer)).values()
+    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (max(sizes) + MIB, MIB))
+    with pytest.raises(system_room.NoRoom, match="merging four of web1 needs"):
+        node.plan_delete(site.here, "web1", "four")
+
+
+@pytest.mark.parametrize("cause", ["cancelled", pytest.param("reserve", marks=pytest.mark.slow)])
+def test_a_merge_that_is_ended_leaves_the_guest_running_on_all_its_data(site, monkeypatch, cause):
+    def never_ready(*_):
+        if cause == "cancelled":
+            ask_to_end(str(site.home), "by a test")
+        else:
+            monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (0, MIB))
+
+    monkeypatch.setattr(system_guest.Blocks, "_is_mirrored", never_ready)
+    with pytest.raises(KvmhaError, match=cause):
+        node.delete(site.here, "web1", "four")
+    assert not site.blocks.progress("web1", "vda") and not site.guest.is_suspended()
+    assert written(site) == {1, 2, 3, 4, 5, 6}
+
+
+def test_an_aborted_deletion_is_finished_only_by_its_own_command(site, monkeypatch):
     def abort(guest, target):
         guest.run("blockjob", "web1", target, "--abort")
 
@@ -127,8 +167,11 @@ def test_an_aborted_deletion_is_finished_by_a_deployment(site, monkeypatch):
             node.delete(site.here, "web1", "four")
     with pytest.raises(Refused, match="the deletion of four has begun"):
         node.plan_revert(site.here, "web1", "four")
-    assert "interrupted delete_snapshot" in running_disks.plan(site.blocks, site.spec).text()
-    running_disks.apply(Runner(), site.blocks, site.spec, lambda _: print)
+    with pytest.raises(Refused, match="the deletion of four has begun"):
+        node.create(site.here, "web1", "five")
+    assert not running_disks.plan(site.blocks, site.spec)
+    assert node.plan_delete(site.here, "web1", "four")
+    node.delete(site.here, "web1", "four")
     assert [saved.name for saved in site.catalogue().snapshots] == ["one", "two", "three"]
     assert not site.guest.is_suspended() and written(site) == {1, 2, 3, 4, 5, 6}
 

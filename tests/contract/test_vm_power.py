@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 from lxml.builder import E
 
@@ -10,8 +12,9 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.vm_move import system_node as move
 from kvmha.operations.vm_power import system_node as power
-from kvmha.pacemaker import retries
+from kvmha.pacemaker import retries, steering, system_cib
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.desired import of_words
 from kvmha.pillar import load, load_part
@@ -19,9 +22,11 @@ from kvmha.vms.domain import format as domain
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.format_catalogue import REVERT, Begun, Catalogue
 from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.tasks.record import BACKUP
 from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
+from tests.contract.test_vm_tasks import working
 
 WEB1 = ("web1",)
 
@@ -50,7 +55,7 @@ def test_dependent_vms_stop_only_when_they_are_named(scheduled):
     assert power.plan_stop(here, named).interrupted == named
 
 
-def test_a_move_is_refused_to_an_avoided_node_and_during_a_backup(scheduled, tmp_path):
+def test_a_move_is_refused_to_an_avoided_node_and_during_a_restore(scheduled, tmp_path):
     here = scheduled({"vms[1].avoid": ["ha-host3"], "vms[1].prefer": []})
     vm = here.cluster.vms[1].name
     with pytest.raises(Refused, match=f"would not run {vm} on ha-host3: its avoid"):
@@ -59,10 +64,34 @@ def test_a_move_is_refused_to_an_avoided_node_and_during_a_backup(scheduled, tmp
         *retries.hosts(pacemaker.status(here.runner), f"vm-{vm}")
     }
     with (
-        vm_lock(f"{tmp_path}/{vm}", "a backup"),
-        pytest.raises(Refused, match="busy with a backup"),
+        vm_lock(f"{tmp_path}/{vm}", "a restore on ha-host1"),
+        pytest.raises(Refused, match="busy with a restore.*kvmha.cancel"),
     ):
         move.plan(here, (vm,), other)
+
+
+def test_a_stop_keeps_the_targets_of_a_job_that_runs_beside_it(scheduled, tmp_path, monkeypatch):
+    here, path = scheduled({}), tmp_path / "cib.xml"
+    root = cib.parse(path.read_text())
+    (host,) = retries.hosts(pacemaker.status(here.runner), "vm-db1")
+    steering.send(root, {"vm-db1": host}, time.time() + 600)
+    path.write_text(xml_text.text_of(root))
+
+    def standin_send(_runner, _old, new):
+        return path.write_text(simulation.played(here.runner, new))
+
+    monkeypatch.setattr(system_cib, "send", standin_send)
+    with working(tmp_path / "ap1", BACKUP) as backup:
+        assert "a backup on a, which is cancelled" in power.plan_stop(here, ("ap1",)).text()
+        assert power.stop(here, ("ap1",)).placement["vm-ap1"][1] == ()
+        assert "cancelled for a stop" in str(backup.exception(60))
+    assert steering.leftovers(cib.parse(path.read_text()), "vm-db1")
+    (tmp_path / "ap1").mkdir()
+    with working(tmp_path / "ap1", BACKUP) as backup:
+        assert "which is cancelled" in (todo := power.plan_start(here, ("ap1",))).text()
+        assert power.start(here, ("ap1",), todo).placement["vm-ap1"][1]
+        assert "cancelled for a start" in str(backup.exception(60))
+    assert steering.leftovers(cib.parse(path.read_text()), "vm-db1")
 
 
 def test_a_half_restored_or_half_reverted_vm_is_not_started(scheduled, tmp_path):

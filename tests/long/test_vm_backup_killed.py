@@ -20,7 +20,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host.system import free_space
-from kvmha.vm_backup import system_node
+from kvmha.operations.vm_tasks.system_node import vacate
 from lab import linux_guest
 from tests.backup_site import Site, run, site
 from tests.contract import agent_guest
@@ -165,7 +165,8 @@ def test_maintenance_cleans_up_after_a_killed_backup(vm, monkeypatch):
     back_up_and_die(vm, "export begun")
     assert "a job" in vm.leftovers()
     monkeypatch.setattr("kvmha.vms.system_backup_state._folders", lambda _: [("journal", vm.files)])
-    system_node.make_way(vm.here)
+    monkeypatch.setattr("kvmha.vms.tasks.system._LEAVING", vm.folder / "paused")
+    vacate(vm.here, "for a maintenance")
     assert vm.leftovers() == [".partial"]
     (vm.folder / "paused").unlink()
     assert next_backup(vm, before) == "incremental"

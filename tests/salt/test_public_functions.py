@@ -32,7 +32,7 @@ FREE = {
     "libvirt_domain.record_host": "writes a small file of its own on each cluster filesystem",
     "salt-run kvmha.backup": "writes a backup on the master",
     "salt-run kvmha.backup_vm": "writes a backup, and expires old ones as the pillar says",
-    "salt-run kvmha.cancel": "ends a migration; the guest keeps running",
+    "salt-run kvmha.cancel": "ends a task or a migration; the guest keeps running",
     "salt-run kvmha.unpack": "writes the folder that it is given a name for",
     "salt-run kvmha.deploy": "only runs states, and those converge plans",
     "salt-run kvmha.import_vm": "writes a new VM directory, and overwrites nothing",

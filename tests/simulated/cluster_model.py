@@ -61,6 +61,7 @@ class Host:
     update_fails: bool = False
     migrations_fail: bool = False
     pauses_backups: bool = False
+    tasks: dict[str, str] = field(default_factory=dict)  # VM -> kind
     nowayout: str = ""
     paused: set[str] = field(default_factory=set)  # VMs that are paused whenever they are here
     starting: set[str] = field(default_factory=set)  # VMs whose start here does not end

@@ -10,6 +10,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock
 from kvmha.vm_backup.system_node import Outcome
+from kvmha.vms.tasks.record import BACKUP, GIVING_WAY, Record
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_node import Answer, Node
 
@@ -17,12 +18,15 @@ from tests.simulated.simulated_node import Answer, Node
 class NodeWithVmBackups(Node):
     """A node that backs up only the VMs that run on it. With a schedule, it is always at it."""
 
-    def _busy(self) -> list[str]:
+    def _busy(self) -> dict[str, str]:
         is_at_it = self.spec.vm_backups.every and not self.host.pauses_backups
-        return sorted(self.host.domains) if is_at_it else []
+        return (
+            dict.fromkeys(sorted(self.host.domains) if is_at_it else (), BACKUP) | self.host.tasks
+        )
 
     def _observed(self) -> ObservedNode:
-        return replace(super()._observed(), jobs=dict.fromkeys(self._busy(), "a backup"))
+        jobs = {vm: Record(vm, kind, self.host.name, 0).job for vm, kind in self._busy().items()}
+        return replace(super()._observed(), jobs=jobs)
 
     def libvirt_migration__running(self, vms: list[str], **more: Any) -> Answer:
         domains = super().libvirt_migration__running(vms, **more)["domains"]
@@ -31,9 +35,28 @@ class NodeWithVmBackups(Node):
             domains[vm] = domains[vm] | {"blockers": jobs, "jobs": jobs}
         return {"domains": domains}
 
-    def vm_backup__make_way(self) -> Plan:
-        self.host.pauses_backups = True
+    def vm_tasks__vacate(self, reason: str, force: bool = False) -> Plan:
+        if not force and set(self.host.tasks.values()) - set(GIVING_WAY):
+            raise Violation(f"{self.host.tasks} is cancelled {reason}")
+        self.host.pauses_backups, self.host.tasks = True, {}
         return Plan()
+
+    def vm_tasks__make_way(self, vm: str) -> Plan:
+        self.host.tasks.pop(vm, None)
+        return Plan()
+
+    def vm_tasks__listed(self, mount: str) -> tuple[Record, ...]:
+        if not self.has_storage:
+            raise Violation(f"{self.host.name} is asked for {mount}, which it has not mounted")
+        return tuple(
+            Record(vm, kind, host.name, 0.0, stage="copying vda", percent=40)
+            for host in self.cluster.hosts.values()
+            for vm, kind in host.tasks.items()
+        )
+
+    def vm_tasks__cancel(self, task: Answer, **_: str) -> str:
+        del self.cluster.hosts[task["node"]].tasks[task["vm"]]
+        return ""
 
     def _own(self, hosts: Mapping[str, str]) -> list[str]:
         vms = [vm for vm, node in hosts.items() if node == self.host.name]

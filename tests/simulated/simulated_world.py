@@ -21,6 +21,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
+from kvmha.jobs import system_lock as jobs_lock
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
@@ -188,6 +189,8 @@ def _answer(node: Node, function: str, kwargs: dict[str, Any]) -> dict[str, Any]
 def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any]) -> Any:
     """Run the library's own code, unless the node has a method ``FOLDER__FUNCTION`` for it."""
     *_, folder, _, function = name.split(".")
+    if entry == "task" and jobs_lock._held:
+        raise Violation(f"the master keeps the cluster locked during {name}")
     here = node_calls.Here(Runner(), node.spec, node.host.name)
     if stand_in := getattr(node, f"{folder}__{function}", None):
         result = stand_in(**arguments)

@@ -25,9 +25,9 @@ from kvmha.pacemaker.format_crm_mon import POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
 from kvmha.storage.system_lockspaces import lockspaces
 from kvmha.vm_backup.desired import TIMER
-from kvmha.vm_backup.take.system_turn import pause_backups
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.system_processes import guest_processes
+from kvmha.vms.tasks import system as tasks
 
 log = logging.getLogger(__name__)
 
@@ -42,7 +42,7 @@ def preview(runner: Runner, node: str, seconds: int) -> list[str]:
         f"would power off {', '.join(hosts)}",
         *(f"cannot reach {name}" for name in status["nodes"] if name not in hosts),
         *([] if status["running"] else ["cannot reach other hosts: Pacemaker does not run here"]),
-        "at once: backups and migrations end, and guests shut down, tier by tier",
+        "at once: tasks and migrations end, and guests shut down, tier by tier",
         f"after {age(times.ignore_tiers)}: all remaining guests shut down",
         f"after {age(times.cut_guests)}: guests that still run lose their power",
         f"after {age(seconds)} at the latest: the hosts are off",
@@ -118,7 +118,7 @@ class Shutdown:
             log.warning("cutting the power of %s", ", ".join(guests))
             signal = "TERM" if now < self._times.kill_guests else "KILL"  # TERM flushes the disks
             self.runner.run(["kill", "-s", signal, *map(str, guests.values())], ok=None)
-        pause_backups()
+        tasks.end_all("for the power-off")
 
     def _tell(self, verb: str, guests: Collection[str]) -> None:
         """Run virsh for each guest, without waiting long. One that boots misses the first time."""

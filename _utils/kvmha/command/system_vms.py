@@ -16,6 +16,7 @@ from kvmha.pacemaker import domains
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.rule_helpers import known
+from kvmha.vms.system_lock import vm_locks
 
 
 def listing(runner: Runner, node: str) -> list[str]:
@@ -43,11 +44,13 @@ def start(runner: Runner, node: str, vm: str, tell: Callable[[str], None]) -> li
         raise Refused(f"kvmha has deployed no VM {vm!r}", hint=known(vm, names))
     if reason := obstacle(runner, node, status):
         raise Refused(reason)
-    todo = vm_power.plan_start_in(runner, {vm: str(PurePath(configs[f"vm-{vm}"]).parent)})
+    folder = str(PurePath(configs[f"vm-{vm}"]).parent)
+    todo = vm_power.plan_start_in(runner, {vm: folder})
     if any(change.disruption > Disruption.RELOAD for change in todo.changes):
         hint = f"to accept that: crm_resource -r vm-{vm} --meta -d target-role"
         raise Refused(f"{todo.text()}\nrefused, because it would interrupt another VM", hint=hint)
-    return [vm_power.start_with(runner, (vm,), todo, tell).text()]
+    with vm_locks([folder] if todo else (), "a start"):
+        return [vm_power.start_with(runner, (vm,), todo, tell).text()]
 
 
 def _configs(runner: Runner) -> dict[str, str]:

@@ -41,7 +41,7 @@ class Gate:
             problem
             for problem in problems(spec, combined(spec, snapshot), self.aspects)
             if not problem.resource
-            or ("vms" in self.aspects and problem.resource not in snapshot.excused)
+            or ("vms" in self.aspects and not snapshot.is_excused(problem.resource))
         )
 
     def problems_among(

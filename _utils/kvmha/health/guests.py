@@ -98,7 +98,7 @@ def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Problem]:
     """Yield the guests with ``heartbeat: serial`` that wrote nothing between two looks."""
     for vm in with_serial(spec):
-        is_expected = not now.is_stopped(f"vm-{vm}") and f"vm-{vm}" not in now.excused
+        is_expected = not now.is_stopped(f"vm-{vm}") and not now.is_excused(f"vm-{vm}")
         if is_expected and not _has_written(before, now, vm):
             beat, hosts = now.heartbeat(vm), now.hosts(vm)
             text = (

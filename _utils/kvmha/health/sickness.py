@@ -5,14 +5,15 @@ The address of a tier is treated like a VM: it may be down because its VM is.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 
 from kvmha.core.errors import Problem
 from kvmha.health.problems import problems
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
 from kvmha.pacemaker.retries import GIVEN_UP
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.tasks.record import busy, is_blocking
 
 _LASTING = ("VM_PAUSED", "DISK_MOVING", GIVEN_UP)  # these do not pass while a job waits
 
@@ -53,7 +54,14 @@ def harmed(
         return {*snapshot.active_on(resource), *snapshot.hosts(snapshot.vm_of(resource))}
 
     there = (it for it in of_vms(spec, snapshot) if not hosts(it.resource).isdisjoint(nodes))
-    return [problem for problem in there if not later or problem.code in _LASTING]
+    lasting = [problem for problem in there if not later or problem.code in _LASTING]
+    return [*blocking_tasks(map(snapshot.node, nodes)), *lasting]
+
+
+def blocking_tasks(nodes: Iterable[ObservedNode]) -> list[Problem]:
+    """Return the tasks whose hours of work would be lost if ``nodes`` left the shared storage."""
+    errors = (busy(vm, job) for node in nodes for vm, job in node.jobs.items() if is_blocking(job))
+    return [Problem("", error.message, error.hint, "VM_BUSY") for error in errors]
 
 
 def notes(spec: ClusterSpec, snapshot: Snapshot) -> list[str]:

@@ -19,6 +19,7 @@ from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup.format_records import History
 from kvmha.vms.snapshots.format_catalogue import Usage
+from kvmha.vms.tasks.record import is_blocking
 
 # The key of ``errors`` where nothing at all could be seen.
 EVERYTHING = "look"
@@ -200,6 +201,11 @@ class Snapshot:
     def node(self, name: str) -> ObservedNode:
         """Return what ``name`` says; a node that nobody asked is a silent one."""
         return next((node for node in self.nodes if node.name == name), None) or ObservedNode(name)
+
+    def is_excused(self, resource: str) -> bool:
+        """Return True if no job waits for ``resource``: it is ``excused``, or a task has it."""
+        jobs = (node.jobs.get(resource.removeprefix("vm-"), "") for node in self.nodes)
+        return resource in self.excused or any(map(is_blocking, jobs))
 
     def cannot_tell(self, hosts: Iterable[str], *, is_address: bool) -> bool:
         """Tell whether one of ``hosts`` does not say which VMs, or which addresses, it has."""

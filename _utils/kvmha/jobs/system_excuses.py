@@ -58,6 +58,7 @@ def begin(
         sick = set(earlier.excused if earlier else ())
     elif earlier and earlier.job == job and began - earlier.began < _CONTINUED_WITHIN:
         new = {name for name in sick - set(earlier.excused) if not snapshot.is_stopped(name)}
+        new = {name for name in new if not snapshot.is_excused(name)}
         blamed = new if earlier.pillar == pillar else new & set(changed)
         began = earlier.began
     record = Record(job, pillar, began, tuple(sorted(sick - blamed)))

@@ -19,10 +19,13 @@ from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.notifications import system_outbox as outbox
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.schema import Vm
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import GIVING_WAY, Record
 
 F = TypeVar("F", bound=Callable[..., Any])
 _SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
@@ -94,7 +97,14 @@ def answer(here: Here, entry: str, name: str, arguments: Mapping[str, Any]) -> d
         given = {key: _typed(hints[key], value) for key, value in arguments.items()}
     except (AttributeError, LookupError, TypeError, ValueError) as error:
         raise KvmhaError(f"{name}: invalid arguments: {error}", hint=_SYNC) from None
-    return {"result": _plain(function(here, **given))}
+    with tasks.watched(_notify):
+        return {"result": _plain(function(here, **given))}
+
+
+def _notify(task: Record) -> None:
+    """The command may be gone by now. Backups and proofs have messages of their own."""
+    if task.kind not in GIVING_WAY:
+        outbox.post("task_failed", f"The {task.kind} of {task.vm} has failed: {task.outcome}")
 
 
 def result(function: Callable[..., Any], node: str, response: Mapping[str, Any]) -> Any:

@@ -32,6 +32,7 @@ class Proposal:
     services: Mapping[str, Service] = field(default_factory=dict)
     subjects: tuple[str, ...] = ()
     retries: tuple[str, ...] = ()
+    only: tuple[str, ...] = ()  # see ``system_simulation.preview``
 
     @property
     def actions(self) -> list[Action]:

@@ -122,16 +122,18 @@ def propose(runner: Runner, base: str, change: Callable[[Any], object]) -> Propo
     return preview(runner, base, xml_text.text_of(root))
 
 
-def preview(runner: Runner, base: str, new: str) -> Proposal:
+def preview(runner: Runner, base: str, new: str, *, only: tuple[str, ...] = ()) -> Proposal:
     """Return what the cluster would do with the CIB ``new`` in place of ``base``, without a plan.
 
     One program, two where there are actions. Raises KvmhaError as ``simulate`` does; where only
-    ``base`` cannot be simulated, every action counts as caused by the change.
+    ``base`` cannot be simulated, every action counts as caused by the change. A change that may run
+    beside another job names the ``only`` resources whose targets it deletes.
     """
     result, old = simulate(runner, _unblocked(new)), cib.parse(base)
     before = crm_simulate.running(result.find("cluster_status"))
     # The targets of a killed job would hide moves until they are deleted.
-    if TARGETS[1] in base and steering.drop_reached(root := cib.parse(new), old, before):
+    places = {name: nodes for name, nodes in before.items() if not only or name in only}
+    if TARGETS[1] in base and steering.drop_reached(root := cib.parse(new), old, places):
         new = xml_text.text_of(root)
         result = simulate(runner, _unblocked(new))
     actions = crm_simulate.actions(result)
@@ -145,6 +147,7 @@ def preview(runner: Runner, base: str, new: str) -> Proposal:
         before=before,
         after=crm_simulate.expected(result),
         services=services.of_cib(old),
+        only=only,
     )
 
 

@@ -225,7 +225,10 @@ class _Run:
 
         def forget(root: Any) -> None:
             begun = history.under_way(root, time.time())
-            steering.forget(root, [item.resource for item in begun if item.state == "migrating"])
+            kept = {item.resource for item in begun if item.state == "migrating"}
+            if self.proposal.only:
+                kept |= set(root.xpath("//rsc_location/@rsc")) - self.resources
+            steering.forget(root, kept)
 
         if self.resources:
             self._amend(forget)

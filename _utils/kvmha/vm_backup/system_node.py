@@ -10,17 +10,13 @@ from pathlib import Path
 from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.plan import Plan
 from kvmha.core.values import is_file_name
-from kvmha.core.wait import eventually
 from kvmha.jobs.system_node_calls import Here, acts, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents.virtual_domain import STOCK
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory as directory
 from kvmha.vm_backup.take import system as backup
-from kvmha.vm_backup.take import system_turn as turn
 from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.system_backup_state import jobs
 from kvmha.vms.system_lock import vm_lock
 
 
@@ -81,29 +77,6 @@ def back_up(here: Here, hosts: Mapping[str, str], full: bool = False) -> Mapping
                 error=str(of_system(error) if isinstance(error, OSError) else error)
             )
     return outcomes
-
-
-@acts
-def make_way(here: Here) -> Plan:
-    """End the backups on this node, and wait for its other jobs on VMs; raise TimedOut if not."""
-    running = [name for name, it in Libvirt(here.runner, here.uri).domains().items() if it.active]
-    told: set[str] = set()
-
-    def busy() -> str:
-        turn.pause_backups()
-        for vm in jobs(here.cluster, here.node, running).keys() & running:
-            Running(here, here.vm(vm)).abort()
-            clean_up(here, vm)
-        left = [
-            f"{vm} is busy with {job}" for vm, job in jobs(here.cluster, here.node, running).items()
-        ]
-        for line in set(left) - told:
-            here.tell(f"waiting: {line}")
-        told.update(left)
-        return "; ".join(left)
-
-    eventually(busy, timeout=here.cluster.deadlines.resources / 1000, interval=2)
-    return Plan()
 
 
 def clean_up(here: Here, name: str) -> None:

@@ -13,7 +13,8 @@ from kvmha.storage import system_answers as answers
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.desired import TIMER
 from kvmha.vm_backup.format_records import BACKUP, HISTORY, SCRATCH, Attempt, History
-from kvmha.vms.system_lock import holder
+from kvmha.vms.system_lock import holders
+from kvmha.vms.tasks.record import is_task
 
 
 def histories(spec: ClusterSpec) -> dict[str, History]:
@@ -39,15 +40,20 @@ def scheduled_since() -> float:
 
 
 def jobs(spec: ClusterSpec, node: str, running: Collection[str]) -> dict[str, str]:
-    """Return VM -> job, for the VMs that are ``running`` here and the jobs that run on ``node``."""
+    """Return VM -> job, for the jobs on ``node``, and the short ones of VMs ``running`` here."""
     found = {}
     for vm, folder in _folders(spec):
-        job = holder(str(folder))
-        if not job and vm in running and (folder / SCRATCH).exists():
-            job = "an interrupted backup"
-        if job and (vm in running or node in job.split()):
-            found[vm] = job
-    return found
+        if vm in running and (folder / SCRATCH).exists():
+            found[vm] = "an interrupted backup"
+    for filesystem in spec.storage.filesystems:
+        if filesystem.mount in host.mounts():
+            answers.before_reading(spec, filesystem)
+            found |= holders(filesystem.mount)
+    return {
+        vm: job
+        for vm, job in found.items()
+        if node in job.split() or (vm in running and not is_task(job))
+    }
 
 
 def _folders(spec: ClusterSpec) -> Iterator[tuple[str, Path]]:

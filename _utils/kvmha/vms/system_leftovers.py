@@ -20,6 +20,7 @@ from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots import system_layers as layers
+from kvmha.vms.system_lock import refuse_busy
 
 
 def folders(spec: ClusterSpec) -> list[Path]:
@@ -45,6 +46,8 @@ def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
     if not homes:
         names = [folder.name for folder in folders(spec)]
         return Plan(notes=(f"no leftover directory found for {vm}; {known(vm, names)}",))
+    for home in homes:
+        refuse_busy(str(home))
     named = [path for home in homes for path in _sources(files.read(_xml(home)) or "")]
     disks = [Path(path) for name in named for path in layers.existing(name)]
     annexes = [Path(item.mount, vm) for item in spec.storage.filesystems]

@@ -15,7 +15,7 @@ from kvmha.core import files, printable
 from kvmha.core.errors import TimedOut
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
-from kvmha.vms.tasks.record import GIVING_WAY, blocks, busy, cancellation, gives_way
+from kvmha.vms.tasks.record import GIVING_WAY, busy, cancellation, gives_way, is_blocking
 
 _WAIT_SECONDS = 10.0
 ENDING_SECONDS = 120.0  # that a cancelled task may take to clean up
@@ -76,23 +76,18 @@ def holders(mount: str) -> dict[str, str]:
 
 def is_blocked(folder: str) -> bool:
     """Return True if a task that does not give way has the VM. Deployments leave it out."""
-    return blocks(holder(folder))
+    return is_blocking(holder(folder))
 
 
 def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
     """Return a deployment's ``plan`` for a VM; only a note if that ``is_blocked``."""
     vm, job = Path(folder).name, holder(folder)
-    if blocks(job):
-        return Plan(advice=(f"{vm} is left out, because it is busy with {job}",))
+    if is_blocking(job):
+        return Plan(notes=(f"{vm} is left out, because it is busy with {job}",))
     todo = plan()
     if todo and gives_way(job):
         return replace(todo, impact=(*todo.impact, cancellation(vm, job)))
     return todo
-
-
-def cancellations(folder: str) -> tuple[str, ...]:
-    """Preview ``make_way``."""
-    return (cancellation(Path(folder).name, job),) if gives_way(job := holder(folder)) else ()
 
 
 def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
@@ -102,7 +97,7 @@ def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
     """
     if (job := holder(folder)) and (kind in GIVING_WAY or not gives_way(job)):
         raise busy(Path(folder).name, job)
-    return cancellations(folder)
+    return (cancellation(Path(folder).name, job),) if job else ()
 
 
 def make_way(folder: str, job: str) -> None:

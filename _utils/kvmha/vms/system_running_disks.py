@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
 from pathlib import Path
 
 from kvmha.core import values
@@ -12,7 +11,6 @@ from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_io as disk_io
 from kvmha.disks.sources import path_of
-from kvmha.salt_adapter.progress_events import percents
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import volumes
 from kvmha.vms import system_disks as vm_disks
@@ -26,10 +24,11 @@ from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 from kvmha.vms.snapshots import system as snapshots
 from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.snapshots.format_catalogue import DELETE
 from kvmha.vms.snapshots.system_guest import Guest
 from kvmha.vms.snapshots.system_machine import Machine
 from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import DISK_MOVE, MERGE
+from kvmha.vms.tasks.record import DISK_MOVE, is_blocking
 
 _LIVE = Disruption.RELOAD
 
@@ -65,9 +64,11 @@ def _running(blocks: Blocks, spec: ClusterSpec) -> list[tuple[Vm, list[Block]]]:
 
 
 def _under_way(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the task whose work would look like that of an interrupted run."""
-    job = lock.holder(spec.folder_of(vm))
-    return job if any(f"{kind} on " in job for kind in (DISK_MOVE, MERGE)) else ""
+    """Return the task that has the disks, or the merge that only its own command continues."""
+    if is_blocking(job := lock.holder(spec.folder_of(vm))):
+        return job
+    begun = catalogues.read(spec, vm).begun
+    return f"the deletion of its snapshot {begun.name}" if begun and begun.command == DELETE else ""
 
 
 def _unfinished(spec: ClusterSpec, vm: Vm) -> Plan:
@@ -116,7 +117,7 @@ def apply(
             continue
         with vm_disks.alone(spec, vm):
             guest = Guest(runner, blocks.uri, vm.name)
-            notes += snapshots.finish(Machine(runner, spec, vm, guest, partial(percents, tell)))
+            notes += snapshots.finish(Machine(runner, spec, vm, guest))
             if moves.begun(spec, vm):
                 moves.finish(runner, blocks, spec, vm)
             # Sizes are read under the lock: an old value could cut a disk short.

@@ -21,6 +21,7 @@ from kvmha.vms.domain.desired_disks import seed_drives, seed_path
 from kvmha.vms.libvirt.desired import RUNNING
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
+from kvmha.vms.system_lock import is_blocked
 
 _RELEASE_SECONDS = 30
 
@@ -54,6 +55,7 @@ def _with_former_seed(spec: ClusterSpec) -> list[Vm]:
         if Path(RUNNING, f"{vm.name}.xml").exists()
         and vm_disks.written_seed(spec, vm)
         and not seed_drives(build(spec, vm), spec, vm)
+        and not is_blocked(spec.folder_of(vm))
     ]
 
 

@@ -12,7 +12,7 @@ from kvmha.command.system_main import main
 from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
-from kvmha.vm_backup.take import system_turn
+from kvmha.vms.tasks import system as tasks
 from tests.standin_power import StandinHost
 
 ASK, ORDERLY, FORCE = "virsh --connect qemu:///system shutdown", "systemctl poweroff", "poweroff"
@@ -57,7 +57,7 @@ def play(tmp_path, monkeypatch):
     monkeypatch.setattr(command, "time", SimpleNamespace(time=lambda: sum(clock)))
     monkeypatch.setattr(command, "pause", clock.append)
     monkeypatch.setattr(command.log, "propagate", False)  # Salt's handler prints it after pytest
-    monkeypatch.setattr(system_turn, "PAUSED", tmp_path / "paused")
+    monkeypatch.setattr(tasks, "_LEAVING", tmp_path / "leaving")
 
     def run(guest_ends_at, *more):
         host, first = StandinHost(), {}
@@ -68,7 +68,7 @@ def play(tmp_path, monkeypatch):
             return [] if guest_ends_at in first else [("db1", 4711)]
 
         command.Shutdown(host, tmp_path, "a", Request(1300, 1000), guests).run()
-        assert system_turn.PAUSED.exists()
+        assert (tmp_path / "leaving").read_text() == "for the power-off"
         return first
 
     return run

@@ -13,13 +13,12 @@ from kvmha.health import problems_backups, text
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here, request
+from kvmha.jobs.system_node_calls import Here
 from kvmha.monitoring import metrics
 from kvmha.monitoring import system as monitoring
 from kvmha.pillar import load
-from kvmha.salt_adapter.modules import at_work
 from kvmha.storage import system_answers
-from kvmha.vm_backup import schedule, system_node, system_timer
+from kvmha.vm_backup import schedule, system_timer
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History
 from kvmha.vm_backup.store import system as system_store
 from kvmha.vm_backup.take import system_stopped
@@ -171,15 +170,6 @@ def test_without_backups_the_timer_costs_no_program_and_is_removed(example, tmp_
     config.touch()
     assert system_timer.plan(here, {}, tmp_path).text().startswith("- file:/etc/kvmha/vm-backups")
     assert here.runner.started == 0
-
-
-def test_other_jobs_do_not_wait_for_a_backup():
-    def busy(function, *args):
-        name, kwargs = request(function, *args)
-        job = {"fun": name, "arg": [{"__kwarg__": True, **kwargs}]}
-        return at_work({"saltutil.is_running": lambda _: [job]})
-
-    assert (busy(system_node.back_up, {}), busy(system_node.make_way)) == ([], ["kvmha_job.act"])
 
 
 def test_the_volume_of_a_stopped_vm_is_not_opened(document, changed, tmp_path):

@@ -8,12 +8,13 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from kvmha.core import files
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.restarts import STOP
 from kvmha.health import sickness
+from kvmha.health.sickness import blocking_tasks
 from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import perform
@@ -50,7 +51,7 @@ def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
     todo = Plan(tuple(changes))
     if todo.disruption is not STOP:
         return todo, []
-    reasons = [*_away(job), *_obstacles(job, todo)]
+    reasons = [*_away(job), *_obstacles(job, todo), *texts(blocking_tasks(job.snapshot.nodes))]
     kind = _Stop(addresses=tuple(change.address for change in changes)).kind
     if kind == "services":
         reasons += resets(job.snapshot, [node.name for node in job.cluster.nodes])

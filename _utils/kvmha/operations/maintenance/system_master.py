@@ -30,8 +30,9 @@ from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
+from kvmha.operations.vm_tasks.system_node import make_way, vacate
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vm_backup.system_node import make_way
+from kvmha.vms.tasks.record import cancellation, gives_way, is_task
 
 _SERVICES = "kvmha.services"
 
@@ -86,6 +87,8 @@ def _end(job: Job, node: str) -> Work:
         back = job.plan(job.leader(), "standby", hosts=[node], reason="")
     else:
         back = _regaining_quorum(job, node)
+    ended = (cancellation(vm, work) for _, vm, work in _in_the_way(job, back))
+    back = replace(back, impact=(*ended, *back.impact))
     *joining, serving = return_steps(job, node, _missed(job, node)[0], back)
     services = Step(Plan(), lambda: _install_services(job, node))
     memory = Step(Plan(), lambda: _record_memory(job, node))
@@ -147,16 +150,24 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
 def busy_vms(job: Job, node: str) -> tuple[str, ...]:
     """Return a sentence for each VM with a job on ``node``, and what becomes of that."""
     return tuple(
-        f"{vm} is busy with {work}: a backup is ended, any other job is waited for"
+        cancellation(vm, work)
+        if is_task(work)
+        else f"{vm} is busy with {work}, which is waited for"
         for vm, work in job.snapshot.node(node).jobs.items()
     )
+
+
+def _in_the_way(job: Job, todo: Plan) -> list[tuple[str, str, str]]:
+    """Return node, VM and job of each backup or proof of a VM that ``todo`` moves."""
+    found = ((node.name, vm, work) for node in job.snapshot.nodes for vm, work in node.jobs.items())
+    return [it for it in found if f"vm-{it[1]}" in todo.placement and gives_way(it[2])]
 
 
 def _ending_jobs(job: Job, node: str) -> list[Step]:
     """libvirt refuses to migrate a VM while it is backed up, or while its disks are merged."""
 
     def end_jobs() -> None:
-        job.ask(node, make_way)
+        job.ask(node, vacate, f"for the maintenance of {node}")
 
     todo, title = Plan(impact=busy_vms(job, node)), f"{node}: ending or waiting for its VMs' jobs"
     return [Step(todo, end_jobs, title)] if todo.impact else []
@@ -261,6 +272,8 @@ def _standby(job: Job, node: str, reason: str) -> Plan:
     leader = job.leader(without=[node])
     todo = job.plan(leader, "standby", hosts=[node], reason=reason)
     todo.refuse_above(job.allowed, job.command)
+    for host, vm, _ in () if reason else _in_the_way(job, todo):
+        job.ask(host, make_way, vm)
     if not reason and (reasons := failing_moves(job, todo)):
         text = f"{node} stays in standby, because VMs would move to it:"
         raise Refused("\n".join([text, *reasons]), hint=f"fix that, then: {job.command}")

@@ -11,6 +11,7 @@ from kvmha.fencing.system_watchdog import nowayout
 from kvmha.health.stopping import reset
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
+from kvmha.vms.tasks import system as tasks
 
 _UNITS = ("corosync", "pacemaker")  # sbd and corosync-qdevice come and go with corosync
 _STOP_SECONDS = 600
@@ -47,3 +48,4 @@ def hold(runner: Runner, name: str) -> None:
 def release(runner: Runner) -> None:
     """Let the cluster services be started again; systemd reads all units anew."""
     runner.run(["systemctl", "unmask", *_UNITS])
+    tasks.admit()

@@ -7,10 +7,12 @@ fenced. All resources stop first, then Pacemaker on all nodes, and only then cor
 from __future__ import annotations
 
 from collections.abc import Collection
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
 from kvmha.core import files
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
 from kvmha.health import guests
@@ -20,8 +22,9 @@ from kvmha.jobs.absence import dead, is_down, needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
-from kvmha.operations.maintenance.system_master import end_command
+from kvmha.operations.maintenance.system_master import busy_vms, end_command
 from kvmha.operations.shutdown.system_node import stop_waiting
+from kvmha.operations.vm_tasks.system_node import vacate
 from kvmha.salt_adapter.system_salt_master import Master
 
 CHANGING = "stop.json"  # the record of a deployment's stop, on the master
@@ -127,14 +130,19 @@ def _fence(job: Job, absent: Collection[str]) -> Step:
 
 
 def stop_resources(job: Job) -> Step:
-    """Return the step that stops all resources."""
+    """Return the step that cancels all tasks, and stops all resources."""
     todo = job.plan(job.leader(), "stop_all")
+    busy = [node.name for node in job.snapshot.nodes if node.jobs]
+    ended = (line for node in busy for line in busy_vms(job, node))
 
     def act() -> Plan:
+        with suppress(KvmhaError):  # power may be running out, and the unmount kills the rest
+            job.ask_each(busy, vacate, "for the stop of the cluster", force=True)
         done = job.apply(job.leader(), "stop_all", todo)
         return Plan(done.changes, placement=done.placement)
 
-    return Step(todo, act, "shutting down the VMs, and unmounting the shared storage")
+    shown = replace(todo, impact=(*ended, *todo.impact))
+    return Step(shown, act, "shutting down the VMs, and unmounting the shared storage")
 
 
 def stop_services(job: Job, nodes: Collection[str]) -> Step:

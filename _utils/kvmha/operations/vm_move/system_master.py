@@ -13,6 +13,7 @@ from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.operations.vm_move import system_node
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vms.tasks.record import is_cancellation
 
 
 def apply(
@@ -24,22 +25,13 @@ def apply(
     return run(master, title, work, confirm=confirm, test=test, node=to or "?", light=True)
 
 
-def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
-    """End the migrations of ``vms``; without the lock, which the job that began them holds."""
-    vms_named(master.cluster(None)[1], vms)
-    if not test:
-        master.progress(f"cancelling the migration of {', '.join(vms)}")
-    job = Job.begin(master, "a cancellation", test=True, light=True)
-    function = system_node.plan_cancel if test else system_node.cancel
-    return job.ask(job.leader(), function, tuple(vms)).to_dict()
-
-
 def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
     todo = job.ask(job.leader(), system_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
+    cancelled = [vm for vm in vms if any(is_cancellation(vm, it) for it in todo.impact)]
     if not any(job.snapshot.transition(f"vm-{vm}") for vm in vms):
-        refuse(failing_moves(job, todo))
+        refuse(failing_moves(job, todo, waited_for=cancelled))
 
     def act() -> Plan:
         hosts = job.hosts(todo.interrupted)

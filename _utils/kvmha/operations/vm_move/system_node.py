@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 
@@ -12,6 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import eventually
 from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.operations.vm_power.system_node import folders_in
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import retries, steering, system_migrations
 from kvmha.pacemaker import system as pacemaker
@@ -20,7 +20,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.proposal import Proposal, no_worse_than
 from kvmha.pacemaker.system_transition import transition
-from kvmha.vms.system_lock import refuse_busy, vm_lock
+from kvmha.vms.system_lock import refuse_busy, vm_locks
 
 
 @looks
@@ -30,21 +30,18 @@ def plan(here: Here, vms: tuple[str, ...], to: str) -> Plan:
     Raises Refused unless Pacemaker would take them there, and leave them there.
     """
     proposal = _propose(here, vms, to, pacemaker.require_cib(here.runner))
-    for vm in vms:
-        if proposal.before.get(f"vm-{vm}") != (to,):
-            refuse_busy(here.cluster.folder_of(here.vm(vm)))
+    moving = (here.vm(vm) for vm in vms if proposal.before.get(f"vm-{vm}") != (to,))
+    ended = [line for vm in moving for line in refuse_busy(here.cluster.folder_of(vm))]
     if proposal.plan:
         _refuse_return(here, proposal.new, vms, to)
-    return proposal.plan
+    return replace(proposal.plan, impact=(*ended, *proposal.plan.impact))
 
 
 @acts
 def move(here: Here, vms: tuple[str, ...], to: str, approved: Plan) -> Plan:
     """Move ``vms``; their locks keep a scheduled backup from beginning meanwhile."""
     edit = partial(_propose, here, vms, to)
-    with ExitStack() as stack:
-        for folder in map(here.cluster.folder_of, map(here.vm, vms)):
-            stack.enter_context(vm_lock(folder, f"a move to {to}"))
+    with vm_locks(folders_in(here, approved), f"a move to {to}"):
         done = transition(here.runner, edit, no_worse_than(approved), here.tell)
     for vm in vms:
         if (hosts := done.placement[f"vm-{vm}"][1]) != (to,):

@@ -67,7 +67,10 @@ def _resume(job: Job, vm: str) -> Step | None:
 
 
 def _start(job: Job, vms: tuple[str, ...]) -> Work:
-    leader = job.leader()
+    homes = {
+        it.mount for vm in vms_named(job.cluster, vms) if (it := job.cluster.filesystem_of(vm))
+    }
+    leader = job.leader(preferring=[it.name for it in job.snapshot.nodes if homes <= {*it.mounts}])
     todo = job.ask(leader, system_node.plan_start, vms)
     resumes = {vm: step for vm in vms if (step := _resume(job, vm))}
     if not todo:

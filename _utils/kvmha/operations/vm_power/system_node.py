@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, xml_text
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
+from kvmha.core.in_parallel import at_once
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -22,19 +25,23 @@ from kvmha.pacemaker.cib import history, settings
 from kvmha.pacemaker.proposal import Proposal, allowing, no_worse_than
 from kvmha.pacemaker.system_transition import transition
 from kvmha.vms import stop_time
+from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.format_catalogue import REVERT
-from kvmha.vms.system_lock import refuse_busy
+from kvmha.vms.tasks.record import cancellation, gives_way
 
 _NOTHING = Plan()
+_LOCK_SECONDS = 5.0
 
 
 @looks
 def plan_stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Return the stop of ``vms``; raise Refused if others would stop too, or one would not."""
-    return _propose_stop(here, vms, force, pacemaker.require_cib(here.runner)).plan
+    todo = _propose_stop(here, vms, force, pacemaker.require_cib(here.runner)).plan
+    ended = (cancellation(Path(folder).name, job) for folder, job in _giving_way(here, vms).items())
+    return replace(todo, impact=(*ended, *todo.impact))
 
 
 @acts
@@ -43,13 +50,29 @@ def stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
     seconds = sum(stop_time.of_vm(here.vm(vm)) for vm in vms) / 1000
     edit = partial(_propose_stop, here, vms, force)  # refuses to interrupt any other VM
     cut = partial(cut_power, here.runner, vms if force else (), seconds, here.uri)
+    for folder in _giving_way(here, vms):
+        with suppress(TimedOut):  # the stop ends it all the same
+            lock.make_way(folder, "a stop")
     return transition(here.runner, edit, allowing(), here.tell, meanwhile=cut)
+
+
+def _giving_way(here: Here, vms: Sequence[str]) -> dict[str, str]:
+    """Return the backups and proofs by folder. A VM whose storage hangs must still stop."""
+    folders = (here.cluster.folder_of(vm) for vm in here.cluster.vms if vm.name in vms)
+    jobs, _ = at_once({folder: partial(lock.holder, folder) for folder in folders}, _LOCK_SECONDS)
+    return {folder: job for folder, job in sorted(jobs.items()) if gives_way(job)}
+
+
+def folders_in(here: Here, todo: Plan) -> list[str]:
+    """Return the folders of the VMs that ``todo`` starts or moves."""
+    due = {change.address for change in todo.changes}
+    return [here.cluster.folder_of(vm) for vm in here.cluster.vms if f"vm:{vm.name}" in due]
 
 
 def _propose_stop(here: Here, vms: tuple[str, ...], force: bool, base: str) -> Proposal:
     root = cib.parse(base)
     marked = [vm for vm in vms if settings.mark_stopped(primitive(root, vm))]
-    proposal = simulation.preview(here.runner, base, xml_text.text_of(root))
+    proposal = simulation.preview(here.runner, base, xml_text.text_of(root), only=_ids(vms))
     known = dict(proposal.services)
     if staying := [vm for vm in vms if proposal.after.get(f"vm-{vm}")]:
         text = f"Pacemaker would not stop {', '.join(staying)} now"
@@ -72,7 +95,7 @@ def _propose_stop(here: Here, vms: tuple[str, ...], force: bool, base: str) -> P
         elif vm in marked:
             changes.append(Change(Action.RUN, f"vm:{vm}", None, "keep it stopped"))
     todo = Plan(tuple(changes), impact=consequences.impact(proposal.expected, known))
-    return replace(proposal, plan=todo, subjects=tuple(f"vm-{vm}" for vm in vms))
+    return replace(proposal, plan=todo, subjects=_ids(vms))
 
 
 def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYSTEM) -> None:
@@ -111,19 +134,24 @@ def plan_start(here: Here, vms: tuple[str, ...]) -> Plan:
 def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
     """Do the same without the pillar, given the folder of each VM."""
     proposal = _propose_start(runner, tuple(folders), pacemaker.require_cib(runner))
+    ended: list[str] = []
     for vm in (resource.removeprefix("vm-") for resource in proposal.subjects):
-        refuse_busy(folders[vm])
+        ended += lock.refuse_busy(folders[vm])
         _refuse_half_done(folders[vm], vm)
         if not proposal.after.get(f"vm-{vm}"):
             hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm}"
             raise Refused(f"Pacemaker would not start {vm}", hint=hint)
-    return proposal.plan
+    return replace(proposal.plan, impact=(*ended, *proposal.plan.impact))
 
 
 @acts
 def start(here: Here, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
-    """Let ``vms`` run, and wait until they do; raise KvmhaError for one that does not start."""
-    return start_with(here.runner, vms, approved, here.tell)
+    """Let ``vms`` run, and wait until they do; raise KvmhaError for one that does not start.
+
+    A caller that has locked the VMs itself passes no ``approved`` plan.
+    """
+    with lock.vm_locks(folders_in(here, approved), "a start"):
+        return start_with(here.runner, vms, approved, here.tell)
 
 
 def start_with(
@@ -152,14 +180,17 @@ def _propose_start(runner: Runner, vms: tuple[str, ...], base: str) -> Proposal:
     if not due:
         return Proposal(base)
     failed = tuple(f"vm-{vm}" for vm in due if _forget_failures(root, vm))
-    proposal, changes = simulation.preview(runner, base, xml_text.text_of(root)), []
+    proposal = simulation.preview(runner, base, xml_text.text_of(root), only=_ids(vms))
+    changes = []
     for vm in due:
         first = "clear its failures, and " if f"vm-{vm}" in failed else ""
         host = ", ".join(proposal.after.get(f"vm-{vm}", ())) or "no node"
         changes.append(Change(Action.RUN, f"vm:{vm}", None, f"{first}start on {host}"))
-    return replace(proposal, subjects=tuple(f"vm-{vm}" for vm in due), retries=failed).priced(
-        changes
-    )
+    return replace(proposal, subjects=_ids(due), retries=failed).priced(changes)
+
+
+def _ids(vms: Sequence[str]) -> tuple[str, ...]:
+    return tuple(f"vm-{vm}" for vm in vms)
 
 
 def _refuse_half_done(folder: str, vm: str) -> None:

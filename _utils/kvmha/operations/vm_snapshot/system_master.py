@@ -46,7 +46,7 @@ def delete(
     def work(job: Job) -> Work:
         node = _node(job, vm)
         todo = job.ask(node, snapshot_node.plan_delete, vm, name)
-        act = partial(job.ask, node, snapshot_node.delete, vm, name)
+        act = partial(job.task, node, snapshot_node.delete, vm, name)
         steps = _work(todo, act, f"deleting the snapshot {name} of {vm}")
         return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
 

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping
-from functools import partial
+from dataclasses import replace
 
 from kvmha.core import values
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.jobs.system_node_calls import Here, acts, lasts, looks
 from kvmha.operations.vm_power import system_node as power
-from kvmha.salt_adapter.progress_events import percents
 from kvmha.spec.rule_helpers import known
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_freeze as freezes
@@ -24,6 +23,8 @@ from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, Usage
 from kvmha.vms.snapshots.system_guest import Guest
 from kvmha.vms.snapshots.system_machine import Machine
 from kvmha.vms.system_lock import refuse_busy, vm_lock
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import MERGE
 
 
 @looks
@@ -44,18 +45,18 @@ def plan_create(here: Here, vm: str, name: str) -> Plan:
     machine, unfinished = _looked_at(here, vm)
     catalogue = machine.catalogue()
     saved, begun = catalogue.find(name), catalogue.begun
-    if saved and not (begun and begun.name == name and begun.command in (CREATE, DELETE)):
+    if saved and not (begun and begun.name == name and begun.command == CREATE):
         taken = f"{values.age(time.time() - saved.time)} ago"
         return unfinished.noted(f"{vm} already has the snapshot {name}, taken {taken}")
     running = None if begun else checks.before_create(machine, name)
     text = ", ".join(map(overlays.target_of, overlays.disks(machine.stored()).values()))
     change = Change(Action.CREATE, f"vm:{vm}:snapshot[{name}]", None, f"disks {text}", hits=(vm,))
     if running is None:
-        return Plan((*unfinished.changes, change))
+        return Plan((*unfinished.changes, change), impact=unfinished.impact)
     frozen = f"the filesystems of {vm} are frozen for a moment"
     reason = freezes.why_not(machine.vm, running)
     unfrozen = f"the snapshot is like a power cut to {vm}: {reason}"
-    return Plan((change,), impact=(unfrozen if reason else frozen,))
+    return Plan((change,), impact=(*unfinished.impact, unfrozen if reason else frozen))
 
 
 @acts
@@ -67,7 +68,7 @@ def create(here: Here, vm: str, name: str, description: str = "") -> Plan:
 @looks
 def plan_delete(here: Here, vm: str, name: str) -> Plan:
     """Return what ``delete`` does."""
-    machine, unfinished = _looked_at(here, vm)
+    machine, unfinished = _looked_at(here, vm, deleting=name)
     catalogue = machine.catalogue()
     if not (saved := catalogue.find(name)):
         names = [it.name for it in catalogue.snapshots]
@@ -78,13 +79,18 @@ def plan_delete(here: Here, vm: str, name: str) -> Plan:
     text = f"taken {values.utc(saved.time)}, {size} to merge"
     change = Change(Action.DELETE, f"vm:{vm}:snapshot[{name}]", text, None, hits=(vm,))
     live = () if machine.running() is None else (f"{vm} keeps its data, and pauses briefly",)
-    return Plan((*unfinished.changes, change), impact=live)
+    return Plan((*unfinished.changes, change), impact=(*unfinished.impact, *live))
 
 
-@acts
+@lasts
 def delete(here: Here, vm: str, name: str) -> Plan:
     """Delete the snapshot ``name``, if there is one."""
-    return _locked(here, vm, lambda machine: snapshots.delete(machine, name))
+    machine = _machine(here, vm)
+    machine.stored()
+    with tasks.running(str(machine.folder), MERGE, here.node, here.tell, name) as task:
+        notes = snapshots.delete(replace(machine, task=task), name)
+        task.conclude(f"the snapshot {name} is deleted")
+    return Plan(notes=tuple(notes))
 
 
 @looks
@@ -92,9 +98,7 @@ def plan_revert(here: Here, vm: str, name: str) -> Plan:
     """Return what ``revert`` does."""
     machine, unfinished = _looked_at(here, vm)
     catalogue, loss = machine.catalogue(), Disruption.DATA_LOSS
-    saved, begun, notes = catalogue.find(name), catalogue.begun, []
-    if begun and (begun.command, begun.name) == (DELETE, name):
-        raise Refused(f"the deletion of {name} has begun", hint=begun.command_line(vm))
+    saved, notes = catalogue.find(name), []
     if not (saved and unfinished):
         _, below = checks.before_revert(machine, name)
         newer = overlays.disks(machine.stored()).keys() - {
@@ -113,7 +117,7 @@ def plan_revert(here: Here, vm: str, name: str) -> Plan:
     return Plan(
         (*unfinished.changes, Change(Action.RUN, f"vm:{vm}", None, text, loss, (vm,)), *later),
         notes=tuple(sorted(notes)),
-        impact=(*cut, f"{vm} loses all that it has written since then"),
+        impact=(*unfinished.impact, *cut, f"{vm} loses all that it has written since then"),
     )
 
 
@@ -137,17 +141,19 @@ def revert(here: Here, vm: str, name: str) -> Plan:
 def _machine(here: Here, vm: str) -> Machine:
     found = here.vm(vm)
     guest = Guest(here.runner, here.uri, found.name)
-    return Machine(here.runner, here.cluster, found, guest, partial(percents, here.tell))
+    return Machine(here.runner, here.cluster, found, guest)
 
 
-def _looked_at(here: Here, vm: str) -> tuple[Machine, Plan]:
+def _looked_at(here: Here, vm: str, deleting: str = "") -> tuple[Machine, Plan]:
     """Return the VM, and the end of a command that was interrupted: that comes first."""
     machine = _machine(here, vm)
     if filesystem := here.cluster.filesystem_of(machine.vm):
         answers.before_reading(here.cluster, filesystem)
-    refuse_busy(str(machine.folder))
+    ended = refuse_busy(str(machine.folder))
     machine.stored()  # without the filesystem, the VM would seem to have no snapshots
-    return machine, snapshots.unfinished(here.cluster, machine.vm)
+    if (begun := machine.catalogue().begun) and begun.command == DELETE and begun.name != deleting:
+        raise checks.still_deleting(machine, begun)
+    return machine, replace(snapshots.unfinished(here.cluster, machine.vm), impact=ended)
 
 
 def _locked(here: Here, vm: str, work: Callable[[Machine], list[str]]) -> Plan:

@@ -16,6 +16,8 @@ set -o noglob
 export LC_ALL=C
 readonly FAILED=1 FATAL_EVERYWHERE=6 NOT_RUNNING=7
 export OCF_ROOT=${OCF_ROOT:-/usr/lib/ocf}
+# fuser looks at the open files of all processes, and hangs at one on a dead NAS.
+export OCF_RESKEY_force_unmount=${OCF_RESKEY_force_unmount:-safe}
 readonly stock=$OCF_ROOT/resource.d/heartbeat/Filesystem
 readonly device=$OCF_RESKEY_device directory=$OCF_RESKEY_directory fstype=${OCF_RESKEY_fstype:-auto}
 

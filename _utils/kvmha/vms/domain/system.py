@@ -34,6 +34,7 @@ from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_layers as layers
+from kvmha.vms.system_lock import unless_busy
 
 
 @dataclass(frozen=True)
@@ -86,14 +87,19 @@ def plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, *, live: 
 
     Changes nothing.
     """
-    _refuse_lost_xml(cluster, vm)
-    places.refuse_mistakes(cluster, vm)
-    return _plan(runner, minion, cluster, places.as_placed(cluster, vm), live)[0]
+
+    def missing() -> Plan:
+        _refuse_lost_xml(cluster, vm)
+        places.refuse_mistakes(cluster, vm)
+        return _plan(runner, minion, cluster, places.as_placed(cluster, vm), live)[0]
+
+    return unless_busy(cluster.folder_of(vm), missing)
 
 
 def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
     """Return the sizes and places of the files of ``vm`` that a deployment leaves as they are."""
-    lines = []
+    if lines := list(unless_busy(cluster.folder_of(vm), Plan).notes):
+        return lines
     for wanted, disk in zip(vm.disks, places.as_placed(cluster, vm).disks, strict=True):
         path = disk_sources.path_of(cluster, vm, disk)
         image = None if disk.is_block else _inspect(cluster, vm, disk)

@@ -23,6 +23,7 @@ from kvmha.vms.domain import system_vlans as vlans
 from kvmha.vms.domain.live import ATTACH, DETACH, SET_VCPUS, Live, Step, live, record
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
+from kvmha.vms.system_lock import is_blocked
 
 RELEASE_SECONDS = 30  # for a guest to give up a device
 WRITE_SECONDS = 120  # for the highstate of another node to write a VM's XML
@@ -122,7 +123,9 @@ def _is_released(libvirt: Libvirt, name: str, step: Step) -> bool:
 def _planned(libvirt: Libvirt, cluster: ClusterSpec) -> Iterator[tuple[Vm, Live]]:
     for vm in running(libvirt, cluster):
         with suppress(KvmhaError):  # the plan of its files tells why; it holds up no other VM
-            yield vm, compare(libvirt, cluster, vm, planned=True)
+            todo = compare(libvirt, cluster, vm, planned=True)
+            if not is_blocked(cluster.folder_of(vm)):
+                yield vm, todo
 
 
 def _plan(vm: Vm, todo: Live) -> Plan:

@@ -23,6 +23,7 @@ from kvmha.vms.firmware.desired_xml import STORES, TPMS, in_folder
 from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt.desired import QEMU_CONF
 from kvmha.vms.schema import Vm
+from kvmha.vms.system_lock import is_blocked
 
 _FIRMWARE = Path("/usr/share/qemu/firmware")
 _SWTPM_HOME = Path("/var/lib/swtpm-localca")  # its packages give this to the user that runs it
@@ -87,7 +88,7 @@ def missing_features() -> list[str]:
 
 def _plans(spec: ClusterSpec) -> Iterator[tuple[Vm, desired.Wanted, Plan]]:
     for vm in spec.vms:
-        if not desired.may_have(spec, vm, _text(spec, vm) or ""):
+        if not desired.may_have(spec, vm, _text(spec, vm) or "") or is_blocked(spec.folder_of(vm)):
             continue
         written = _written(spec, vm)
         state = desired.wanted(spec, vm, domain.complete(spec, vm, written, None))

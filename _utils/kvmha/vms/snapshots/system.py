@@ -10,7 +10,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
+from functools import partial
 
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
@@ -19,6 +19,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_freeze as freezes
 from kvmha.vms.domain import generation, overlays
 from kvmha.vms.domain.format import Element
+from kvmha.vms.libvirt.system_blocks import OnBytes
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_apparmor as apparmor
 from kvmha.vms.snapshots import system_catalogue as catalogues
@@ -27,6 +28,7 @@ from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, REVERT, Begun, Catalogue, Saved
 from kvmha.vms.snapshots.system_guest import may_still_happen, written_by
 from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.vms.tasks.system import Cancelled, Task
 
 
 def create(machine: Machine, name: str, description: str = "") -> list[str]:
@@ -105,7 +107,8 @@ def unfinished(cluster: ClusterSpec, vm: Vm) -> Plan:
 def finish(machine: Machine, *, starts: bool = False) -> list[str]:
     """End the command that has begun, if any; a revert that still ``starts`` the VM stays begun.
 
-    A deletion is always completed. The others are if they have written the XML, and else given up.
+    A task completes a deletion. The others are completed if they have written the XML, and else
+    given up.
     """
     catalogue = machine.catalogue()
     if not (begun := catalogue.begun):
@@ -114,7 +117,14 @@ def finish(machine: Machine, *, starts: bool = False) -> list[str]:
     notes: list[str] = []
     is_stored = bool(_at_layer(machine.stored(), begun.layer))
     if begun.command == DELETE:
-        notes = _merge(machine, begun)
+        if not (task := machine.task):
+            raise checks.still_deleting(machine, begun)
+        try:
+            with task.keeping_room(*dict(checks.growth(machine, begun.layer))):
+                notes = _merge(machine, begun, task)
+        except Cancelled as error:
+            hint = f"to finish it: {begun.command_line(machine.vm.name)}"
+            raise Cancelled(error.message, hint=hint) from None
     elif saved and begun.command == CREATE and is_stored:
         saved, notes = _switch(machine, saved)
         snapshots = (*snapshots, saved)
@@ -184,7 +194,7 @@ def _give_up(machine: Machine, saved: Saved) -> None:
     finish(machine)
 
 
-def _merge(machine: Machine, begun: Begun) -> list[str]:
+def _merge(machine: Machine, begun: Begun, task: Task) -> list[str]:
     """Take the overlay of a snapshot out of each disk, one disk after the other."""
     pauses: list[float] = []
     _follow(machine)
@@ -195,29 +205,31 @@ def _merge(machine: Machine, begun: Begun) -> list[str]:
         paths = [layer.path for layer in chain]
         index = paths.index(path) if path in paths else None
         live = None if running is None else overlays.disks(running).get(base)
+        stage = f"merging {overlays.target_of(disk)}"
         if index == 0:
             overlays.point(disk, chain[1].path, chain[1].format)
         if index is not None and live is None:
-            layers.merge(machine.runner, chain, index)
+            layers.merge(machine.runner, chain, index, partial(task.report, stage))
             if running is None:
                 _require_off(machine)
             machine.store(root)
         elif index is not None:
-            pauses += _commit(machine, live, paths, index, root)
+            pauses += _commit(
+                machine, live, paths, index, root, report=partial(task.advance, stage)
+            )
         _require_merged(machine, base, path, begun)
     longest = max(pauses, default=0)
     return [f"each pause of {machine.vm.name} took at most {longest:.2f} s"] if longest else []
 
 
 def _commit(
-    machine: Machine, live: Element, paths: list[str], index: int, root: Element
+    machine: Machine, live: Element, paths: list[str], index: int, root: Element, *, report: OnBytes
 ) -> list[float]:
     """Merge ``paths[index]`` of the running disk ``live``; return the seconds of each pause.
 
     ``root`` is the XML for afterwards.
     """
     target, uuid = overlays.target_of(live), live.xpath("string(/domain/uuid)")
-    report = machine.percents(f"disk {Path(paths[-1]).name} of {machine.vm.name}")
     with apparmor.committing(machine.runner, uuid, written_by(paths, index)):
         pauses = [machine.guest.commit(target, paths, index, report)]
         if index == 0 and machine.guest.is_ready(target):

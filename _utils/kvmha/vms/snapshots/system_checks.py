@@ -9,12 +9,12 @@ from pathlib import Path
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY, restart_command
-from kvmha.host import system as host
+from kvmha.host import system_room as room
 from kvmha.spec.rule_helpers import known
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
-from kvmha.vms.snapshots.format_catalogue import Saved
+from kvmha.vms.snapshots.format_catalogue import Begun, Saved
 from kvmha.vms.snapshots.system_guest import refuse_foreign_leases
 from kvmha.vms.snapshots.system_layers import Layer
 from kvmha.vms.snapshots.system_machine import Machine
@@ -57,12 +57,22 @@ def before_delete(machine: Machine, saved: Saved) -> None:
     """Raise KvmhaError unless ``saved`` can be merged: a full filesystem pauses all its VMs."""
     if _settled(machine) is not None:
         refuse_foreign_leases()
+    room.require(growth(machine, saved.layer), f"merging {saved.name} of {machine.vm.name}")
+
+
+def growth(machine: Machine, layer: int) -> Iterator[tuple[str, int]]:
+    """Yield the files that a merge of the overlays ``layer`` may enlarge, and by how many bytes."""
     for disk in overlays.disks(machine.stored()).values():
-        if pair := _pair(machine, disk, saved.layer):
+        if pair := _pair(machine, disk, layer):
             overlay, below = pair
-            needed = min(overlay.used, overlay.size - below.used)
-            hint = "free some space, or grow the filesystem"
-            host.require_space(Path(below.path).parent, needed, f"merging {overlay.path}", hint)
+            if (needed := min(overlay.used, overlay.size - below.used)) > 0:
+                yield below.path, needed
+
+
+def still_deleting(machine: Machine, begun: Begun) -> Refused:
+    """Return the error for any other command while a deletion is unfinished."""
+    hint = begun.command_line(machine.vm.name)
+    return Refused(f"the deletion of {begun.name} has begun", hint=hint)
 
 
 def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Element, Layer]]]:

@@ -8,11 +8,10 @@ lease as a device, and gives up both by unplugging that. See ADR 52.
 from __future__ import annotations
 
 import hashlib
-import re
 import shlex
 import tempfile
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -28,8 +27,8 @@ from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
 from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, uses_virtlockd
+from kvmha.vms.libvirt.system_blocks import Blocks, OnBytes
 from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.snapshots.system_layers import LONGEST_SECONDS
 from kvmha.vms.system_freeze import Freeze, Freezer
 
 _PIVOT_SECONDS = 600
@@ -91,33 +90,20 @@ class Guest(Virsh):
         text = xml_text.text_of(E.domainsnapshot(disks))
         return self.freezer.run(["snapshot-create", *options], [text], freeze=quiesce)
 
-    def commit(
-        self, target: str, chain: Sequence[str], index: int, on_percent: Callable[[int], None]
-    ) -> float:
+    def commit(self, target: str, chain: Sequence[str], index: int, on_bytes: OnBytes) -> float:
         """Write ``chain[index]`` into the next file, or wait for the job that does so already.
 
         Returns when the job has ended, well or not, or waits for ``pivot``: the seconds for which
-        its start has paused the guest.
+        its start has paused the guest. ``on_bytes`` aborts it by raising: the overlay stays whole.
         """
-        pause = 0.0
-        if not self._progress(target):
+        pause, blocks = 0.0, Blocks(self._runner, self.uri)
+        if not blocks.progress(self.name, target):
             command = ["blockcommit", self.name, target, "--top", chain[index]]
             command += ["--base", chain[index + 1], "--keep-relative" if index else "--active"]
             with stalls.stalling(self.name):
                 pause = self._without_leases(written_by(chain, index), command)
-
-        def missing() -> str:
-            if not (numbers := self._progress(target)):
-                return ""
-            on_percent(100 * numbers["cur"] // max(numbers["end"], 1))
-            return "" if self.is_ready(target) else f"{target} of {self.name} is still being merged"
-
-        eventually(missing, timeout=LONGEST_SECONDS, interval=0.5)
+        blocks.wait(self.name, target, on_bytes)
         return pause
-
-    def _progress(self, target: str) -> dict[str, int]:
-        job = self.run("blockjob", self.name, target, "--raw")
-        return {key: int(value) for key, value in re.findall(r"(cur|end)=(\d+)", job)}
 
     def is_ready(self, target: str) -> bool:
         """Return True if a commit of the top file waits for ``pivot``."""

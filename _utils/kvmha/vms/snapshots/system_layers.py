@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import glob
 import json
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,8 +13,8 @@ from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
-
-LONGEST_SECONDS = 24 * 3600
+from kvmha.vms.system_images import OnProgress
+from kvmha.vms.tasks.system import STALL_SECONDS
 
 
 @dataclass(frozen=True)
@@ -70,12 +71,18 @@ def drop_bitmaps(runner: Runner, layers: Sequence[Layer]) -> None:
             runner.run(["qemu-img", "bitmap", "--remove", "-f", layer.format, layer.path, name])
 
 
-def merge(runner: Runner, layers: Sequence[Layer], index: int) -> None:
+def merge(runner: Runner, layers: Sequence[Layer], index: int, on_percent: OnProgress) -> None:
     """Write ``layers[index]`` into the next file, and put the one above it there. No VM may run."""
     drop_bitmaps(runner, layers)
     below = layers[index + 1]
-    argv = ["qemu-img", "commit", "-q", "-d", "-f", overlays.FORMAT, layers[index].path]
-    runner.follow(argv, lambda _: None, timeout=LONGEST_SECONDS)
+    argv = ["qemu-img", "commit", "-p", "-d", "-f", overlays.FORMAT, layers[index].path]
+    percents = [0]
+
+    def on_output(text: str) -> None:
+        percents.extend(map(int, re.findall(r"\((\d+)\.\d+/100%", text)))
+        on_percent(percents[-1])
+
+    runner.follow(argv, on_output, timeout=STALL_SECONDS)
     files.sync(below.path)
     if index:
         above = layers[index - 1].path

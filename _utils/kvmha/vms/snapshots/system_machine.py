@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,7 +23,7 @@ from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.snapshots.format_catalogue import Catalogue
 from kvmha.vms.snapshots.system_guest import Guest
-from kvmha.vms.system_images import OnProgress
+from kvmha.vms.tasks.system import Task
 
 _ROLE = "configuration//primitive[@id=$id]/meta_attributes/nvpair[@name='target-role']/@value"
 _XML, _NVRAM, _TPM = "domain.xml", "nvram", "tpm/*/*.permall"
@@ -32,13 +31,13 @@ _XML, _NVRAM, _TPM = "domain.xml", "nvram", "tpm/*/*.permall"
 
 @dataclass(frozen=True)
 class Machine:
-    """``percents`` returns what takes the percents of a task."""
+    """Only a ``task`` may merge, because that can take hours."""
 
     runner: Runner
     cluster: ClusterSpec
     vm: Vm
     guest: Guest
-    percents: Callable[[str], OnProgress]
+    task: Task | None = None
 
     @property
     def folder(self) -> Path:

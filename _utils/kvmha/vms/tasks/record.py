@@ -62,7 +62,7 @@ def gives_way(job: str) -> bool:
     return job.partition(" on ")[0] in map(_with_article, GIVING_WAY)
 
 
-def blocks(job: str) -> bool:
+def is_blocking(job: str) -> bool:
     """Return True if the holder of a VM's lock may take hours, and does not give way."""
     return is_task(job) and not gives_way(job)
 
@@ -70,6 +70,11 @@ def blocks(job: str) -> bool:
 def cancellation(vm: str, job: str) -> str:
     """Return the preview's line for the cancellation of ``job``."""
     return f"{vm} is busy with {job}, which is cancelled"
+
+
+def is_cancellation(vm: str, line: str) -> bool:
+    """Return True if ``line`` is a ``cancellation`` for ``vm``."""
+    return gives_way(line.removeprefix(f"{vm} is busy with "))
 
 
 def busy(vm: str, job: str) -> Refused:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from dataclasses import replace
 from pathlib import Path
 from typing import TypeVar
@@ -12,7 +13,6 @@ from typing import TypeVar
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused, TimedOut, of_system
 from kvmha.host import system_room as room
-from kvmha.notifications import system_outbox as outbox
 from kvmha.vms import system_lock as lock
 from kvmha.vms.tasks.record import CANCELLED, DONE, FAILED, GIVING_WAY, INTERRUPTED, RUNNING, Record
 from kvmha.vms.tasks.system_child import Advance, in_child
@@ -24,6 +24,7 @@ _KEPT_SECONDS = 30 * 86_400  # for a record
 _LEAVING = Path("/run/kvmha/leaving")
 _LEAVING_SECONDS = 300  # by then the node is in standby
 _RECORDS = ".tasks"
+_ON_FAILURE: ContextVar[Callable[[Record], None]] = ContextVar("on_failure", default=lambda _: None)
 
 
 class Cancelled(Refused):
@@ -139,10 +140,20 @@ def running(
             state = CANCELLED if isinstance(error, Cancelled) else FAILED
             text = str(of_system(error) if isinstance(error, OSError) else error)
             task.write(replace(task.record, state=state, ended=time.time(), outcome=text))
-            if state == FAILED and kind not in GIVING_WAY:  # those have a history of their own
-                outbox.post("task_failed", f"The {kind} of {record.vm} has failed: {text}")
+            if state == FAILED:
+                _ON_FAILURE.get()(task.record)
             raise
         task.write(replace(task.record, state=DONE, ended=time.time()))
+
+
+@contextmanager
+def watched(on_failure: Callable[[Record], None]) -> Iterator[None]:
+    """Call ``on_failure`` for each task that fails during the block."""
+    token = _ON_FAILURE.set(on_failure)
+    try:
+        yield
+    finally:
+        _ON_FAILURE.reset(token)
 
 
 def end_all(reason: str) -> None:

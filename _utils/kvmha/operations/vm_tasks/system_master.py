@@ -1,0 +1,98 @@
+"""Listing and cancelling need no lock, and one node for each filesystem. See ADR 72."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from kvmha.core import printable, serialize
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.values import age
+from kvmha.health.text import table
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_node_calls import vm_named, vms_named
+from kvmha.operations.vm_move import system_node as vm_move
+from kvmha.operations.vm_tasks import system_node
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vms.tasks.record import RUNNING, Record
+
+_COLUMNS = ("VM", "task", "node", "began", "state", "")
+
+
+class _Found(NamedTuple):
+    """A ``task``, as the node ``reader`` sees it in ``mount``."""
+
+    reader: str
+    mount: str
+    task: Record
+
+
+def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
+    """Return the ``tasks`` of ``vms``, or of all; those that run come last."""
+    job = Job.begin(master, "the list of tasks", test=True, light=True)
+    found, notes = _find(job, vms)
+    if notes and len(notes) == len(job.cluster.storage.filesystems):
+        raise KvmhaError("\n".join(notes), hint="salt-run kvmha.status")
+    tasks = sorted((it.task for it in found), key=lambda it: (it.state == RUNNING, it.began))
+    return {"time": job.snapshot.time, "tasks": [*map(serialize.to_dict, tasks)], "notes": notes}
+
+
+def text(answer: Mapping[str, Any]) -> str:
+    """Return what ``listing`` has returned as a table."""
+    rows = [_row(serialize.from_dict(Record, it), answer["time"]) for it in answer["tasks"]]
+    lines = table([_COLUMNS, *rows]) if rows else ["There are no tasks."]
+    return "\n".join([*lines, *answer["notes"]])
+
+
+def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
+    """End the tasks and the migrations of ``vms``; see ``salt-run kvmha.cancel``."""
+    if not vms:
+        vms_named(master.cluster(None)[1], vms)
+    job = Job.begin(master, "a cancellation", test=True, light=True)
+    found, notes = _find(job, vms)
+    running, plans = [it for it in found if it.task.state == RUNNING], []
+    busy = {it.task.vm for it in running if not job.snapshot.transition(f"vm-{it.task.vm}")}
+    if others := tuple(vm for vm in vms if vm not in busy):
+        plans.append(job.ask(job.leader(), vm_move.plan_cancel if test else vm_move.cancel, others))
+    for reader, mount, task in running:
+        what = f"its {task.kind} on {task.node}"
+        note = f"{task.vm}: {_progress(task)}"
+        if not test:
+            master.progress(f"{task.vm}: cancelling {what}")
+            note = printable.line(job.ask(reader, system_node.cancel, mount, task))
+        change = Change(Action.RUN, f"vm:{task.vm}", None, f"cancel {what}")
+        plans.append(Plan((change,), notes=(note,) if note else ()))
+    return Plan.joined(plans).noted(*notes).to_dict()
+
+
+def _find(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:
+    """Return the tasks of ``vms``, or of all, and a note for each filesystem that was not read."""
+    found, notes = [], []
+    for mount in (item.mount for item in job.cluster.storage.filesystems):
+        reason = "it is not available on any node with quorum"
+        for node in job.snapshot.nodes:
+            if node.quorate and mount in node.mounts and mount not in node.failing_mounts:
+                try:
+                    tasks = job.ask(node.name, system_node.listed, mount)
+                except KvmhaError as error:
+                    reason = str(error)
+                    continue
+                found += [_Found(node.name, mount, it) for it in tasks if not vms or it.vm in vms]
+                break
+        else:
+            notes.append(f"the tasks in {mount} are unknown: {reason}")
+    for vm in () if notes else sorted({*vms} - {it.task.vm for it in found}):
+        vm_named(job.cluster, vm)
+    return found, notes
+
+
+def _row(task: Record, now: float) -> tuple[str, ...]:
+    state = f"{task.state} after {age(task.ended - task.began)}" if task.ended else task.state
+    detail = _progress(task) if task.state == RUNNING else task.outcome
+    what, began = f"{task.kind} {task.subject}".strip(), f"{age(max(now - task.began, 0))} ago"
+    return tuple(map(printable.line, (task.vm, what, task.node, began, state, detail)))
+
+
+def _progress(task: Record) -> str:
+    return f"{task.stage or 'beginning'}{f': {task.percent} %' if task.percent else ''}"

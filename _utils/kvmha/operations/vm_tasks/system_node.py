@@ -1,0 +1,73 @@
+"""The tasks that a node sees on its filesystems, wherever they run."""
+
+from __future__ import annotations
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
+from kvmha.core.values import is_file_name
+from kvmha.core.wait import eventually
+from kvmha.jobs.system_node_calls import Here, acts, lasts, looks
+from kvmha.storage import system_answers as answers
+from kvmha.vm_backup.system_node import clean_up
+from kvmha.vms import system_lock as lock
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.system_backup_state import jobs
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import DONE, Record, busy, is_blocking
+
+
+@looks
+def listed(here: Here, mount: str) -> tuple[Record, ...]:
+    """Return the tasks on the filesystem at ``mount``."""
+    _require(here, mount)
+    return tuple(tasks.listed(mount))
+
+
+@lasts
+def cancel(here: Here, mount: str, task: Record) -> str:
+    """End ``task``, wait for that, and return a note; raise KvmhaError if it was too late."""
+    _require(here, mount)
+    if not is_file_name(task.vm):
+        raise KvmhaError(f"{task.vm!r} is not the name of a VM")
+    lock.end(f"{mount}/{task.vm}", task.job, "by kvmha.cancel")
+    same = (it for it in tasks.listed(mount) if (it.vm, it.kind) == (task.vm, task.kind))
+    if (ended := next(same, task)).state == DONE:
+        raise KvmhaError(f"too late: the {task.kind} of {task.vm} is done")
+    return ended.outcome
+
+
+@acts
+def make_way(here: Here, vm: str) -> Plan:
+    """End the backup or proof of a VM that is about to migrate."""
+    lock.make_way(here.cluster.folder_of(here.vm(vm)), "a migration")
+    return Plan()
+
+
+@acts
+def vacate(here: Here, reason: str, force: bool = False) -> Plan:
+    """End the tasks of this node, and wait for its other jobs on VMs; raise TimedOut if not.
+
+    Without ``force``, raise Refused for a task that does not give way.
+    """
+    domains = Libvirt(here.runner, here.uri).domains()
+    running = [vm.name for vm in here.cluster.vms if (it := domains.get(vm.name)) and it.active]
+
+    def going_on() -> str:
+        found = jobs(here.cluster, here.node, running)
+        for vm, job in found.items():
+            if is_blocking(job) and not force:
+                raise busy(vm, job)
+        tasks.end_all(reason)
+        for vm in found.keys() & running:
+            clean_up(here, vm)
+        return "; ".join(f"{vm} is busy with {job}" for vm, job in found.items())
+
+    eventually(going_on, timeout=lock.ENDING_SECONDS, interval=0.5)
+    return Plan()
+
+
+def _require(here: Here, mount: str) -> None:
+    for filesystem in here.cluster.storage.filesystems:
+        if filesystem.mount == mount:
+            return answers.before_reading(here.cluster, filesystem)
+    raise KvmhaError(f"the pillar has no filesystem at {mount}")

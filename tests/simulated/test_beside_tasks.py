@@ -1,0 +1,61 @@
+"""A task holds up only its VM, and the maintenance of its own host."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.operations.vm_tasks.system_master import text
+from kvmha.vms.tasks.record import BACKUP, IMPORT, PROOF, RESTORE
+from tests.simulated.simulated_world import Minion
+
+
+@pytest.fixture
+def site(site_with):
+    made = site_with()
+    made.cluster.hosts["ha-host3"].tasks |= {"new1": IMPORT, "web1": PROOF}
+    return made
+
+
+def test_its_host_is_maintained_only_after_a_cancellation(site):
+    site.cluster.hosts["ha-host3"].updates.append("qemu")
+    for command in ("patch test=True", "maintenance ha-host3 confirm=ha-host3"):
+        assert "salt-run kvmha.cancel new1" in str(site.type(command).problems)
+    assert site.type("cancel new1 test=True").answer["notes"] == ["new1: copying vda: 40 %"]
+    assert site.type("cancel new1").status == 0
+    impact = site.type("maintenance ha-host3 test=True").answer["impact"]
+    assert "web1 is busy with a proof on ha-host3, which is cancelled" in impact
+    assert site.type("maintenance ha-host3 confirm=ha-host3").status == 0
+    assert site.type("tasks").answer["tasks"] == []
+
+
+def test_another_host_is_maintained_whatever_a_task_does_to_its_vm(site, monkeypatch):
+    host, hold = site.cluster.hosts["ha-host3"], Minion.kvmha_maintenance__hold
+
+    def pause_meanwhile(node, **arguments):
+        host.paused.add("db1")
+        return hold(node, **arguments)
+
+    host.tasks["db1"] = RESTORE
+    monkeypatch.setattr(Minion, "kvmha_maintenance__hold", pause_meanwhile)
+    assert site.type("maintenance ha-host1 confirm=ha-host1").problems == []
+    site.cluster.hosts["ha-host1"].is_on = False
+    _, row = text(site.type("tasks new1").answer).splitlines()
+    assert row.split()[:3] == ["new1", "import", "ha-host3"] and "copying vda: 40 %" in row
+    assert "no VM 'new2'" in str(site.type("tasks new2").problems)
+
+
+def test_a_stop_of_the_cluster_cancels_all_tasks(site):
+    impact = site.type("stop test=True").answer["impact"]
+    assert "new1 is busy with an import on ha-host3, which is cancelled" in impact
+    assert site.type("stop confirm=alpha").problems == []
+    assert not site.cluster.hosts["ha-host3"].tasks
+    assert "are unknown" in str(site.type("tasks").problems)
+
+
+def test_the_job_of_a_backup_does_not_refuse_a_move(site, monkeypatch):
+    site.cluster.hosts["ha-host3"].tasks["db1"] = BACKUP
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+    monkeypatch.setattr("kvmha.vms.system_lock.holder", lambda _: "a backup on ha-host3")
+    for command in ("move_vm db1 to=ha-host1", "restart_vm db1"):
+        impact = site.type(f"{command} test=True").answer["impact"]
+        assert "db1 is busy with a backup on ha-host3, which is cancelled" in impact
