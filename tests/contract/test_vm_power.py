@@ -65,7 +65,7 @@ def test_a_move_is_refused_to_an_avoided_node_and_during_a_restore(scheduled, tm
     }
     with (
         vm_lock(f"{tmp_path}/{vm}", "a restore on ha-host1"),
-        pytest.raises(Refused, match="busy with a restore.*kvmha.cancel"),
+        pytest.raises(Refused, match=r"busy with a restore.*kvmha.cancel"),
     ):
         move.plan(here, (vm,), other)
 

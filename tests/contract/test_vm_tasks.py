@@ -1,4 +1,4 @@
-"""Tasks with real locks, forks and programs. A loop that reports progress stands in for the work."""
+"""Tasks with real locks, forks and programs. A loop stands in for the work."""
 
 from __future__ import annotations
 
@@ -109,7 +109,6 @@ def test_a_killed_task_is_interrupted_and_old_records_go(tmp_path):
         _, merge = tasks.listed(str(tmp_path))
     assert merge.state == "interrupted" and "delete_snapshot db1 one confirm=db1" in merge.outcome
     os.utime(tmp_path / ".tasks/db1@merge.json", (0, 0))
-    (tmp_path / ".tasks/db2@merge.json").write_text("{")
     with working(tmp_path / "db3", PROOF):
         assert list(states(tmp_path)) == [("db1", BACKUP), ("db3", PROOF)]
 

@@ -52,6 +52,7 @@ class NodeWithVmBackups(Node):
             Record(vm, kind, host.name, 0.0, stage="copying vda", percent=40)
             for host in self.cluster.hosts.values()
             for vm, kind in host.tasks.items()
+            if mount == self.spec.storage.filesystems[0].mount
         )
 
     def vm_tasks__cancel(self, task: Answer, **_: str) -> str:
