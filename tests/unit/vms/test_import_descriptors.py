@@ -207,3 +207,14 @@ def test_the_spellings_of_a_checksum(line):
     assert format_ovf.checksums(data, "a.mf") == [("a b", f"sha256:{'ab' * 32}")]
     with pytest.raises(KvmhaError, match="line 2: expected"):
         format_ovf.checksums(data.replace(b"AB", b"", 1), "a.mf")
+
+
+def test_the_manual_s_switch_to_virtio_keeps_the_boot_disk(example):
+    stored, _ = deployed(VIRTUALBOX, example)
+    survey, pillar = Survey(VIRTUALBOX, "new", "", ""), example("lab")
+    for bus, first in (("sata", "sda"), ("virtio", "vda")):
+        entry = desired.entry(survey, "vmstore", [{"bridge": "br0"}], Drivers(bus))
+        entry["disks"].append({"file": "probe.qcow2", "size": "1GiB", "target": "vdz"})
+        cluster = load(pillar | {"vms": [*pillar["vms"], entry]})
+        stored = complete(cluster, cluster.vms[-1], stored, {})
+        assert stored.xpath("//disk[contains(source/@file, 'disk0')]/target/@dev") == [first]
