@@ -21,6 +21,7 @@ from typing import Any
 
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
+from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.host.system_room import NoRoom
 from kvmha.vm_backup.transfer.clusters import SPAN, Extent, Extents, pieces
@@ -33,6 +34,8 @@ _READ, _WRITE, _DISCONNECT, _FLUSH, _WRITE_ZEROES, _BLOCK_STATUS = 0, 1, 2, 3, 6
 _REQUEST, _SIMPLE_REPLY = 0x25609513, 0x67446698
 _FIXED_NEWSTYLE_NO_ZEROES, _DONT_FRAGMENT, _DONE, _OFFSET_DATA, _ERROR = 3, 4, 1, 1, 1 << 15
 _AT_ONCE = 16  # as many requests as QEMU works on
+# Else glibc takes fresh pages from the kernel for each request: mallopt(3).
+_REUSING_MEMORY = ("env", f"MALLOC_MMAP_THRESHOLD_={4 * MIB}", f"MALLOC_TRIM_THRESHOLD_={32 * MIB}")
 _SECONDS = int(0.9 * STALL_SECONDS)  # a disk that hangs must not be taken for a NAS that does
 
 
@@ -199,10 +202,11 @@ def served(runner: Runner, image: Options, *options: str) -> Iterator[Options]:
     with ExitStack() as stack:
         path = f"{stack.enter_context(tempfile.TemporaryDirectory(prefix='kvmha-'))}/nbd"
         name = image.get("file", image).get("filename", "")
-        argv = ["qemu-nbd", "--shared=2", f"--socket={path}", f"--export-name={name}", *options]
+        argv = [*_REUSING_MEMORY, "qemu-nbd", "--shared=2", f"--socket={path}", *options]
+        argv += [f"--export-name={name}", name_of(image)]
         thread = stack.enter_context(ThreadPoolExecutor(max_workers=1))
         stack.callback(is_over.set)
-        server = thread.submit(runner.follow, [*argv, name_of(image)], watch, timeout=math.inf)
+        server = thread.submit(runner.follow, argv, watch, timeout=math.inf)
 
         def connect() -> str:
             if server.done():
