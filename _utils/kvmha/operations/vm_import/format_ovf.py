@@ -219,7 +219,7 @@ def _file_obstacles(root: Any, name: str, disks: set[str]) -> Iterator[str]:
         yield from outside(name, href)
         is_packed = _get(file, "compression").lower() not in ("", "identity", "none")
         if is_packed or number(_get(file, "chunksize")):
-            hint = f"{_EXPORT} without these options, or repack it: ovftool SOURCE new.ova"
+            hint = f"{_EXPORT} without these options, or repack it: ovftool SOURCE TARGET"
             yield f"{href} is compressed or split (hint: {hint})"
 
 
