@@ -325,7 +325,7 @@ def test_a_newer_or_damaged_note_is_named_and_its_hint_erases_it(disk):
 def test_the_domain_of_a_release_needs_no_restart(release):
     text = (STORED / release / "web1.xml").read_text()
     spec = load(json.loads((STORED / release / "monitoring.json").read_text())["spec"])
-    images = {disk.file: Image(disk.format, disk.size) for disk in spec.vms[0].disks}
+    images = {disk.file: Image(disk.format or "raw", disk.size) for disk in spec.vms[0].disks}
     todo = domain.plan(spec, spec.vms[0], domain.Observed("ocfs2", True, text, images=images))
     assert todo.disruption is Disruption.NONE, todo.text()
     assert "disk[hda]" in merge.owned(domain_format.parse(text))

@@ -45,7 +45,7 @@ def stored_xml(changed):
 def plan_text(changed):
     def planned(changes, text):
         spec = load(changed(PILLAR, changes))
-        images = {disk.file: Image(disk.format, disk.size) for disk in spec.vms[0].disks}
+        images = {disk.file: Image(disk.format or "raw", disk.size) for disk in spec.vms[0].disks}
         observed = build.Observed("ocfs2", True, text, images=images)
         return build.plan(spec, spec.vms[0], observed).text()
 
