@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -105,3 +106,9 @@ def tree(folder: Path) -> dict[str, str]:
     """Return a checksum of each file below ``folder``."""
     paths = (path for path in folder.rglob("*") if path.is_file())
     return {str(it.relative_to(folder)): hashlib.md5(it.read_bytes()).hexdigest() for it in paths}
+
+
+def after_each(monkeypatch: Any, owner: object, name: str, action: Callable[[], object]) -> None:
+    """Do ``action`` after each call of the function ``name``."""
+    call = getattr(owner, name)
+    monkeypatch.setattr(owner, name, lambda *args, **keys: (call(*args, **keys), action())[0])

@@ -81,7 +81,7 @@ class Node:
         nas = self.document["vm_backups"]["directory"]
         return self.host.run(
             f"{VIRSH} list --all --name | grep . || :; ls /var/lib/libvirt/images; "
-            f"losetup --list | grep {nas} || :"
+            f"pgrep -a qemu-nbd | grep {nas} || :"
         )
 
 
@@ -131,16 +131,15 @@ def test_a_proof_boots_beside_the_running_vm_and_changes_no_backup(node, saved):
 def test_a_proof_is_isolated_is_no_vm_and_ends_with_its_process(node, saved):
     node.host.run(f"{node.command('prove', 'lin1')} > /dev/null 2>&1 & echo $! > /run/proof")
     until(node.host, f"{VIRSH} list --name | grep -q proof && ! ls /var/lib/libvirt/images/*")
-    node.host.run("kill -STOP $(cat /run/proof)")
+    node.host.run("kill -STOP $(cat /run/proof) $(pgrep -P $(cat /run/proof))")
     root = domain.parse(node.host.run(f"{VIRSH} dumpxml proof@lin1"))
-    assert not root.xpath("devices/interface") and str(node.host.site.folder) not in domain.render(
-        root
-    )
+    assert not root.xpath("devices/interface")
+    assert str(node.host.site.folder) not in str(root.xpath("//@file | //@dev | //@path"))
     assert node.call("domains") == []
     node.host.act("stop", "lin1")  # the agent would end a QEMU that it took for lin1's
     assert "proof@lin1" in node.leftovers()
     node.host.run("kill -KILL $(cat /run/proof)")
-    until(node.host, f"! {VIRSH} list --name | grep -q proof && ! losetup --list | grep -q /nas/")
+    until(node.host, f"! {VIRSH} list --name | grep -q proof && ! pgrep -a qemu-nbd | grep lin1")
     assert not node.leftovers()
 
 
@@ -173,7 +172,7 @@ def test_a_backup_that_qemu_refuses_fails_and_the_last_good_proof_stays(node, sa
     reseal(folder)
     good = node.call("prove", "lin1", LATER)["good"]
     proofs = node.call("prove", "lin1", BLANK)
-    assert re.search("does not start: .*cluster size", proofs["last"]["error"])
+    assert "vda.qcow2 is damaged" in proofs["last"]["error"]
     assert proofs["good"] == good and not node.leftovers()
 
 
@@ -187,7 +186,7 @@ def test_a_restore_that_is_killed_at_any_step_ends_with_the_saved_journal(node, 
 
 def test_a_clone_that_is_killed_at_any_step_is_deployed_and_boots(node, saved):
     left = node.call("kill_each_step", "lin1", "lin2")
-    assert [state for state, _ in itertools.groupby(left)] == ["old", "barred"]
+    assert [state for state, _ in itertools.groupby(left)] == ["old", "barred", "new"]
     node.document["vms"].append(node.call("restore", "lin1", "lin2"))
     assert node.call("deploy", "lin2") == ""
     assert node.boot("lin2")[0] in (saved[1], saved[1] + 1)

@@ -186,8 +186,9 @@ FURTHER = (
           options=(*SIDE_BY_SIDE, "-m", "slow")),
     Piece("salt-3006", "all tests of Salt, on 3006", {"salt/": REST}, options=SIDE_BY_SIDE,
           venv=".venv-3006"),
-    Piece("tools", "the lab's commands; installations, restic and Borg; an old swtpm",
-          {"lab/": REST} | whole("install_live", "backups_off_site", "tpm_migrates")),
+    Piece("tools", "the lab's commands; installations, restic, Borg, libguestfs; an old swtpm",
+          {"lab/": REST} | whole("install_live", "backups_off_site", "one_file_back",
+                                 "tpm_migrates")),
     *(Piece(f"programs-{release}", "all contract tests",
             {"contract/": REST} | whole("tpm_migrates"), options=SIDE_BY_SIDE, chroot=release)
       for release in ("trixie", "sid")),

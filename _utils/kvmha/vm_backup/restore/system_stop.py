@@ -154,6 +154,6 @@ def _has_writer(path: Path) -> bool:
     try:
         with path.open("rb") as image:
             kind: int = _FLOCK.unpack(fcntl.fcntl(image, _F_OFD_GETLK, question))[0]
-    except FileNotFoundError:
+    except OSError:  # a disk that is lost or unreadable needs its restore most
         return False
     return kind != fcntl.F_UNLCK

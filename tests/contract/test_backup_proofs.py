@@ -1,0 +1,153 @@
+"""Proofs under a real libvirt, of a guest that is one boot sector."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import signal
+import time
+from dataclasses import replace
+from fnmatch import fnmatch
+from pathlib import Path
+
+import pytest
+
+from kvmha.core.errors import Refused
+from kvmha.core.values import MIB
+from kvmha.host import system as host
+from kvmha.vm_backup.proof import system as proof
+from kvmha.vm_backup.proof import system_boot as boot
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store.system_source import find
+from kvmha.vms.domain import format as domain
+from kvmha.vms.system_processes import guests
+from kvmha.vms.tasks import system as tasks
+from lab import guest
+from tests import backup_site
+from tests.backup_site import run
+from tests.contract import disks
+from tests.contract.saved_vms import reseal
+
+DISK = {"file": "a.qcow2", "format": "qcow2", "size": "256GiB", "bus": "ide"}
+VM = {"name": f"proved{os.getpid()}", "memory": "32MiB", "heartbeat": "serial", "disks": [DISK]}
+NAME = VM["name"]
+
+
+@pytest.fixture(scope="module")
+def daemon():
+    with backup_site.site(VM, nas="") as made:
+        (sector := made.folder / "sector").write_bytes(guest.boot_sector())
+        run("qemu-img", "convert", "-O", "qcow2", sector, made.files / "a.qcow2")
+        run("qemu-img", "resize", made.files / "a.qcow2", "256G")
+        yield made
+
+
+@pytest.fixture
+def site(daemon, monkeypatch):
+    """Yield a VM with one backup and no proof."""
+    for place in ("SCRATCH", "SOCKETS"):
+        monkeypatch.setattr(boot, place, daemon.folder / "proofs")
+    monkeypatch.setattr(boot, "QEMU_LOGS", daemon.folder)
+    monkeypatch.setattr(boot, "_BEATS", 1)
+    daemon.back_up()
+    yield daemon
+    shutil.rmtree(daemon.backups)
+    (daemon.files / ".backups.json").unlink()
+    assert f"proof@{NAME}" not in guests() and not any(daemon.folder.glob("proofs/*"))
+
+
+def untried(site, why: str, here=None) -> None:
+    with pytest.raises(Refused, match=f"could not be tried: .*{why}"):
+        proof.prove(here or site.here, NAME)
+    assert not site.history().proofs.last.time
+
+
+def test_memory_that_running_guests_may_still_claim_is_not_spare(site, monkeypatch):
+    monkeypatch.setattr(host, "memory", lambda _: 300 * MIB)
+    monkeypatch.setattr(proof, "guest_processes", list)
+    assert proof.provable(site.here, NAME)
+    monkeypatch.setattr(proof, "guest_processes", lambda: [(NAME, 0)])
+    untried(site, r"needs 288MiB of memory, but \S+ has 268MiB to spare")
+
+
+def test_a_backup_that_boots_but_is_damaged_fails(site):
+    (layer,) = site.backups.glob("2*/*.qcow2")
+    disks.write(str(layer), 60_000, b"x")
+    attempt = proof.prove(site.here, NAME)
+    assert "checksum is wrong" in attempt.error and site.history().proofs.last == attempt
+    assert "boot kvmha" in (site.folder / f"proof@{NAME}-serial.log").read_text()
+
+
+@pytest.mark.slow
+def test_a_chain_of_a_large_disk_that_is_longer_than_libvirt_allows_is_proven(site):
+    full = last = store.manifest(site.backups, store.names(site.backups)[0])
+    file, empty = f"{full.disks[0].target}.qcow2", site.folder / "empty"
+    run("qemu-img", "create", "-fqcow2", "-Fqcow2", "-ub", f"../{full.name}/{file}", empty, "256G")
+    saved = (replace(full.disks[0], is_incremental=True),)
+    for year in range(3000, 3210):
+        last = replace(last, name=f"{year}0101T000000Z", parent=last.name, disks=saved)
+        store.write((folder := site.backups / last.name) / store.MANIFEST, last)
+        shutil.copy(site.backups / full.name / "domain.xml", folder)
+        (folder / file).write_bytes(
+            empty.read_bytes().replace(full.name.encode(), last.parent.encode())
+        )
+        reseal(folder)
+    assert proof.prove(site.here, NAME, last.name).error == ""
+    assert site.history().proofs.good.backup == last.name
+
+
+@pytest.mark.slow
+def test_a_proof_ends_when_memory_runs_short(site, monkeypatch):
+    monkeypatch.setattr(boot, "_BEATS", 3)
+    monkeypatch.setattr(host, "memory", lambda _: 0 if f"proof@{NAME}" in guests() else 1 << 40)
+    untried(site, "of memory")
+
+
+@pytest.mark.slow
+def test_silence_fails_only_a_guest_that_can_answer(site, monkeypatch):
+    def impatient(**keys):
+        cluster = site.here.cluster
+        vms, deadlines = (
+            (replace(site.vm, start_timeout=1, **keys),),
+            replace(cluster.deadlines, heartbeat=1),
+        )
+        return replace(site.here, cluster=replace(cluster, vms=vms, deadlines=deadlines))
+
+    monkeypatch.setattr(boot, "_BEATS", 3)
+    untried(site, "neither a guest agent nor a heartbeat", impatient(heartbeat=""))
+    assert "nor the console responds" in proof.prove(impatient(), NAME).error
+
+
+@pytest.mark.slow
+def test_a_nas_that_hangs_during_the_boot_fails_no_proof_and_keeps_no_qemu(site, monkeypatch):
+    def standin_statvfs(path, real=os.statvfs):
+        """Hang on the NAS, and so do the caller's qemu-nbd."""
+        if Path(path) == site.backups:
+            for server in run("pgrep", "-P", os.getpid(), "qemu-nbd").split():
+                os.kill(int(server), signal.SIGSTOP)
+            (site.folder / "hangs").touch()
+            time.sleep(600)
+        return real(path)
+
+    monkeypatch.setattr(os, "statvfs", standin_statvfs)
+    monkeypatch.setattr(tasks, "STALL_SECONDS", 15)
+    untried(site, "has not responded")
+    assert (site.folder / "hangs").exists()
+
+
+@pytest.mark.slow
+def test_apparmor_lets_qemu_open_the_socket(site, monkeypatch):
+    monkeypatch.undo()
+    made = boot.Boot(site.here, site.vm, find(site.here.cluster, NAME))
+    argv = [
+        "/usr/lib/libvirt/virt-aa-helper",
+        "-d",
+        "-r",
+        "-u",
+        f"libvirt-{made.root.findtext('uuid')}",
+    ]
+    made.root.find("devices").clear()
+    rules = site.here.runner.run(argv, stdin=domain.render(made.root)).output
+    patterns = re.findall(r'"(?:/var)?(/run/.*)" rw', rules)
+    assert any(fnmatch(str(made.socket("vda")), pattern) for pattern in patterns), rules
