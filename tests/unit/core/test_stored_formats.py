@@ -61,6 +61,7 @@ from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import merge, system_offers
 from kvmha.vms.format_image import Image
 from kvmha.vms.snapshots import system_catalogue as catalogues
+from kvmha.vms.tasks import system as tasks
 from tests.conftest import ROOT
 
 STORED = ROOT / "tests/cases/stored"
@@ -169,6 +170,7 @@ FORMATS = {
         ".kvmha/host-ha-host1.json",
         lambda s: system_offers.gather(Runner(), s.spec, s.vm, "")["ha-host1"],
     ),
+    "task.json": Format("../.tasks/VM@KIND.json", ".tasks/web1@merge.json", lambda s: tasks.latest(str(s.folder), "merge")),
     "disks.json": of_vm("disks.json", lambda s: disks._read_record(s.spec, s.vm)),
     ".moving.json": of_vm(".moving.json", lambda s: moves.begun(s.spec, s.vm)),
     ".snapshots.json": of_vm(".snapshots.json", lambda s: catalogues.read(s.spec, s.vm)),
