@@ -36,6 +36,7 @@ EXCEPTIONS = {
         "draft.unlink": "the draft that this process has made",
         "path.mkdir": "below the master's configuration",
     },
+    "_utils/kvmha/vms/tasks/system_child.py": {"os.open(os.devnull, os.O_RDWR)": "stores nothing"},
     "_utils/kvmha/vms/system_lock.py": {
         "stream.truncate": "on a file that files.opened has opened"
     },

@@ -50,6 +50,13 @@ def test_a_disk_that_is_back_as_a_new_device_fails_on_this_host_only(host):
     assert host(f"agent start; {REMOVED}; {RENAME}; agent monitor stop; state") == "0 1 0 unmounted"
 
 
+@pytest.mark.slow
+def test_a_stop_kills_a_task_without_fuser_which_a_dead_nas_blocks(host):
+    standin = 'mount --bind /usr/bin/false "$(command -v fuser)"'
+    task = f"exec 3>{MOUNT}/.db1.lock; sleep 100 >/dev/null 2>&1 & exec 3>&-"
+    assert host(f"agent start; {standin}; {task}; agent stop; state") == "0 0 unmounted"
+
+
 def test_a_stop_that_leaves_the_mount_fails(host):
     standin = "mount --bind /usr/bin/true $OCF_ROOT/resource.d/heartbeat/Filesystem"
     assert host(f"agent start; {standin}; agent stop; state") == "0 1 mounted"

@@ -170,7 +170,11 @@ FORMATS = {
         ".kvmha/host-ha-host1.json",
         lambda s: system_offers.gather(Runner(), s.spec, s.vm, "")["ha-host1"],
     ),
-    "task.json": Format("../.tasks/VM@KIND.json", ".tasks/web1@merge.json", lambda s: tasks.latest(str(s.folder), "merge")),
+    "task.json": Format(
+        "../.tasks/VM@KIND.json",
+        ".tasks/web1@merge.json",
+        lambda s: tasks.latest(str(s.folder), "merge"),
+    ),
     "disks.json": of_vm("disks.json", lambda s: disks._read_record(s.spec, s.vm)),
     ".moving.json": of_vm(".moving.json", lambda s: moves.begun(s.spec, s.vm)),
     ".snapshots.json": of_vm(".snapshots.json", lambda s: catalogues.read(s.spec, s.vm)),
