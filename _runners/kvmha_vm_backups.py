@@ -1,4 +1,4 @@
-"""Back up the data of virtual machines, and list the backups."""
+"""Back up the data of virtual machines, and list and delete the backups."""
 
 from typing import Any
 
@@ -35,6 +35,43 @@ def backup_vm(
     """
     options = {"vms": names_in(name), "full": full, "test": test}
     return job(__opts__, __context__, "backup_vm", vm_backup.apply, minion, **options)
+
+
+@typed
+def delete_backup(
+    name: str,
+    backup: str | list[str] = "",
+    *,
+    cluster: str = "",
+    confirm: str = "",
+    test: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Delete a backup of a VM, and the incremental backups that build on it.
+
+    The VM need not be in the pillar. Refused while a backup, restore or proof uses its backups.
+
+    :param str name: Name of the VM.
+    :param backup: Name of the backup, or several names separated by commas.
+    :param str cluster: The cluster that made the backup. Default: this one.
+    :param str confirm: The name of the VM.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.delete_backup web1 backup=20261227T220000Z test=True
+    """
+    options = {
+        "vm": name,
+        "names": names_in(backup),
+        "cluster": cluster,
+        "confirm": confirm,
+        "test": test,
+    }
+    return job(__opts__, __context__, "delete_backup", vm_backup.delete, minion, **options)
 
 
 @typed

@@ -66,7 +66,7 @@ class Site:
     def back_up(self, *, full: bool = False) -> Manifest:
         """Back up the VM."""
         system_backup.back_up(self.here, self.vm.name, full=full)
-        return store.manifest(self.backups, store.names(self.backups)[-1])
+        return store.manifest(self.backups, self.history().backups.good.backup)
 
     def history(self) -> History:
         """Return the VM's history."""
@@ -82,7 +82,8 @@ class Site:
 
     def leftovers(self) -> list[str]:
         """Return what a backup of the running VM has left, but for bitmaps."""
-        paths = [self.files / ".backup", self.backups / ".partial"]
+        paths = [self.files / ".backup", *self.backups.glob(".removed-*")]
+        paths += {draft.parent for draft in self.backups.glob(".partial/*")}
         job = [] if self.virsh("domjobinfo").endswith("None") else ["a job"]
         checkpoints = self.virsh("checkpoint-list", "--name").split()
         return [*(path.name for path in paths if path.exists()), *job, *checkpoints]

@@ -27,7 +27,7 @@ def require(needs: Iterable[tuple[str | Path, int]], what: str, hint: str = _GRO
     for mount, needed in sums.items():
         free, reserve = _free_and_reserve(mount)
         if needed + reserve > free:
-            own = f"{rounded_size(needed)} and " if needed else ""
+            own = f"{rounded_size(needed)} and " if needed > 0 else ""
             text = f"{what} needs {own}a reserve of {rounded_size(reserve)} in {mount}"
             raise NoRoom(f"{text}, but only {rounded_size(free)} are free", hint=hint)
 

@@ -1,4 +1,4 @@
-"""Backing up VMs on request, and listing their backups."""
+"""Backing up VMs on request, and listing and deleting their backups."""
 
 from __future__ import annotations
 
@@ -12,13 +12,14 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age, rounded_size
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.text import table
-from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup import system_node as node
 from kvmha.vm_backup.system_node import Entry, Listing
+
+_ASKING_SECONDS = 50.0  # two nodes that wait for the NAS in vain are enough
 
 
 def apply(
@@ -36,7 +37,6 @@ def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
     todo = Plan.joined(job.ask_each(nodes, node.plan, hosts, full).values())
 
     def back_up() -> Plan:
-        lock.release()  # this may take hours, and each VM has its own lock
         answers = job.ask_each(nodes, node.back_up, hosts, full)
         outcomes = {vm: outcome for answer in answers.values() for vm, outcome in answer.items()}
         changes = (
@@ -53,16 +53,41 @@ def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
     return Work([Step(todo, back_up, f"backing up {', '.join(vms)}")])
 
 
+def delete(
+    master: Master,
+    vm: str,
+    names: Sequence[str],
+    *,
+    cluster: str = "",
+    confirm: str = "",
+    test: bool = False,
+) -> dict[str, Any]:
+    """Delete backups of ``vm``; see ``salt-run kvmha.delete_backup``."""
+    if not names:
+        raise KvmhaError("no backup was named", hint=f"salt-run kvmha.vm_backups {vm} lists them")
+
+    def work(job: Job) -> Work:
+        host, request = job.leader(), (vm, tuple(names), cluster)
+        todo = job.ask(host, node.plan_deletion, *request)
+        step = Step(todo, lambda: job.task(host, node.delete, *request, todo.digest))
+        doomed = ", ".join(change.address.rpartition(":")[2] for change in todo.changes)
+        return Work([step], confirm=vm if todo else "", effect=f"deletes {doomed} of {vm}")
+
+    return run(master, f"the deletion of backups of {vm}", work, confirm=confirm, test=test)
+
+
 def listing(master: Master, vms: Sequence[str], cluster: str = "") -> dict[str, Any]:
     """Return the fields of a ``Listing``, and the ``time``. It needs one node, and no quorum."""
     pillar, spec = master.cluster(None)
     job = Job(master, pillar, spec, Snapshot(master.world.now(), ()))
-    errors = []
+    errors, deadline = [], master.world.now() + _ASKING_SECONDS
     for name in (item.name for item in spec.nodes):
         try:
             found = job.ask(name, node.listing, tuple(vms), cluster)
         except KvmhaError as error:
             errors.append(str(error))
+            if master.world.now() > deadline and spec.vm_backups.directory in str(error):
+                break
         else:
             return {**serialize.to_dict(found), "time": master.world.now()}
     raise KvmhaError("\n".join(errors))
@@ -74,6 +99,8 @@ def text(answer: Mapping[str, Any]) -> str:
     rows = [_row(entry, answer["time"]) for entry in found.backups]
     head = ("VM", "backup", "age", "kind", "size", "")
     lines = table([head, *rows]) if rows else [f"no backups in {found.folder}"]
+    if any(entry.is_foreign for entry in found.backups):
+        lines.append("foreign: of another VM with that name; this cluster does not expire it")
     if found.others:
         lines.append(f"other clusters, for cluster=: {', '.join(found.others)}")
     return "\n".join(lines)
@@ -82,8 +109,11 @@ def text(answer: Mapping[str, Any]) -> str:
 def _row(entry: Entry, now: float) -> tuple[str, ...]:
     if entry.error:
         return entry.vm, entry.name, "", "", "", f"damaged: {entry.error}"
-    kind, remark = (
-        "incremental" if entry.parent else "full",
-        "" if entry.is_quiesced else "not frozen",
-    )
+    remarks = {
+        "foreign": entry.is_foreign,
+        "not frozen": not entry.is_quiesced,
+        "decrypted": entry.is_decrypted,
+    }
+    remark = ", ".join(text for text, holds in remarks.items() if holds)
+    kind = "incremental" if entry.parent else "full"
     return entry.vm, entry.name, age(now - entry.time), kind, rounded_size(entry.size), remark

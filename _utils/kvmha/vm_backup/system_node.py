@@ -2,22 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
+from typing import TypeVar
 
-from kvmha.core.errors import KvmhaError, Refused, of_system
-from kvmha.core.plan import Plan
-from kvmha.core.values import is_file_name
-from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.core import printable
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.values import is_file_name, rounded_size
+from kvmha.jobs.system_node_calls import Here, lasts, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents.virtual_domain import STOCK
+from kvmha.storage import system_answers as answers
+from kvmha.vm_backup.format_records import Identity
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory as directory
+from kvmha.vm_backup.store.shelf import Shelf
 from kvmha.vm_backup.take import system as backup
 from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.tasks.system import STALL_SECONDS
+from kvmha.vms.tasks.system_child import Advance, in_child
+
+R = TypeVar("R")
 
 
 @dataclass(frozen=True)
@@ -31,7 +41,10 @@ class Outcome:
 
 @dataclass(frozen=True)
 class Entry:
-    """A backup as it is listed: ``size`` in bytes. With an ``error`` it cannot be restored."""
+    """A backup as it is listed: ``size`` in bytes. With an ``error`` it cannot be restored.
+
+    It ``is_foreign`` if the pillar has a VM of that name, but it was taken of another one.
+    """
 
     vm: str
     name: str
@@ -40,6 +53,8 @@ class Entry:
     size: int = 0
     is_quiesced: bool = False
     error: str = ""
+    is_foreign: bool = False
+    is_decrypted: bool = False
 
 
 @dataclass(frozen=True)
@@ -64,7 +79,7 @@ def plan(here: Here, hosts: Mapping[str, str], full: bool = False) -> Plan:
     return todo.noted(*(f"{vm} {text}" for vm in names if f"vm-{vm}" in stock))
 
 
-@acts
+@lasts
 def back_up(here: Here, hosts: Mapping[str, str], full: bool = False) -> Mapping[str, Outcome]:
     """Back up the VMs that ``hosts`` (VM -> node) gives to this node; a failure ends only one."""
     outcomes = {}
@@ -73,9 +88,7 @@ def back_up(here: Here, hosts: Mapping[str, str], full: bool = False) -> Mapping
             done = backup.back_up(here, vm, full=full)
             outcomes[vm] = Outcome(done.changes[0].new, done.notes)
         except (KvmhaError, OSError) as error:
-            outcomes[vm] = Outcome(
-                error=str(of_system(error) if isinstance(error, OSError) else error)
-            )
+            outcomes[vm] = Outcome(error=str(directory.reason_of(error)))
     return outcomes
 
 
@@ -91,22 +104,116 @@ def clean_up(here: Here, name: str) -> None:
 @looks
 def listing(here: Here, vms: tuple[str, ...] = (), cluster: str = "") -> Listing:
     """Return the backups of ``vms``, by default of all; they need not be in the pillar."""
-    for name in (*vms, *filter(None, [cluster])):
+    _require_names(*vms, *filter(None, [cluster]))
+    top, names, others = _briefly(here, partial(_overview, here, cluster))
+    identities = _identities(here, top)
+
+    def read(advance: Advance) -> tuple[Entry, ...]:
+        shelves = (directory.survey(top / vm, advance) for vm in vms or names)
+        return tuple(entry for it in shelves for entry in _entries(it, identities))
+
+    return Listing(str(top), _briefly(here, read), others)
+
+
+@looks
+def plan_deletion(here: Here, vm: str, names: tuple[str, ...], cluster: str = "") -> Plan:
+    """Return what ``delete`` would do; raise Refused while the backups are in use."""
+    todo = _deletion(here, _shelf(here, vm, cluster), names)
+    with store.unused(here.cluster, vm):
+        return todo
+
+
+@lasts
+def delete(here: Here, vm: str, names: tuple[str, ...], cluster: str, expect: str) -> Plan:
+    """Delete the backups ``names`` and those that build on them, if that is the plan ``expect``."""
+    _require_names(vm)
+    with store.unused(here.cluster, vm):
+        shelf = _shelf(here, vm, cluster)
+        done = _deletion(here, shelf, names)
+        done.refuse_stale(expect)
+        _briefly(here, partial(directory.hide, shelf.folder, shelf.with_dependents(names)))
+    sweep = partial(directory.sweep, shelf.folder, "")
+    return done.noted(*in_child(sweep, shelf.folder, STALL_SECONDS))
+
+
+def _deletion(here: Here, shelf: Shelf, names: tuple[str, ...]) -> Plan:
+    vm, doomed = shelf.folder.name, shelf.with_dependents(names)
+    entries = {it.name: it for it in _entries(shelf, _identities(here, shelf.folder.parent))}
+    changes = []
+    for it in (entries[name] for name in doomed):
+        text = "damaged" if it.error else rounded_size(it.size)
+        text += f", builds on {it.parent}" if it.parent else ""
+        text += f", of another VM named {vm}" if it.is_foreign else ""
+        changes.append(Change(Action.DELETE, f"vm_backup:{vm}:{it.name}", text, None))
+    notes = [f"{shelf.folder} has no backup {name}" for name in names if name not in entries]
+    if doomed and all(it.error or it.is_foreign or it.name in doomed for it in entries.values()):
+        notes.append(f"this leaves no backup of {vm}")
+    return Plan(tuple(changes), notes=tuple(notes))
+
+
+def _require_names(*names: str) -> None:
+    for name in names:
         if not is_file_name(name):
             raise KvmhaError(f"{name!r} is not the name of a VM or cluster")
+
+
+def _briefly(here: Here, work: Callable[[Advance], R]) -> R:
+    return in_child(work, here.cluster.vm_backups.directory, directory.CONTACT_SECONDS)
+
+
+def _shelf(here: Here, vm: str, cluster: str) -> Shelf:
+    _require_names(vm, *filter(None, [cluster]))
+    return _briefly(here, lambda advance: directory.survey(_top(here, cluster) / vm, advance))
+
+
+def _top(here: Here, cluster: str) -> Path:
+    """Return the folder of ``cluster``, by default of this one."""
     own = directory.mounted_folder(here.cluster, "vm").parent
-    is_own = cluster in ("", here.cluster.cluster.name) and own.exists()
-    top = own if is_own or not cluster else own.with_name(cluster)
-    folders = [top / vm for vm in vms] or sorted(top.glob("*"))
-    others = {path.parts[-4] for path in own.parent.glob(f"*/*/*Z/{store.MANIFEST}")} - {top.name}
-    entries = (_entry(folder, name) for folder in folders for name in store.names(folder))
-    return Listing(str(top), tuple(entries), tuple(sorted(others)))
+    is_own = not cluster or (cluster == here.cluster.cluster.name and own.exists())
+    return own if is_own else own.with_name(cluster)
 
 
-def _entry(folder: Path, name: str) -> Entry:
-    try:
-        it = directory.whole_chain(folder, name)[0]
-        size = directory.size_of(folder, it)
-    except (KvmhaError, OSError) as error:
-        return Entry(folder.name, name, error=getattr(error, "message", str(error)))
-    return Entry(folder.name, name, it.time, it.parent, size, it.is_quiesced)
+def _overview(here: Here, cluster: str, _: Advance) -> tuple[Path, list[str], tuple[str, ...]]:
+    """Return the folder of ``cluster``, the VMs that it may have, and the other clusters."""
+    top = _top(here, cluster)
+    vms = {it.name for it in store.entries(top)} | {vm.name for vm in here.cluster.vms}
+    others = (it for it in store.entries(top.parent) if it != top)
+    used = (it.name for it in others if any(it.glob(f"*/*Z/{store.MANIFEST}")))
+    return top, sorted(vms), tuple(used)
+
+
+def _identities(here: Here, top: Path) -> dict[str, Identity]:
+    """Return the identity of each VM whose backups go to ``top``, as far as this node knows."""
+    if top.name != here.cluster.cluster.first_name:
+        return {}
+    found = {}
+    for home in here.cluster.storage.filesystems:
+        try:
+            answers.before_reading(here.cluster, home)
+        except KvmhaError:  # backups are needed most when the cluster's storage is gone
+            continue
+        for vm in (vm for vm in here.cluster.vms if here.cluster.filesystem_of(vm) is home):
+            with suppress(KvmhaError, OSError):
+                if Path(here.cluster.folder_of(vm)).exists():
+                    found[vm.name] = store.identity(here.cluster, vm.name)
+    return found
+
+
+def _entries(shelf: Shelf, identities: Mapping[str, Identity]) -> Iterator[Entry]:
+    vm = shelf.folder.name
+    for name, stored in shelf.backups.items():
+        if not stored.chain:
+            yield Entry(vm, name, error=stored.error)
+            continue
+        it = stored.chain[0]
+        yield Entry(
+            vm,
+            name,
+            it.time,
+            printable.line(it.parent),
+            stored.size,
+            it.is_quiesced,
+            stored.error,
+            is_foreign=vm in identities and not identities[vm].owns(it),
+            is_decrypted=any(disk.is_encrypted for disk in it.disks),
+        )

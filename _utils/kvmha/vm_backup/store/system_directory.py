@@ -1,28 +1,34 @@
-"""Changing the directory of the backups: a new one appears whole, and an old one goes whole."""
+"""Reading the directory of the backups, and removing from it. All of this runs in a child.
+
+A killed child may complete one system call hours later. So files are written and deleted only in
+folders whose random names are never used again, and only a rename publishes or hides a backup.
+"""
 
 from __future__ import annotations
 
-import hashlib
+import errno
 import os
-import threading
-from collections.abc import Callable, Iterator
-from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
-from dataclasses import replace
+import secrets
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
-from typing import BinaryIO
 
-from kvmha.core import files
-from kvmha.core.errors import KvmhaError
-from kvmha.core.values import MIB
+from kvmha.core import files, printable
+from kvmha.core.errors import KvmhaError, of_system
+from kvmha.core.wait import pause
 from kvmha.host import system as host
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import Manifest
 from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store import system_source as source
+from kvmha.vm_backup.store.shelf import Shelf, Stored
+from kvmha.vms.tasks.system_child import Advance
 
-SUMS = "SHA256SUMS"
-_PARTIAL = ".partial"
-_FLUSH_SECONDS = 0.5
+DRAFTS, _REMOVED = ".partial", ".removed-"
+CONTACT_SECONDS = 30.0  # the limit where giving up loses no work
+_ABANDONED_SECONDS = 2 * 86_400
 # Mount points of the host's own disks, with the subvolumes of SUSE's root filesystem.
 _OF_THE_HOST = ("/", "/home", "/opt", "/root", "/run", "/srv", "/tmp", "/usr", "/usr/local", "/var")
 
@@ -35,117 +41,91 @@ def mounted_folder(cluster: ClusterSpec, vm: str) -> Path:
     if point in _OF_THE_HOST:
         text = f"{directory} is not mounted: it lies on the host's own filesystem {point}"
         raise KvmhaError(text, hint="mount the storage for backups there, on all nodes")
+    os.statvfs(directory)  # no cache answers this in the server's place
     return folder
 
 
-class Draft:
-    """A backup that is being written into ``path``, which no listing shows.
-
-    Its files are flushed and hashed in the background. ``go_on`` may raise to give up.
-    """
-
-    def __init__(self, path: Path, stack: ExitStack, go_on: Callable[[], None]) -> None:
-        self.path, self._go_on = path, go_on
-        self._streams = stack.enter_context(ExitStack())
-        self._flusher = stack.enter_context(ThreadPoolExecutor(max_workers=1))
-        self._hashers = stack.enter_context(ThreadPoolExecutor(max_workers=8))
-        self._is_over = False
-        stack.callback(setattr, self, "_is_over", True)
-        self._flushes: list[Future[None]] = []
-        self._digests: dict[str, Future[str]] = {}
-
-    def add(self, name: str, content: bytes) -> None:
-        """Add a small file."""
-        with self.filling(name, content):
-            pass
-
-    @contextmanager
-    def filling(self, name: str, content: bytes = b"") -> Iterator[None]:
-        """Create a file for root alone, which programs may write until the block ends.
-
-        It stays open: NFS reports a late write error only to those who had the file open by then.
-        """
-        path, filled = self.path / name, threading.Event()
-        files.make_folder(path.parent, mode=0o700)
-        files.write(path, content, mode=0o600)
-        stream = self._streams.enter_context(path.open("rb", buffering=0))
-        self._flushes.append(self._flusher.submit(_flush, stream, filled))
+def survey(folder: Path, advance: Advance) -> Shelf:
+    """Read each backup in ``folder`` once, and check it as a restore would, but for its data."""
+    names, backups = store.names(folder), dict[str, Stored]()
+    for done, name in enumerate(names):
+        advance("reading the backups", done, len(names))
+        chain: tuple[Manifest, ...] = ()
         try:
-            yield
-        finally:
-            filled.set()
-        self._digests[name] = self._hashers.submit(self._sha256, stream)
-
-    def publish(self, manifest: Manifest) -> Manifest:
-        """Add the checksums, and give the backup its name."""
-        for flush in self._flushes:
-            flush.result()
-        checksums = {name: digest.result() for name, digest in self._digests.items()}
-        self._go_on()
-        manifest = replace(manifest, checksums=checksums)
-        lines = (f"{digest}  {name}\n" for name, digest in checksums.items())
-        files.write(self.path / SUMS, "".join(lines), mode=0o600)
-        store.write(self.path / store.MANIFEST, manifest)
-        files.rename(self.path, self.path.with_name(manifest.name))
-        return manifest
-
-    def _sha256(self, stream: BinaryIO) -> str:
-        digest = hashlib.sha256()
-        while block := stream.read(MIB):
-            if self._is_over:
-                raise KvmhaError("the backup was given up")
-            digest.update(block)
-            self._go_on()
-        return digest.hexdigest()
+            it = store.manifest(folder, name)
+            if it.vm != folder.name and it.vm.lower() == folder.name.lower():
+                continue  # SMB gives both VMs the same folder
+            if it.name != name:
+                raise KvmhaError(f"{folder / name / store.MANIFEST} describes another backup")
+            parent = backups.get(it.parent)
+            chain = (it, *(parent.chain if parent else ()))
+            backups[name] = Stored(chain, _checked_sizes(folder, chain, parent))
+        except (KvmhaError, OSError) as error:
+            os.statvfs(folder)  # raises if the cause is the server, not the backup
+            backups[name] = Stored(chain, {}, printable.line(reason_of(error).message))
+    return Shelf(folder, backups)
 
 
-def _flush(stream: BinaryIO, filled: threading.Event) -> None:
-    """Keep the target busy from the start of a copy, and flush a last time after its end."""
-    try:
-        while not filled.wait(_FLUSH_SECONDS):
-            os.fsync(stream.fileno())
-        os.fsync(stream.fileno())
-    except OSError as error:
-        error.filename = str(stream.name)
-        raise
+def _checked_sizes(
+    folder: Path, chain: Sequence[Manifest], parent: Stored | None
+) -> dict[str, int]:
+    it = chain[0]
+    if it.parent and (not parent or parent.error):
+        raise KvmhaError(parent.error if parent else f"{folder / it.parent} is missing")
+    source.check(folder, chain, firmware=False)
+    sizes = {file: (folder / it.name / file).stat().st_size for file in it.checksums}
+    if it.size not in (0, found := sum(sizes.values())):
+        raise KvmhaError(f"the files of {folder / it.name} have {found} bytes, not {it.size}")
+    return sizes
 
 
-@contextmanager
-def draft(folder: Path, go_on: Callable[[], None]) -> Iterator[Draft]:
-    """Yield a new draft in the ``folder`` of a VM; it is removed unless it was published."""
-    path = folder / _PARTIAL
-    files.remove_folder(path)
-    files.make_folder(path, mode=0o700)
-    try:
-        with ExitStack() as stack:
-            yield Draft(path, stack, go_on)
-    finally:
-        files.remove_folder(path)
+def hide(folder: Path, names: Sequence[str], advance: Advance) -> None:
+    """Leave backups to ``sweep``: the newest first, so that each one that is left is whole."""
+    for done, name in enumerate(sorted(names, reverse=True)):
+        advance("removing backups", done, len(names))
+        hidden = folder / f"{_REMOVED}{secrets.token_hex(8)}"
+        once_closed(partial(files.rename, folder / name, hidden), seconds=10)
 
 
-def whole_chain(folder: Path, name: str) -> list[Manifest]:
-    """Return the chain of the backup ``name``; raise KvmhaError if one of its files is missing."""
-    chain = store.chain(folder, name)
-    for path in (folder / item.name / file for item in chain for file in item.checksums):
-        if not path.is_file():
-            raise KvmhaError(f"{path} is missing")
-    return chain
+def sweep(folder: Path, owner: str, advance: Advance) -> list[str]:
+    """Delete the ``leftovers``; return a note on each that stays until the next time."""
+    paths, notes = list(leftovers(folder, owner)), []
+    for done, path in enumerate(paths):
+        advance("freeing space", done, len(paths))
+        try:
+            remove = files.remove_folder if path.is_dir() else files.remove
+            once_closed(partial(remove, path), seconds=2)
+        except OSError as error:
+            notes.append(f"{path} is not deleted yet: {error.strerror or error}")
+    return notes
 
 
-def size_of(folder: Path, manifest: Manifest) -> int:
-    """Return the bytes in the files of one backup."""
-    return sum((folder / manifest.name / file).stat().st_size for file in manifest.checksums)
+def leftovers(folder: Path, owner: str) -> Iterator[Path]:
+    """Yield hidden backups, the drafts of the VM with the ID ``owner``, and abandoned drafts."""
+    yield from (path for path in store.entries(folder) if path.name.startswith(_REMOVED))
+    if (folder / DRAFTS).is_symlink():
+        return
+    for path in store.entries(folder / DRAFTS):
+        with suppress(OSError):  # another cluster may be at work there
+            if path.name.startswith(f"{owner}-") or all(
+                it.lstat().st_mtime < time.time() - _ABANDONED_SECONDS
+                for it in (path, *store.entries(path))
+            ):
+                yield path
 
 
-def expire(folder: Path, keep: int) -> list[str]:
-    """Remove all but the last ``keep`` backups and those that they build on; return their names.
+def once_closed(act: Callable[[], None], seconds: int) -> None:
+    """Rename or remove a folder. SMB refuses while a client or virus scanner has a file open."""
+    for _ in range(seconds):
+        try:
+            return act()
+        except OSError as error:
+            if error.errno not in (errno.EACCES, errno.EBUSY, errno.ENOTEMPTY):
+                raise
+        pause(1)
+    return act()
 
-    Raises KvmhaError, and removes nothing, if it is not known what those build on.
-    """
-    names = store.names(folder)
-    needed = {item.name for name in names[-keep:] for item in store.chain(folder, name)}
-    expired = [name for name in names if name not in needed]
-    for name in reversed(expired):  # so that each backup that is left can be restored
-        files.rename(folder / name, folder / _PARTIAL)
-        files.remove_folder(folder / _PARTIAL)
-    return expired
+
+def reason_of(error: KvmhaError | OSError) -> KvmhaError:
+    """Return ``error`` as the user is told it."""
+    return of_system(error) if isinstance(error, OSError) else error

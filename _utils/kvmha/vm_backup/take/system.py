@@ -1,211 +1,308 @@
-"""One backup of one VM, on the node that runs it. See ADR 53."""
+"""One backup of one VM, on the node that runs it. Only children touch the NAS. See ADR 53."""
 
 from __future__ import annotations
 
+import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass
-from datetime import datetime, timezone
 from functools import partial
 from pathlib import Path
+from typing import TypeVar
 
 from kvmha.core import files
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused, of_system
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.core.values import MIB, age, rounded_size, utc
-from kvmha.disks.sources import targets
-from kvmha.host import system as host
+from kvmha.core.values import age, rounded_size
+from kvmha.host import system_room as room
 from kvmha.jobs.system_node_calls import Here
-from kvmha.salt_adapter.progress_events import percents
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, Attempt, Manifest, SavedDisk
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory as directory
-from kvmha.vm_backup.store.system_directory import Draft
+from kvmha.vm_backup.store.shelf import Shelf
+from kvmha.vm_backup.store.system_draft import Draft, name_at
 from kvmha.vm_backup.take import format_libvirt
 from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take import system_stopped as stopped
 from kvmha.vm_backup.take import system_turn as turn
+from kvmha.vm_backup.take.format_libvirt import Disk
 from kvmha.vm_backup.take.system_images import Source
 from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms.domain.desired import xml_path
+from kvmha.vm_backup.transfer import system_save
+from kvmha.vms.domain.overlays import base_of
+from kvmha.vms.firmware.desired_xml import store_path
 from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import refuse_busy, vm_lock
+from kvmha.vms.snapshots import system_layers as layers
+from kvmha.vms.system_lock import refuse_busy
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.system import Cancelled, Task
+from kvmha.vms.tasks.system_child import Advance, in_child
 
-_NAME = "%Y%m%dT%H%M%SZ"
+R = TypeVar("R")
 _INCREMENTALS = "docs/how-to/vm-backups.md#get-incremental-backups"
-
-
-@dataclass(frozen=True)
-class Base:
-    """The ``previous`` backup in the VM's ``folder``; with ``why_full`` none may build on it."""
-
-    folder: Path
-    previous: Manifest | None
-    why_full: str = ""
+_TPM_STATE = re.compile(r"tpm/tpm(2|1\.2)/tpm[\w.-]*", re.ASCII)  # not swtpm's lock, nor its TMP*
+DISCARD_SECONDS = 5.0
 
 
 def plan(here: Here, name: str, *, full: bool = False) -> Plan:
     """Return what ``back_up`` would do; raise KvmhaError for what speaks against it."""
     vm = here.vm(name)
-    refuse_busy(here.cluster.folder_of(vm))
-    running, base = Running(here, vm), _base(here, vm, full=full)
-    root = running.xml() if _runs(here, vm, running) else stopped.xml(here.cluster, vm)
-    disks, previous = format_libvirt.disks(root), base.previous
-    kind = f"full ({base.why_full or 'its changes were not tracked'})"
-    if previous and not base.why_full and any(previous.tracks(d.target, d.path) for d in disks):
-        kind = f"incremental on {previous.name} (full after a crash)"
-    notes = [
-        f"disk {disk.target} of {name} is {disk.format}, and always copied in full: see "
-        f"{_INCREMENTALS}"
-        for disk in disks
-        if disk.format != "qcow2"
-    ]
-    notes += [
-        f"disk {target} of {name} is passed through, and not backed up"
-        for target in format_libvirt.passed_through(root)
-    ]
-    change = Change(Action.RUN, f"vm_backup:{name}", None, f"{kind}, into {base.folder}")
-    return Plan((change,), notes=tuple(notes))
+    refuse_busy(here.cluster.folder_of(vm), BACKUP)
+    return _Backup(here, vm, full, lambda: None).preview()
 
 
-def back_up(here: Here, name: str, *, full: bool = False) -> Plan:
+def back_up(here: Here, name: str, *, full: bool = False, has_slot: bool = False) -> Plan:
     """Back up the VM ``name``, expire its old backups, and return what was done.
 
     A failure is raised, and kept in the VM's history. Refused is none: it was not the time for it.
     """
     vm = here.vm(name)
     turn.require(here, vm)
-    with turn.slot(here, vm), vm_lock(here.cluster.folder_of(vm), f"a backup on {here.node}"):
-        began, running = time.time(), Running(here, vm)
+    with (
+        tasks.running(here.cluster.folder_of(vm), BACKUP, here.node, here.tell) as task,
+        nullcontext() if has_slot else turn.slot(here, vm, task),
+    ):
         try:
-            runs = _runs(here, vm, running)
-            if running.scratch.exists():
+            if (running := Running(here, vm)).scratch.exists():
                 running.clean_up()
-            base = _base(here, vm, full=full)
-            manifest = _take(here, vm, base, running if runs else None)
+            store.give_id(here.cluster, vm)
+            return _Backup(here, vm, full, task.check).run(task)
         except Refused:
             raise
         except (KvmhaError, OSError) as error:
-            turn.require(here, vm)  # a migration or maintenance may be the cause
-            failure = of_system(error) if isinstance(error, OSError) else error
-            attempt = Attempt(time.time(), error=str(failure))
-            store.record_attempt(here.cluster, vm, BACKUP, attempt)
+            turn.require(here, vm)  # a migration may be the cause
+            failure = str(directory.reason_of(error))
+            with suppress(KvmhaError, OSError):  # the cause may be a full cluster filesystem
+                store.record_attempt(here.cluster, vm, BACKUP, Attempt(time.time(), error=failure))
             raise KvmhaError(f"the backup of {name} failed: {failure}") from None
-        store.record_attempt(here.cluster, vm, BACKUP, Attempt(manifest.time, manifest.name))
-        done = _done(base, manifest, time.time() - began)
+
+
+@dataclass(frozen=True)
+class _Base:
+    """The ``previous`` backup, whose bitmap stays in use; with ``why_full`` none builds on it."""
+
+    previous: Manifest | None
+    why_full: str
+
+    @property
+    def parent(self) -> Manifest | None:
+        return None if self.why_full else self.previous
+
+    def tracks(self, disk: Disk) -> bool:
+        return bool(self.parent and self.parent.tracks(disk.target, disk.path))
+
+
+class _Backup:
+    """The next backup of ``vm``. ``check`` may raise to end a wait for the NAS."""
+
+    def __init__(self, here: Here, vm: Vm, full: bool, check: Callable[[], None]) -> None:
+        self.here, self.cluster, self.vm, self.check = here, here.cluster, vm, check
+        self.home, self.running = Path(here.cluster.folder_of(vm)), _running(here, vm)
+        self.root = self.running.xml() if self.running else stopped.xml(here.cluster, vm)
+        self.disks = format_libvirt.disks(self.root)
+        if self.running:  # for the data that the guest overwrites meanwhile
+            room.require([(self.home, 0)], f"the backup of {vm.name}")
+        elif locked := [disk.target for disk in self.disks if disk.is_encrypted]:
+            text = f"disk {locked[0]} of {vm.name} is encrypted: it needs a running VM for a backup"
+            raise KvmhaError(text, hint="start the VM, or add it to vm_backups.exclude")
+        self.rules = schedule.policy(here.cluster, vm.name)
+        self.history = store.history(here.cluster, vm)
+        self.identity = store.identity(here.cluster, vm.name)
+        self.shelf = self._briefly(self._survey)
+        self.folder, self.base = self.shelf.folder, self._base(full)
+
+    def preview(self) -> Plan:
+        name, parent = self.vm.name, self.base.parent
+        expired = self.shelf.expired(self.identity, self.rules, self.history)
+        needed = self._expected_size() - sum(self.shelf.backups[it].size for it in expired)
+
+        def require_room(_: Advance) -> None:
+            left = directory.leftovers(self.folder, self.identity.id)
+            freed = sum(file.lstat().st_size for it in left for file in store.entries(it))
+            self._require_room(needed - freed)
+
+        self._briefly(require_room)
+        kind = f"full ({self.base.why_full or 'its changes were not tracked'})"
+        if parent and any(map(self.base.tracks, self.disks)):
+            kind = f"incremental on {parent.name} (full after a crash)"
+        notes = [f"backups of {name} that expire first: {', '.join(expired)}"] if expired else []
+        change = Change(Action.RUN, f"vm_backup:{name}", None, f"{kind}, into {self.folder}")
+        return Plan((change,), notes=(*notes, *self._limits()))
+
+    def run(self, task: Task) -> Plan:
+        began, name, needed = time.time(), self.vm.name, self._expected_size()
+        notes = self._expire(task, self.shelf)
+        self._briefly(lambda _: self._require_room(needed))
+        draft = self._briefly(lambda _: Draft.begin(self.folder, self.identity.id))
         try:
-            if runs:
-                running.drop_bitmaps(keep=manifest.bitmap)
-            expired = directory.expire(base.folder, here.cluster.vm_backups.keep)
+            with store.in_use(self.cluster, name):
+                it = task.apart(partial(draft.publish, *self._copy(task, draft)), self.folder)
+        except (KvmhaError, OSError):
+            with suppress(KvmhaError):  # else the next backup does it
+                in_child(lambda _: files.remove_folder(draft.path), self.folder, DISCARD_SECONDS)
+            raise
+        attempt = Attempt(it.time, it.name, freeze_error=it.freeze_error)
+        store.record_attempt(self.cluster, self.vm, BACKUP, attempt)
+        kind = "incremental" if it.parent else "full"
+        text = f"{it.name}, {kind}, {rounded_size(it.size)} in {age(time.time() - began)}"
+        task.conclude(text)
+        if not it.is_quiesced:
+            why = f" ({it.freeze_error})" if it.freeze_error else ""
+            notes.append(f"no guest agent froze {name}{why}: the backup is as after a power cut")
+        try:
+            if self.running:
+                self.running.drop_bitmaps(keep=it.bitmap)
+            notes += self._expire(task, self._briefly(self._survey))
         except (KvmhaError, OSError) as error:
-            return done.noted(f"the backup is whole, but old ones of {name} are kept: {error}")
-    return done.noted(f"expired backups of {name}: {', '.join(expired)}") if expired else done
+            notes.append(f"the backup is whole, but old ones of {name} are kept: {error}")
+        change = Change(Action.RUN, f"vm_backup:{name}", None, text)
+        return Plan((change,), notes=tuple(dict.fromkeys(notes)))
 
+    def _briefly(self, work: Callable[[Advance], R]) -> R:
+        place = self.cluster.vm_backups.directory
+        return in_child(work, place, directory.CONTACT_SECONDS, on_tick=self.check)
 
-def _runs(here: Here, vm: Vm, running: Running) -> bool:
-    is_expected, is_active = turn.require(here, vm), running.is_active()
-    if is_expected and not is_active:
-        text = f"{vm.name} is not backed up: it has ended, and Pacemaker has not noticed yet"
-        raise Refused(text, hint="repeat the backup")
-    return is_active
+    def _survey(self, advance: Advance) -> Shelf:
+        return directory.survey(directory.mounted_folder(self.cluster, self.vm.name), advance)
 
+    def _base(self, full: bool) -> _Base:
+        """Only the backup in the history is built on: a later one is not known to be from here."""
+        name = self.history.backups.good.backup
+        if not (last := self.shelf.backups.get(name)):
+            return _Base(None, f"{name} is missing" if name else "the first one")
+        if last.error:
+            return _Base(None, last.error)
+        if not self.identity.id or last.chain[0].identity != self.identity.id:
+            return _Base(None, "the first one since the upgrade")  # the old chain may lack writes
+        why = schedule.why_full(self.cluster, self.vm.name, last.chain, self.history, time.time())
+        return _Base(last.chain[0], "as requested" if full else why)
 
-def _base(here: Here, vm: Vm, *, full: bool) -> Base:
-    folder = directory.mounted_folder(here.cluster, vm.name)
-    history = store.history(here.cluster, vm)
-    if not (names := store.names(folder)):
-        return Base(folder, None, "the first one")
-    try:
-        chain = directory.whole_chain(folder, names[-1])
-    except KvmhaError as error:
-        return Base(folder, None, error.message)
-    reason = schedule.why_full(here.cluster, vm.name, chain, history, time.time())
-    return Base(folder, chain[0], "as requested" if full else reason)
+    def _limits(self) -> Iterator[str]:
+        for disk in self.disks:
+            it = f"disk {disk.target} of {self.vm.name}"
+            if disk.format != "qcow2":
+                yield f"{it} is {disk.format}, and always copied in full: see {_INCREMENTALS}"
+            if disk.is_encrypted:
+                yield f"{it} is encrypted, but its backup is not, and needs to=NAME for a restore"
+        for target in format_libvirt.passed_through(self.root):
+            yield f"disk {target} of {self.vm.name} is passed through, and not backed up"
 
+    def _expire(self, task: Task, shelf: Shelf) -> list[str]:
+        """Return notes. A backup that cannot be removed does not prevent a new one."""
+        name, notes = self.vm.name, []
+        if expired := shelf.expired(self.identity, self.rules, self.history):
+            try:
+                with store.unused(self.cluster, name):
+                    self._briefly(partial(directory.hide, self.folder, expired))
+                notes.append(f"expired backups of {name}: {', '.join(expired)}")
+            except (Cancelled, TimedOut):
+                raise
+            except KvmhaError as error:
+                notes.append(f"old backups of {name} expire later: {error}")
+        sweep = partial(directory.sweep, self.folder, self.identity.id)
+        return notes + task.apart(sweep, self.folder)
 
-def _take(here: Here, vm: Vm, base: Base, running: Running | None) -> Manifest:
-    now, previous = time.time(), base.previous
-    name = _name_after(store.names(base.folder), now)
-    if running:
-        running.drop_bitmaps(keep=previous.bitmap if previous else "")
-        disks = running.exported(name, None if base.why_full else previous)
-    else:
-        disks = stopped.opened(here, vm, previous)
-    with directory.draft(base.folder, partial(turn.refuse_paused, here)) as draft:
-        with disks as instant:
-            for file, content in _beside_disks(here, vm):
-                draft.add(file, content)
-            saved = tuple(_save(here, vm, source, draft, base) for source in instant.sources)
+    def _expected_size(self) -> int:
+        """Guess low, so that no backup that fits is refused: the export tells the exact size."""
+        last_full = {
+            disk.target: [it.sizes[f"{disk.target}.qcow2"]]
+            for it in self.shelf.of(self.identity).values()
+            for disk in it.chain[0].disks
+            if not it.error and not disk.is_incremental
+        }
+        return sum(
+            min([*last_full.get(disk.target, ()), *_thin_size(disk)], default=0)
+            for disk in self.disks
+            if not self.base.tracks(disk)
+        )
+
+    def _require_room(self, size: int) -> None:
+        hint = "lower vm_backups.keep, or see docs/how-to/vm-backups.md#delete-backups"
+        room.require([(self.folder, size)], f"the backup of {self.vm.name}", hint)
+
+    def _copy(self, task: Task, draft: Draft) -> tuple[Manifest, dict[str, bytes]]:
+        """Copy the disks. Return the small files too, which are written after the export's end."""
+        now, previous, parent = time.time(), self.base.previous, self.base.parent
+        name = name_at(now, list(self.shelf.backups), after=self.history.backups.good.backup)
+        if bool(_running(self.here, self.vm)) != bool(self.running):  # expiry can take long
+            raise Refused(f"{self.vm.name} was started or stopped", hint="repeat the backup")
+        if self.running:
+            self.running.drop_bitmaps(keep=previous.bitmap if previous else "")
+            disks, scratch = self.running.exported(name, parent), [self.home]
+        else:
+            disks, scratch = stopped.opened(self.here, self.vm, previous), []
+        with disks as instant, task.keeping_room(*scratch):
+            contents = {"domain.xml": instant.xml.encode(), **dict(self._firmware())}
+            saved = dict(self._save(task, source, draft) for source in instant.sources)
         manifest = Manifest(
-            here.cluster.cluster.first_name,
-            vm.name,
+            self.cluster.cluster.first_name,
+            self.vm.name,
             name,
             now,
-            saved,
-            checksums={},
-            parent=previous.name if previous and any(it.is_incremental for it in saved) else "",
+            tuple(saved),
+            checksums={f"{disk.target}.qcow2": digest for disk, digest in saved.items()},
+            parent=parent.name if parent and any(it.is_incremental for it in saved) else "",
             is_quiesced=instant.is_quiesced,
             bitmap=instant.bitmap,
+            identity=self.identity.id,
+            freeze_error=instant.freeze_error,
         )
-        return draft.publish(manifest)
+        return manifest, contents
+
+    def _firmware(self) -> Iterator[tuple[str, bytes]]:
+        """Yield name and content of the UEFI variables in use, and of the TPM's state."""
+        found = (str(path.relative_to(self.home)) for path in self.home.glob("tpm/*/*"))
+        paths = {name: self.home / name for name in sorted(filter(_TPM_STATE.fullmatch, found))}
+        is_qcow2 = self.root.xpath("os/*[self::loader or self::nvram][@format='qcow2']")
+        name = f"{self.vm.name}_VARS.{'qcow2' if is_qcow2 else 'fd'}"
+        paths[name] = self.home / (store_path(self.root) or name)
+        for name, path in paths.items():
+            with suppress(FileNotFoundError), files.reading(path) as stream:
+                yield f"firmware/{name}", stream.read()
+
+    def _save(self, task: Task, source: Source, draft: Draft) -> tuple[SavedDisk, str]:
+        disk, runner, parent = source.disk, self.here.runner, self.base.parent
+        size = images.info(runner, source.image)["virtual-size"]
+        sizes = {it.target: it.size for it in parent.disks} if parent else {}
+        changes = source.changes if sizes.get(disk.target) == size else None
+        is_overlay = base_of(disk.path) != disk.path
+        own = layers.chain(runner, disk.path)[-1].format if is_overlay else disk.format
+        digest = system_save.save(
+            task,
+            runner,
+            source.image,
+            draft.path / f"{disk.target}.qcow2",
+            changes=changes,
+            parent=parent.name if parent else "",
+            rate=self.rules.rate,
+            admit=self._require_room,
+        )
+        return SavedDisk(
+            disk.target,
+            size,
+            "raw" if own == "raw" else "qcow2",
+            is_incremental=changes is not None,
+            tracked_file=disk.path if source.is_tracked else "",
+            is_encrypted=disk.is_encrypted,
+        ), digest
 
 
-def _name_after(names: list[str], now: float) -> str:
-    """Names must ascend, also within a second and with a clock that is behind."""
-    for last in names[-1:]:
-        now = max(now, datetime.strptime(last, _NAME).replace(tzinfo=timezone.utc).timestamp() + 1)
-    return utc(now, _NAME)
+def _running(here: Here, vm: Vm) -> Running | None:
+    is_expected, running = turn.require(here, vm), Running(here, vm)
+    if running.is_active():
+        return running
+    if is_expected:
+        text = f"{vm.name} is not backed up: it has ended, and Pacemaker has not noticed yet"
+        raise Refused(text, hint="repeat the backup")
+    return None
 
 
-def _beside_disks(here: Here, vm: Vm) -> Iterator[tuple[str, bytes]]:
-    """Yield name and content of the domain XML, and of the UEFI and TPM state."""
-    folder = Path(here.cluster.folder_of(vm))
-    paths = {"domain.xml": Path(xml_path(here.cluster, vm))}
-    # swtpm has a lock file there, and writes by way of files TMP*.
-    for path in (*folder.glob(f"{vm.name}_VARS.*"), *folder.glob("tpm/*/tpm*")):
-        paths[f"firmware/{path.relative_to(folder)}"] = path
-    for name, path in sorted(paths.items()):
-        with files.reading(path) as stream:
-            yield name, stream.read()
-
-
-def _save(here: Here, vm: Vm, source: Source, draft: Draft, base: Base) -> SavedDisk:
-    disk, runner, previous = source.disk, here.runner, base.previous
-    name, size = f"{disk.target}.qcow2", images.info(runner, source.image)["virtual-size"]
-    path = draft.path / name
-    sizes = {it.target: it.size for it in previous.disks} if previous and not base.why_full else {}
-    is_incremental = source.changes is not None and sizes.get(disk.target) == size
-    tell = percents(here.tell, f"{vm.name}: copying {disk.target}")
-
-    def on_percent(percent: int) -> None:
-        turn.refuse_paused(here)
-        tell(percent)
-
-    try:
-        with draft.filling(name):
-            if previous and is_incremental:
-                images.create(runner, path, size)
-                images.copy_changes(runner, source, path, on_percent)
-                images.put_on(runner, path, previous.name)
-            else:
-                images.copy_all(runner, source.image, path, on_percent)
-        images.check(runner, path)
-    except CommandFailed as error:
-        if host.free_space(base.folder) < 4 * MIB:
-            text = f"{here.cluster.vm_backups.directory} is full"
-            raise KvmhaError(text, hint="make room there; earlier backups are untouched") from None
-        raise KvmhaError(f"cannot copy disk {disk.target} to {path}: {error.output}") from None
-    # The file in use may be the overlay of a snapshot.
-    own = next((it.format for it, target in targets(vm) if target == disk.target), disk.format)
-    return SavedDisk(disk.target, size, own, is_incremental, disk.path if source.is_tracked else "")
-
-
-def _done(base: Base, manifest: Manifest, seconds: float) -> Plan:
-    kind = "incremental" if manifest.parent else "full"
-    size = rounded_size(directory.size_of(base.folder, manifest))
-    text = f"{manifest.name}, {kind}, {size} in {age(seconds)}"
-    done = Plan((Change(Action.RUN, f"vm_backup:{manifest.vm}", None, text),))
-    if manifest.is_quiesced:
-        return done
-    return done.noted(f"no guest agent froze {manifest.vm}: the backup is as after a power cut")
+def _thin_size(disk: Disk) -> Sequence[int]:
+    """Return the bytes in a thin file; nothing for a disk that may be full of zeros."""
+    if disk.is_block or not disk.path:
+        return []
+    status = Path(base_of(disk.path)).stat()
+    used = status.st_blocks * 512
+    return [used] if disk.format != "raw" or used < status.st_size else []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+from collections.abc import Callable
 from pathlib import Path
 
 from kvmha.core import values
@@ -39,16 +40,18 @@ def save(
     changes: Extents | None,
     parent: str,
     rate: int,
+    admit: Callable[[int], None] = lambda _length: None,
 ) -> str:
     """Write ``image`` to ``path``, synced and closed, and return the file's SHA-256.
 
     With ``changes``, it has only those, on its namesake in the backup ``parent``. ``rate`` is in
-    bytes a second; 0 is no limit.
+    bytes a second; 0 is no limit. The child calls ``admit`` with the file's length first.
     """
 
     def copy(advance: Advance) -> str:
         with nbd.connected(export, _ALLOCATION) as disk:
             layout = _layout(disk, changes, stream.progress(advance, f"scanning {name}", disk.size))
+            admit(layout.length)
             backing = "" if changes is None else f"../{parent}/{path.name}"
             blocks = layout.stream(backing, disk.read)
             count = stream.progress(advance, f"copying {name}", 2 * layout.length)
