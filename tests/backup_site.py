@@ -19,7 +19,7 @@ from kvmha.pillar import load
 from kvmha.vm_backup.format_records import History, Manifest
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.take import system as system_backup
-from kvmha.vm_backup.take import system_running, system_turn
+from kvmha.vm_backup.take import system_running
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from tests.contract.libvirtd import QEMU_CONF, private
 
@@ -106,7 +106,6 @@ def site(vm: dict[str, Any], nas: str = "64m") -> Iterator[Site]:
         with (
             private(folder, QEMU_CONF, f"mount --bind {folder}/lib /var/lib/libvirt") as uri,
             patch.object(system_running, "PRIVATE", folder / "lib/qemu"),
-            patch.object(system_turn, "PAUSED", folder / "paused"),
         ):
             cluster = load(document)
             made = Site(folder, Here(Runner(), cluster, cluster.nodes[0].name, uri=uri))

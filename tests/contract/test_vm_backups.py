@@ -2,19 +2,27 @@
 
 from __future__ import annotations
 
+import errno
 import json
+import os
 import shutil
 import stat
+import time
+from dataclasses import replace
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import patch
 
 import pytest
 
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.vm_backup import system_node
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store import system_directory, system_draft
 from kvmha.vm_backup.take import system as system_backup
-from kvmha.vm_backup.take import system_images, system_turn
-from kvmha.vms.system_lock import vm_lock
+from kvmha.vm_backup.transfer import system_save
+from kvmha.vms.system_lock import ask_to_end, holder, vm_lock
+from kvmha.vms.tasks import system as tasks
 from tests.backup_site import run, site
 
 DISKS = [
@@ -41,7 +49,7 @@ def vm(host):
         host.virsh("destroy")
     shutil.rmtree(host.backups, ignore_errors=True)
     (host.files / ".backups.json").unlink(missing_ok=True)
-    system_turn.PAUSED.unlink(missing_ok=True)
+    (host.nas / "filler").unlink(missing_ok=True)
     host.xml.write_text(xml)
     host.here = here
 
@@ -65,6 +73,7 @@ def bitmaps(path):
 
 def test_changes_are_saved_while_the_vm_runs_and_while_it_is_stopped(vm):
     (vm.files / "saved_VARS.fd").write_text("variables")
+    (vm.files / "saved_VARS.fd.bak").write_text("an admin's copy")
     write(vm, "write -P 1 0 4M")
     first = vm.back_up()
     write(vm, "write -P 2 1M 64k")
@@ -119,7 +128,7 @@ def test_a_full_or_missing_target_harms_nothing_and_loses_no_change(vm):
     first = vm.back_up()
     write(vm, "write -P 1 0 8M")
     (vm.nas / "filler").write_bytes(bytes(10 << 20))
-    with pytest.raises(KvmhaError, match="nas is full"):
+    with pytest.raises(KvmhaError, match=r"needs 8.* but only .* are free"):
         vm.back_up()
     (vm.nas / "filler").unlink()
     assert (vm.verify(), vm.leftovers()) == ([first.name], [])
@@ -142,17 +151,26 @@ def test_a_damaged_backup_is_listed_as_such_and_not_built_on(vm):
     vm.virsh("destroy")
     (vm.backups / first.name / "vda.qcow2").unlink()
     assert not vm.back_up().parent
-    shutil.copytree(vm.backups, vm.nas / "former/gone")
+    shutil.copytree(vm.backups, vm.nas / "former/saved")
     assert system_node.listing(vm.here).others == ("former",)
-    listed = system_node.listing(vm.here, ("gone",), "former").backups
-    assert [entry.error.rpartition("/")[2] for entry in listed] == ["vda.qcow2 is missing", ""]
+    listed = system_node.listing(vm.here, ("saved",), "former").backups
+    assert ["missing" in entry.error for entry in listed] == [True, False]
     with pytest.raises(KvmhaError, match="not the name"):
         system_node.listing(vm.here, (), "..")
 
 
 def during_the_copy(monkeypatch, act):
-    copy = system_images.copy_all
-    monkeypatch.setattr(system_images, "copy_all", lambda *given: (copy(*given), act()))
+    """Call ``act`` after the first disk of the next backup."""
+    save = system_save.save
+
+    def save_and_act(*given, **named):
+        monkeypatch.setattr(system_save, "save", save)
+        digest = save(*given, **named)
+        act()
+        return digest
+
+    monkeypatch.setattr(system_save, "save", save_and_act)
+    monkeypatch.setattr(tasks, "_CHECK_SECONDS", 0)
 
 
 def test_a_start_during_the_backup_of_a_stopped_vm_discards_it(vm, monkeypatch):
@@ -163,22 +181,171 @@ def test_a_start_during_the_backup_of_a_stopped_vm_discards_it(vm, monkeypatch):
     assert vm.verify() == []
 
 
-def test_maintenance_ends_a_backup_and_that_is_no_failure(vm, monkeypatch):
-    def end():
-        system_turn.pause_backups()
-        system_backup.Running(vm.here, vm.vm).abort()
-
-    during_the_copy(monkeypatch, end)
+def test_a_cancelled_backup_is_no_failure(vm, monkeypatch):
+    during_the_copy(monkeypatch, lambda: ask_to_end(str(vm.files), "for maintenance"))
     with pytest.raises(Refused, match="maintenance"):
         vm.back_up()
     assert (vm.verify(), vm.leftovers(), vm.history().backups.last.error) == ([], [], "")
 
 
-def test_a_backup_waits_for_a_free_slot(vm, monkeypatch):
+def test_a_backup_waits_for_a_free_slot(vm):
     vm.virsh("destroy")
-    monkeypatch.setattr(system_turn, "pause", Mock(side_effect=TimeoutError))
+    here = replace(vm.here, tell=lambda line: ask_to_end(str(vm.files), line))
     with vm_lock(f"{vm.files.parent}/backup@1", "another backup"):
-        with pytest.raises(TimeoutError):
-            vm.back_up()
+        with pytest.raises(Refused, match="waiting for"):
+            system_backup.back_up(here, "saved")
         vm.set(at_once=2)
         assert vm.back_up()
+
+
+def test_a_full_nas_is_refused_before_the_freeze_and_recovers_by_expiry(vm):
+    write(vm, "write -P 1 0 2M")
+    vm.back_up()
+    last = vm.back_up(full=True)
+    (vm.nas / "filler").write_bytes(bytes(shutil.disk_usage(vm.nas).free))
+    for function in (system_backup.plan, system_backup.back_up):
+        with pytest.raises(KvmhaError, match="are free"):
+            function(vm.here, "saved")
+    assert vm.history().bitmaps == (last.bitmap,), "no export has begun"
+    vm.set(keep=1)
+    with store.in_use(vm.here.cluster, "saved"), pytest.raises(KvmhaError, match="are free"):
+        vm.back_up()
+    assert "expire first" in system_backup.plan(vm.here, "saved").text()
+    assert [last.name, vm.back_up().name] == store.names(vm.backups)
+
+
+def test_a_backup_ends_at_the_reserve_of_the_cluster_filesystem(vm, monkeypatch):
+    """The free space is a stand-in: the VM lies on this machine's disk."""
+    usage = shutil.disk_usage
+
+    def nearly_full(path):
+        return usage(path) if path == vm.nas else usage(path)._replace(free=2**16)
+
+    during_the_copy(monkeypatch, lambda: monkeypatch.setattr(shutil, "disk_usage", nearly_full))
+    with pytest.raises(KvmhaError, match="down to its reserve"):
+        vm.back_up()
+    assert (vm.verify(), vm.leftovers()) == ([], [])
+    with pytest.raises(KvmhaError, match="needs a reserve"):
+        system_backup.plan(vm.here, "saved")
+
+
+def without(path, *keys):
+    record = json.loads(path.read_text())
+    path.write_text(json.dumps({key: record[key] for key in record.keys() - keys}))
+
+
+def test_only_own_backups_expire_and_none_builds_on_those_of_the_first_release(vm):
+    vm.set(keep=1)
+    old = vm.back_up()
+    without(vm.backups / old.name / "manifest.json", "identity", "size", "freeze_error")
+    without(vm.files / ".backups.json", "identity")
+    upgraded = vm.back_up()
+    assert store.names(vm.backups) == [upgraded.name]
+
+    vm.virsh("destroy")
+    (vm.files / ".backups.json").unlink()  # as for a new VM of that name
+    for draft in (f"{upgraded.identity}-busy", "abandoned"):
+        (vm.backups / ".partial" / draft).mkdir()
+    os.utime(vm.backups / ".partial/abandoned", (0, 0))
+    new = vm.back_up()
+    listed = {it.name: it.is_foreign for it in system_node.listing(vm.here).backups}
+    assert (new.parent, listed) == ("", {upgraded.name: True, new.name: False})
+    assert [it.name for it in vm.backups.glob(".partial/*")] == [f"{upgraded.identity}-busy"]
+
+
+def test_a_deletion_takes_what_builds_on_the_backup(vm):
+    first = vm.back_up()
+    vm.virsh("destroy")
+    removed = replace(vm.here, cluster=replace(vm.here.cluster, vms=()))
+    second = vm.back_up()
+    request = (removed, "saved", (second.name,), "")
+    stale = system_node.plan_deletion(*request)
+    vm.back_up()
+    os.truncate(vm.backups / second.name / "vdb.qcow2", 2**19)
+    assert [bool(it.error) for it in system_node.listing(removed).backups] == [False, True, True]
+    with pytest.raises(StalePlan):
+        system_node.delete(*request, stale.digest)
+    todo = system_node.plan_deletion(*request)
+    assert f"builds on {second.name}" in todo.text()
+    with store.in_use(vm.here.cluster, "saved"), pytest.raises(Refused, match="in use"):
+        system_node.delete(*request, todo.digest)
+    system_node.delete(*request, todo.digest)
+    assert {it.name for it in vm.backups.iterdir()} == {first.name, ".partial"}
+    assert not system_node.plan_deletion(*request)
+    assert "is missing" in system_backup.plan(vm.here, "saved").text()
+
+
+def test_only_what_a_restore_accepts_is_published(vm):
+    vm.virsh("destroy")
+    xml, variables = vm.xml.read_text(), vm.folder / "chosen.bin"
+    variables.write_text("elsewhere")
+    vm.xml.write_text(xml.replace("</os>", f"<nvram>{variables}</nvram></os>"))
+    good = vm.back_up().name
+    assert (vm.backups / good / "firmware/saved_VARS.fd").read_text() == "elsewhere"
+    vm.set(keep=1)
+    for old, new, error in (
+        ("memory", "other", "a restore would refuse it"),
+        ("</disk>", "<encryption format='luks'/></disk>", "is encrypted"),
+    ):
+        vm.xml.write_text(xml.replace(old, new))
+        with pytest.raises(KvmhaError, match=error):
+            vm.back_up()
+    assert store.names(vm.backups) == [good]
+
+
+def test_smb_may_refuse_a_rename_or_lose_writes(vm, monkeypatch, tmp_path):
+    """Stand-ins: the rename, which a virus scanner delays once, and the kernel's statistics."""
+    vm.virsh("destroy")
+    rename, scanners = files.rename, [True]
+
+    def strict_rename(old, new):
+        assert not any(old in it.resolve().parents for it in Path("/proc/self/fd").iterdir())
+        if scanners and scanners.pop():
+            raise OSError(errno.EACCES, "a file is open")
+        rename(old, new)
+
+    def crash():
+        system_draft.SMB_STATISTICS.write_text("1 session 1 share reconnects")
+        with next(vm.backups.glob(".partial/*/vda.qcow2")).open("r+b") as disk:
+            os.pwrite(disk.fileno(), b"stale", 2**16 - 8)
+
+    monkeypatch.setattr(files, "rename", strict_rename)
+    monkeypatch.setattr(system_draft, "SMB_STATISTICS", tmp_path / "Stats")
+    during_the_copy(monkeypatch, crash)
+    with pytest.raises(KvmhaError, match="has lost writes"):
+        vm.back_up()
+    during_the_copy(monkeypatch, system_draft.SMB_STATISTICS.unlink)
+    assert [vm.back_up().name] == vm.verify()
+
+
+def test_nothing_waits_long_for_a_dead_nas(vm, monkeypatch):
+    """A sleep is the stand-in for a hard mount."""
+    monkeypatch.setattr(store, "entries", lambda _: time.sleep(5))
+    monkeypatch.setattr(system_directory, "CONTACT_SECONDS", 0.1)
+    for function in (system_backup.back_up, lambda here, _: system_node.listing(here)):
+        with pytest.raises(KvmhaError, match="nas has not responded"):
+            function(vm.here, "saved")
+    assert "not responded" in vm.history().backups.last.error and not vm.history().bitmaps
+
+
+@pytest.mark.slow
+def test_a_nas_that_hangs_during_the_copy_holds_nothing_of_the_cluster(vm, monkeypatch, tmp_path):
+    """A frozen ext4 is the stand-in: as with NFS, no signal ends a process that writes to it."""
+    run("mkfs.ext4", "-q", tmp_path / "disk", "32M")
+    run("mount", "-o", "loop", tmp_path / "disk", vm.nas)
+    try:
+        first = vm.back_up()
+        write(vm, "write -P 1 0 1M")
+        during_the_copy(monkeypatch, lambda: run("fsfreeze", "--freeze", vm.nas))
+        try:
+            with patch.object(tasks, "STALL_SECONDS", 4), pytest.raises(KvmhaError):
+                vm.back_up()
+            assert "has not responded" in vm.history().backups.last.error
+            assert (vm.leftovers(), holder(str(vm.files))) == ([".partial"], "")
+        finally:
+            run("fsfreeze", "--unfreeze", vm.nas)
+        second = vm.back_up()
+        assert (second.parent, vm.leftovers(), len(vm.verify())) == (first.name, [], 2)
+        assert_equal(vm, second)
+    finally:
+        run("umount", "--lazy", vm.nas)

@@ -32,7 +32,7 @@ def saved():
                 vm.virsh("qemu-monitor-command", "--hmp", f'qemu-io -d {_DEVICE} "{command}"')
             last = vm.back_up()
         assert last.parent
-        (vm.backups / ".partial").mkdir()
+        (vm.backups / ".partial").mkdir(exist_ok=True)
         (vm.backups / ".partial/vda.qcow2").write_text("half")
         yield vm
         vm.virsh("destroy")

@@ -21,6 +21,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host.system import free_space
 from kvmha.operations.vm_tasks.system_node import vacate
+from kvmha.vm_backup.transfer import system_save
 from lab import linux_guest
 from tests.backup_site import Site, run, site
 from tests.contract import agent_guest
@@ -32,7 +33,7 @@ STEPS = {
     "bitmap noted": ".backups.json",
     "during freeze, begin and thaw": "backup-begin",
     "export begun": "backup-begin",
-    "changes copied": "--copy-on-read",
+    "changes copied": "^save ",
     "manifest written": "manifest.json",
     "backup named": "rename",
     "old bitmap about to go": "--redefine$",
@@ -94,7 +95,7 @@ def back_up_and_die(vm: Site, step: str, *others: int) -> None:
     """Run a backup in a child, which kills the processes ``others`` and itself at ``step``."""
 
     def die(*_):
-        for process in (*others, os.getpid()):
+        for process in (*others, job, os.getpid()):
             os.kill(process, signal.SIGKILL)
 
     def fatal(function):
@@ -111,6 +112,7 @@ def back_up_and_die(vm: Site, step: str, *others: int) -> None:
 
     if (child := os.fork()) == 0:
         try:
+            job, system_save.save = os.getpid(), fatal(system_save.save)
             Runner.run, Runner.follow = fatal(Runner.run), fatal(Runner.follow)
             files.write, files.rename = fatal(files.write), fatal(files.rename)
             vm.back_up()
@@ -172,10 +174,10 @@ def test_maintenance_cleans_up_after_a_killed_backup(vm, monkeypatch):
     assert next_backup(vm, before) == "incremental"
 
 
-@pytest.mark.parametrize("fault", ["is full", "is not mounted"])
+@pytest.mark.parametrize("fault", ["are free", "is not mounted"])
 def test_the_guest_does_not_notice_a_full_or_missing_target(vm, fault):
     before, filler = vm.verify() or [vm.back_up().name], vm.nas / "filler"
-    if fault == "is full":
+    if fault == "are free":
         run("fallocate", "--length", free_space(vm.nas) - 2**20, filler)
     else:
         vm.set(directory=str(vm.folder / "lib"))

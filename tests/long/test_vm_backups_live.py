@@ -83,7 +83,7 @@ def test_disks_that_hang_during_a_backup_lose_no_write_and_harm_no_backup(story,
     assert ", full," in run(story, "backup_vm web1")
     sums = "for it in /srv/fast/alpha/web1/*/; do cd $it && sha256sum -c SHA256SUMS || exit; done"
     assert story.nodes[0].run(sums).stdout.count("domain.xml: OK") > 1
-    assert not story.succeeds("ha-host1", "test -e /srv/fast/alpha/web1/.partial")
+    assert not story.succeeds("ha-host1", "ls -d /srv/fast/alpha/web1/.partial/*")
 
 
 @contextmanager

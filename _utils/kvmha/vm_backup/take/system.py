@@ -43,7 +43,7 @@ from kvmha.vms.tasks.system_child import Advance, in_child
 R = TypeVar("R")
 _INCREMENTALS = "docs/how-to/vm-backups.md#get-incremental-backups"
 _TPM_STATE = re.compile(r"tpm/tpm(2|1\.2)/tpm[\w.-]*", re.ASCII)  # not swtpm's lock, nor its TMP*
-DISCARD_SECONDS = 5.0
+_DISCARD_SECONDS = 5.0
 
 
 def plan(here: Here, name: str, *, full: bool = False) -> Plan:
@@ -141,7 +141,7 @@ class _Backup:
                 it = task.apart(partial(draft.publish, *self._copy(task, draft)), self.folder)
         except (KvmhaError, OSError):
             with suppress(KvmhaError):  # else the next backup does it
-                in_child(lambda _: files.remove_folder(draft.path), self.folder, DISCARD_SECONDS)
+                in_child(lambda _: files.remove_folder(draft.path), self.folder, _DISCARD_SECONDS)
             raise
         attempt = Attempt(it.time, it.name, freeze_error=it.freeze_error)
         store.record_attempt(self.cluster, self.vm, BACKUP, attempt)

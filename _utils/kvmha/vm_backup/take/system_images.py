@@ -10,9 +10,7 @@ from kvmha.core.runner import Runner
 from kvmha.vm_backup.take.format_libvirt import Disk
 from kvmha.vm_backup.transfer import system_nbd as nbd
 from kvmha.vm_backup.transfer.clusters import Clusters, Extents
-from kvmha.vm_backup.transfer.system_nbd import Options, name_of, over_nbd
-
-__all__ = ["Extents", "Options", "name_of", "over_nbd"]
+from kvmha.vm_backup.transfer.system_nbd import Options, name_of
 
 
 @dataclass(frozen=True)
