@@ -16,6 +16,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
 from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.tasks.system import Task
 
 PAUSED = Path("/run/kvmha/backups-paused")
 _PAUSE_SECONDS = 300  # by then the node is in standby
@@ -62,7 +63,7 @@ def require(here: Here, vm: Vm) -> bool:
 
 
 @contextmanager
-def slot(here: Here, vm: Vm) -> Iterator[None]:
+def slot(here: Here, vm: Vm, task: Task) -> Iterator[None]:
     """Wait for one of the cluster's ``at_once`` lock files, and hold it."""
     shared = (item.mount for item in here.cluster.storage.filesystems if item.is_shared)
     mount = next(shared, Path(here.cluster.folder_of(vm)).parent)
@@ -72,6 +73,7 @@ def slot(here: Here, vm: Vm) -> Iterator[None]:
             if not is_told:
                 here.tell(f"{vm.name}: waiting for other backups; vm_backups.at_once is {limit}")
                 is_told = True
+            task.report("waiting for a slot")
             pause(_POLL_SECONDS)
             require(here, vm)
         yield
