@@ -69,6 +69,16 @@ class NodeWithVmBackups(Node):
         changes = (Change(Action.RUN, f"vm_backup:{vm}", None, "full") for vm in self._own(hosts))
         return Plan(tuple(changes))
 
+    def vm_backup__plan_deletion(self, vm: str, names: list[str], **_: str) -> Plan:
+        return Plan(
+            tuple(Change(Action.DELETE, f"vm_backup:{vm}:{it}", "1GiB", None) for it in names)
+        )
+
+    def vm_backup__delete(self, vm: str, names: list[str], **_: str) -> Plan:
+        if system_lock._held:
+            raise Violation("the master keeps the cluster locked while the NAS deletes")
+        return self.vm_backup__plan_deletion(vm, names)
+
     def vm_backup__back_up(self, hosts: Mapping[str, str], **_: bool) -> dict[str, Outcome]:
         if system_lock._held:
             raise Violation("the master keeps the cluster locked during a backup")

@@ -242,10 +242,8 @@ class _Folder:
             raise self.damaged(file, "it is missing") from None
 
     def _flaws(self) -> Iterator[str]:
-        manifest, is_draft = self.manifest, self.path.name.startswith(".")
-        if manifest.vm != self.path.parent.name or not (
-            is_draft or manifest.name == self.path.name
-        ):
+        manifest, is_draft = self.manifest, self.path.parent.name.startswith(".")
+        if not is_draft and (manifest.vm, manifest.name) != self.path.parts[-2:]:
             yield "it describes another backup"
         for file in manifest.checksums:
             if not _FILE.fullmatch(file):
