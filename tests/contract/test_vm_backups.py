@@ -33,7 +33,7 @@ DISKS = [
 
 @pytest.fixture(scope="module")
 def host():
-    with site({"name": "saved", "memory": "32MiB", "disks": DISKS}, nas="16m") as made:
+    with site({"name": "saved", "memory": "32MiB", "disks": DISKS}, nas="18m") as made:
         yield made
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.vm_backup.format_records import PROOF, Attempt, History, Identity, Manifest
+from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Identity, Manifest
 from kvmha.vm_backup.schedule import Policy
 from kvmha.vm_backup.store.shelf import Shelf, Stored
 
@@ -23,6 +23,7 @@ RULES = Policy(0, 0, 0, 0, 0, keep=1, keep_daily=0, keep_weekly=0, keep_monthly=
         ("no-id no-id no-id full", "01"),
         ("full no-id no-id,incremental full", "0"),
         ("full proven full full", "02"),
+        ("full recorded full", "0"),
     ],
 )
 def test_expiry(kinds, expired):
@@ -35,6 +36,8 @@ def test_expiry(kinds, expired):
         )
         chain = () if kind == "unreadable" else (it, *below)
         backups[name] = Stored(chain, {}, kind if kind in ("damaged", "unreadable") else "")
+        if kind == "recorded":
+            history = history.after(BACKUP, Attempt(1, name))
         if kind == "proven":
             history = history.after(PROOF, Attempt(1, name)).after(PROOF, history.proofs.last)
     identity = Identity("own", last_without="1")

@@ -44,6 +44,7 @@ class Shelf:
         own = self.of(identity)
         whole = [it.chain[0] for it in own.values() if not it.error]
         kept = {
+            history.backups.good.backup,  # a killed run may have left a later one
             *self.backups.keys() - own.keys(),
             *schedule.kept(rules, whole),
             *schedule.kept(rules, [it.chain[0] for it in own.values()]),  # an error may pass

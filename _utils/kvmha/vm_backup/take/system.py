@@ -145,6 +145,7 @@ class _Backup:
             raise
         attempt = Attempt(it.time, it.name, freeze_error=it.freeze_error)
         store.record_attempt(self.cluster, self.vm, BACKUP, attempt)
+        self.history = self.history.after(BACKUP, attempt)
         kind = "incremental" if it.parent else "full"
         text = f"{it.name}, {kind}, {rounded_size(it.size)} in {age(time.time() - began)}"
         task.conclude(text)
