@@ -14,6 +14,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import devices, of_kind
 from kvmha.spec.rule_helpers import is_unstable
 from kvmha.storage.multipath.warnings import path_warnings
+from kvmha.vm_backup.desired import filesystem_with_backups
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _LONG, _SHORT = 60, 1000  # by these factors a time differs whose unit was min for s, or ms for s
@@ -24,7 +25,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
     """Return what a person should look at; nothing of it keeps a run from starting."""
     checks = (
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
-        *(fencing_loop, path_warnings),
+        *(fencing_loop, path_warnings, _backups),
     )
     return [problem for check in checks for problem in check(spec)]
 
@@ -106,6 +107,16 @@ def _storage_failover(spec: ClusterSpec) -> Iterator[Problem]:
         )
         hint = f"remove the key, or set at least {duration(2 * path)}"
         yield Problem("storage.failover.timeout", message, hint, "STORAGE_FAILOVER_HASTY")
+
+
+def _backups(spec: ClusterSpec) -> Iterator[Problem]:
+    own = filesystem_with_backups(spec)
+    if own and any(
+        own in (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)) for vm in spec.vms
+    ):
+        message = f"lies on {own.name}: the backups fill the VMs' filesystem, and are lost with it"
+        hint = "name a directory on a mounted NAS"
+        yield Problem("vm_backups.directory", message, hint, "BACKUPS_BESIDE_VMS")
 
 
 def _times(spec: ClusterSpec) -> Iterator[Problem]:

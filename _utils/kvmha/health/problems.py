@@ -57,7 +57,7 @@ ASPECTS = {
     "adopted": Aspect((vms.adopted_down,)),
     "resources": Aspect((vms.resources,)),
     "units": Aspect((units.failed,)),
-    "backups": Aspect((backups.failed, backups.overdue)),
+    "backups": Aspect((backups.of_directory, backups.of_vms)),
     "examination": Aspect(
         (storage.test_files, cluster.files, cluster.faults),
         ("files", "test files", "crm_verify", "fencing devices"),

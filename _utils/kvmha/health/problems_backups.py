@@ -20,30 +20,41 @@ _FAILED = {BACKUP: "BACKUP_FAILED", PROOF: "PROOF_FAILED"}
 _OVERDUE = {BACKUP: "BACKUP_OVERDUE", PROOF: "PROOF_OVERDUE"}
 
 
-def failed(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the VMs whose last backup or last proof has failed."""
-    for vm, history in _histories(spec, status):
-        for kind, command in _COMMANDS.items():
-            if error := history.of(kind).last.error:
-                text = f"the last {kind} of {vm} failed: {short(error, 300)}"
-                hint = f"fix the cause, then salt-run kvmha.{command} {vm}"
-                yield Problem("", text, hint, _FAILED[kind])
+def of_directory(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the nodes that cannot write to ``vm_backups.directory``."""
+    for node in status.snapshot.nodes:
+        if node.backups_error and spec.vm_backups.directory:
+            text = f"cannot write backups: {short(node.backups_error, 300)}"
+            hint = "mount the NAS there, writable for root; backups go on within five minutes"
+            yield Problem(node.name, text, hint, "BACKUP_DIRECTORY_UNUSABLE")
 
 
-def overdue(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the VMs whose schedule has not been kept, unless a failure explains that."""
-    now = status.snapshot.time
+def of_vms(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the problems in the histories that the nodes have read."""
     since = max((node.backups_since for node in status.snapshot.nodes), default=0.0)
-    for vm, history in _histories(spec, status):
-        for kind in schedule.overdue(spec, vm, history, now, since):
-            if not (attempts := history.of(kind)).last.error:
-                good = attempts.good.time
-                last = f"the last one is {age(now - good)} old" if good else "there is none"
-                hint = f"salt-run kvmha.{_COMMANDS[kind]} {vm}; see journalctl -u kvmha-backups"
-                yield Problem("", f"the {kind} of {vm} is overdue: {last}", hint, _OVERDUE[kind])
-
-
-def _histories(spec: ClusterSpec, status: Status) -> Iterator[tuple[str, History]]:
     for vm in spec.vms:
         if history := status.snapshot.backups_of(vm.name):
-            yield vm.name, history
+            yield from of_vm(spec, vm.name, history, status.snapshot.time, since)
+
+
+def of_vm(
+    spec: ClusterSpec, vm: str, history: History, now: float, since: float
+) -> Iterator[Problem]:
+    """Yield the failures of ``vm``, and the runs that are overdue without one."""
+    overdue = schedule.overdue(spec, vm, history, now, since)
+    for kind, command in _COMMANDS.items():
+        attempts, again = history.of(kind), f"salt-run kvmha.{command} {vm}"
+        if error := attempts.last.error:
+            text = f"the last {kind} of {vm} failed: {short(error, 300)}"
+            yield Problem("", text, f"fix the cause, then {again}", _FAILED[kind])
+        elif kind in overdue:
+            good = attempts.good.time
+            last = f"the last one is {age(now - good)} old" if good else "there is none"
+            hint = f"{again}; see journalctl -u kvmha-backups"
+            yield Problem("", f"the {kind} of {vm} is overdue: {last}", hint, _OVERDUE[kind])
+    if error := history.backups.good.freeze_error:
+        text = f"the last backup of {vm} is not frozen: {short(error, 300)}"
+        hint = (
+            f"repair its guest agent, or turn vms[].freeze off; then salt-run kvmha.backup_vm {vm}"
+        )
+        yield Problem("", text, hint, "FREEZE_FAILED")

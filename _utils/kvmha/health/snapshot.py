@@ -163,6 +163,7 @@ class ObservedNode:
     past_fencings: tuple[Mapping[str, str], ...] = ()
     undelivered: Mapping[str, Delay] = field(default_factory=dict)
     backups_since: float = 0.0
+    backups_error: str = ""  # of vm_backups.directory
     jobs: Mapping[str, str] = field(default_factory=dict)
     nowayout: str = ""
 

@@ -192,6 +192,7 @@ def observe(
             for vm, history in results.get("backups", {}).items()
             if vm in domains or name in (active.get(f"vm-{vm}") or (name,))
         },
+        backups_error=backups.directory_error(),
         backups_since=backups.scheduled_since(),
         jobs=results.get("jobs", {}),
         errors=errors,

@@ -44,6 +44,7 @@ class Observed:
     used: Mapping[str, float] = field(default_factory=dict)
     backups: Mapping[str, History] = field(default_factory=dict)
     backups_since: float = 0.0
+    backups_error: str = ""  # of vm_backups.directory
     time: float = 0.0
     undelivered: Mapping[str, Delay] = field(default_factory=dict)
 
@@ -218,6 +219,15 @@ def _backups(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     )
     yield Metric("kvmha_backup_failed", "Whether the last backup or proof failed.", tuple(failed))
     yield Metric("kvmha_backup_overdue", "Whether a backup or proof is overdue.", tuple(late))
+    yield _gauges(
+        "kvmha_backup_freeze_failed",
+        "Whether the guest failed to freeze for its last backup.",
+        "vm",
+        {vm: bool(history.backups.good.freeze_error) for vm, history in observed.backups.items()},
+    )
+    if spec.vm_backups.directory:
+        text = "Whether this node can write backups."
+        yield _gauge("kvmha_backup_directory_ok", text, not observed.backups_error)
 
 
 def _fencing(observed: Observed) -> Iterator[Metric]:

@@ -142,6 +142,7 @@ def observe(
         drift={part: count for part, count in drift.items() if count is not None},
         proofs=read.get("proofs", {}),
         backups=read.get("backups", {}),
+        backups_error=backups.directory_error(),
         backups_since=backups.scheduled_since(),
         time=time.time(),
         undelivered=attempt("notifications", delays, {}),

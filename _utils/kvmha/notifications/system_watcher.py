@@ -18,11 +18,11 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
-from kvmha.notifications import system_boot, system_space, system_uplinks
+from kvmha.notifications import system_backups, system_boot, system_space, system_uplinks
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.desired import NAME, Settings
-from kvmha.notifications.events import VM_FAILED, Event, Memory
+from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, VM_FAILED, Event, Memory
 from kvmha.notifications.look import Look
 from kvmha.notifications.state import BATTERY, State
 from kvmha.notifications.system_delivery import Courier
@@ -38,8 +38,11 @@ BOOT_ID = "/proc/sys/kernel/random/boot_id"
 _LOOK, _DELIVER, _SAVE, _TIMEOUT = 5.0, 1.0, 60.0, 30.0  # seconds
 
 # A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
-Source = Callable[[Runner, Path, Mapping[str, Any]], Sequence[Condition]]
+# While it returns None, its problems neither begin nor end.
+Source = Callable[[Runner, Path, Mapping[str, Any]], Sequence[Condition] | None]
 SOURCES: tuple[Source, ...] = (
+    system_backups.of_directory,
+    system_backups.of_histories,
     system_boot.conditions,
     system_space.conditions,
     system_uplinks.conditions,
@@ -91,18 +94,20 @@ class Watcher:
         if any(not it.told for it in self._state.tracker.present(VM_FAILED).values()):
             look = replace(look, shortages=_shortages(look))
         self._state.keep_fencings(status["fencing_history"])
-        for event in self._state.see(settings.node, look, self._memory, found, self._failed):
+        unknown = set(map(_name, self._sources)) - found.keys()
+        for event in self._state.see(settings.node, look, self._memory, found, unknown):
             try:
-                self._post(settings, event, event.sender or look.dc)
+                self._post(settings, event, event.sender or _sender(look, event))
             except (KvmhaError, OSError) as error:
                 log.error("cannot store the message %r: %s", event.sentence, error)
 
     def _ask(self, status: Mapping[str, Any]) -> dict[str, Sequence[Condition]]:
         found = {}
         for source in self._sources:
-            name = f"{source.__module__}.{source.__name__}"
+            name = _name(source)
             try:
-                found[name] = source(self._runner, self._root, status)
+                if (conditions := source(self._runner, self._root, status)) is not None:
+                    found[name] = conditions
                 self._failed.discard(name)
             except Exception:
                 if name not in self._failed:
@@ -122,6 +127,17 @@ class Watcher:
         if (text := records.text_of(record)) != self._texts.get(path):
             files.write(files.below(self._root, path), text, mode=0o600)
             self._texts[path] = text
+
+
+def _name(source: Source) -> str:
+    return f"{source.__module__}.{source.__name__}"
+
+
+def _sender(look: Look, event: Event) -> str:
+    """A DC in standby cannot read the histories of backups."""
+    if look.dc in look.parked and (event.resolves or event.kind) in (BACKUP_FAILED, FREEZE_FAILED):
+        return min(set(look.online) - set(look.parked), default=look.dc)
+    return look.dc
 
 
 def _shortages(look: Look) -> dict[str, str]:

@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.host.desired_timer import Settings, Timer
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.schema import Filesystem
 
 TIMER = Timer(
     "kvmha-backups",
@@ -13,10 +15,17 @@ TIMER = Timer(
     "kvmha.vm_backup.system_timer",
     "/etc/kvmha/vm-backups.json",
 )
-_INTERVAL = 300_000
+TICK_SECONDS = 300
+DIRECTORY_ERROR = "/run/kvmha/backup-directory-error"
 
 
 def files(document: Mapping[str, Any], node: str) -> dict[str, str]:
     """Return path -> text of the timer's files; ``document`` is the pillar's."""
     settings = TIMER.settings(Settings(node, document))
-    return settings | TIMER.units(_INTERVAL)
+    return settings | TIMER.units(1000 * TICK_SECONDS)
+
+
+def filesystem_with_backups(spec: ClusterSpec) -> Filesystem | None:
+    """Return the cluster's own filesystem that has ``vm_backups.directory``, if one does."""
+    path = f"{spec.vm_backups.directory}/"
+    return next((it for it in spec.storage.filesystems if path.startswith(f"{it.mount}/")), None)

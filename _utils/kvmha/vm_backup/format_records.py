@@ -130,5 +130,8 @@ class History:
 
     def after(self, kind: str, attempt: Attempt) -> History:
         """Return this history with ``attempt`` as the last one of its ``kind``."""
-        attempts = self.of(kind).after(attempt)
+        return self.having(kind, self.of(kind).after(attempt))
+
+    def having(self, kind: str, attempts: Attempts) -> History:
+        """Return this history with other ``attempts`` of ``kind``."""
         return replace(self, backups=attempts) if kind == BACKUP else replace(self, proofs=attempts)

@@ -12,6 +12,7 @@ from dataclasses import dataclass, fields
 from datetime import datetime, timedelta
 
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vm_backup.desired import TICK_SECONDS
 from kvmha.vm_backup.format_records import BACKUP, PROOF, History, Manifest
 from kvmha.vm_backup.schema import VmBackup
 from kvmha.vms.schema import Vm
@@ -19,6 +20,7 @@ from kvmha.vms.schema import Vm
 LONGEST_CHAIN = 100  # backups, with the full one
 _PLANNED_CHAIN = 72  # leaves room for those that are taken by hand
 _RETRY_SECONDS = (240, 900, 3600, 4 * 3600)  # by the number of failures in a row
+_HEAD_START = TICK_SECONDS + 60  # of incremental backups: by then all nodes have queued theirs
 _DAY = 86_400_000
 _SUNDAY = datetime(1970, 1, 4)  # on which weeks begin
 _LAST_TIME = 2.0**33  # a manifest may have any number
@@ -38,6 +40,16 @@ class Policy:
     keep_daily: int
     keep_weekly: int
     keep_monthly: int
+
+
+@dataclass(frozen=True)
+class Run:
+    """A due backup or proof. The lowest ``rank`` in the cluster begins, but ``not_before``."""
+
+    vm: str
+    kind: str
+    rank: str
+    not_before: float = 0.0
 
 
 def policy(spec: ClusterSpec, vm: str) -> Policy:
@@ -80,6 +92,26 @@ def due(spec: ClusterSpec, vm: str, history: History, now: float) -> list[str]:
         if is_repeated or _cycle(spec, vm, PROOF).is_due(last.time, now):
             kinds.append(PROOF)
     return kinds
+
+
+def next_run(spec: ClusterSpec, vm: Vm, history: History, now: float) -> Run | None:
+    """Return the run that ``vm`` needs first, if any.
+
+    Backups that should be incremental come first, then full ones, then proofs. Within each group,
+    it is the one that was tried longest ago, and then the smallest.
+    """
+    if not (kinds := due(spec, vm.name, history, now)):
+        return None
+    kind, cycle, good = kinds[0], _cycle(spec, vm.name, BACKUP), history.backups.good.time
+    order = f"{history.of(kind).last.time:012.0f} {_size(vm):020} {vm.name}"
+    if kind == PROOF:
+        return Run(vm.name, kind, f"3 {order}")
+    is_raw = any(it.is_block or it.format == "raw" or it.file.endswith(".raw") for it in vm.disks)
+    if not is_raw and cycle.number(good) == cycle.number(now):
+        return Run(vm.name, kind, f"1 {order}")
+    elapsed = (_local(cycle.rules, now) - _SUNDAY).total_seconds() % (cycle.rules.every / 1000)
+    has_night = good and cycle.rules.every >= _DAY
+    return Run(vm.name, kind, f"2 {order}", now - elapsed + _HEAD_START if has_night else 0.0)
 
 
 def overdue(spec: ClusterSpec, vm: str, history: History, now: float, since: float) -> list[str]:

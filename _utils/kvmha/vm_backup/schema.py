@@ -107,7 +107,7 @@ class VmBackup:
     every: int | None = optional_field(
         "duration",
         "Interval of its backups. For none, use `vm_backups.exclude`.",
-        example="4h",
+        example="1d",
         minimum=_SHORTEST,
     )
     full_every: int | None = optional_field(

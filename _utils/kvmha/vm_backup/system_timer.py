@@ -1,6 +1,6 @@
 """The schedule on this node: its timer, and one run of it, which needs neither Salt nor a master.
 
-A node takes the VMs that run on it; the leader also takes the stopped ones.
+Each backup and proof has a process of its own, so a long one holds up nothing else. See ADR 75.
 """
 
 from __future__ import annotations
@@ -8,6 +8,9 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable, Mapping
+from contextlib import ExitStack
+from multiprocessing import get_context
+from multiprocessing.process import BaseProcess
 from pathlib import Path
 from typing import Any
 
@@ -15,32 +18,31 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.health.leader import leader
-from kvmha.health.system import of_crm_mon
+from kvmha.core.wait import pause
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
 from kvmha.jobs.system_node_calls import Here
-from kvmha.pacemaker import system as pacemaker
-from kvmha.vm_backup import desired, schedule
-from kvmha.vm_backup.desired import TIMER
+from kvmha.vm_backup import desired
+from kvmha.vm_backup import system_due as due
+from kvmha.vm_backup.desired import TICK_SECONDS, TIMER
 from kvmha.vm_backup.format_records import BACKUP, PROOF
 from kvmha.vm_backup.proof.system import prove
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.system_node import clean_up
+from kvmha.vm_backup.schedule import Run
+from kvmha.vm_backup.system_probe import probe
+from kvmha.vm_backup.system_slots import Slots
 from kvmha.vm_backup.take.system import back_up
-from kvmha.vm_backup.take.system_turn import hosts_of
-from kvmha.vms.system_lock import holder
 
 _ROOT = Path("/")
-# What runs when it is due, in this order. Each takes the VM's lock, and writes its history.
-JOBS: dict[str, Callable[[Here, str], object]] = {BACKUP: back_up, PROOF: prove}
+POLL_SECONDS = 2.0
 
 
 def plan(here: Here, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
     """Return what sets the timer up, or removes it. Without backups it starts no program."""
     wanted = _files(here, document)
     todo = TIMER.plan(wanted, {path: files.read(files.below(root, path)) for path in TIMER.paths})
-    return Plan.joined([todo, timer.plan(here.runner, TIMER, wanted, root)])
+    error = probe(here, root, is_hasty=True)
+    advice = Plan(advice=(f"{here.node} cannot write backups: {error}",) if error else ())
+    return Plan.joined([todo, timer.plan(here.runner, TIMER, wanted, root), advice])
 
 
 def apply(here: Here, document: Mapping[str, Any], todo: Plan, root: Path = _ROOT) -> None:
@@ -55,50 +57,87 @@ def _files(here: Here, document: Mapping[str, Any]) -> dict[str, str]:
     return desired.files(document, here.node)
 
 
-def run(here: Here) -> None:
-    """Clean up after killed backups, and then run what is due, the longest due first."""
-    vms = _own_vms(here)
-    for vm in vms:
-        _logged(here, lambda: clean_up(here, vm))  # noqa: B023 - it is called at once
-    for kind, job in JOBS.items():
-        tried: set[str] = set()
-        while vm := _next(here, [vm for vm in vms if vm not in tried], kind):
-            tried.add(vm)
-            here.tell(f"the {kind} of {vm} is due")
-            _logged(here, lambda: job(here, vm))  # noqa: B023 - it is called at once
-            vms = _own_vms(here)
+class Dispatcher:
+    """One run of the timer. ``settings`` reads the deployed ones, anew for each VM."""
 
+    def __init__(self, settings: Callable[[], Here], root: Path = _ROOT) -> None:
+        self._settings, self._root, self._here = settings, root, settings()
+        self._children: dict[Run, BaseProcess] = {}
+        self._started: dict[tuple[str, str], float] = {}
+        self._waiting: list[Run] = []
+        self._next_look = 0.0
 
-def _own_vms(here: Here) -> list[str]:
-    status = pacemaker.status(here.runner)
-    if not (status["running"] and status["quorate"]):
-        return []
-    seen = of_crm_mon(status)
-    first = leader([node.name for node in here.cluster.nodes], seen["online"], seen["flags"])
-    places = [[here.node], []] if first == here.node else [[here.node]]
-    return [vm.name for vm in here.cluster.vms if hosts_of(status, vm.name) in places]
+    def run(self) -> None:
+        """Return when nothing runs, and nothing is due."""
+        while self.step():
+            pause(POLL_SECONDS)
 
-
-def _next(here: Here, vms: list[str], kind: str) -> str:
-    """Return the VM whose ``kind`` of run is due, and was tried longest ago."""
-    due = []
-    for vm in map(here.vm, vms):
+    def step(self) -> bool:
+        """Start the next run if it is its turn; return False if no work is left."""
+        alive = {run: child for run, child in self._children.items() if child.is_alive()}
+        has_ended, self._children = len(alive) < len(self._children), alive
         try:
-            history = store.history(here.cluster, vm)
-        except KvmhaError as error:
-            here.tell(str(error))
-            continue
-        is_due = kind in schedule.due(here.cluster, vm.name, history, time.time())
-        if is_due and not holder(here.cluster.folder_of(vm)):
-            due.append((history.of(kind).last.time, vm.name))
-    return min(due)[1] if due else ""
+            if has_ended or time.monotonic() >= self._next_look or self._is_turn():
+                self._look()
+        except (KvmhaError, OSError) as error:  # the children go on
+            self._here.tell(str(error))
+            self._waiting = []
+            self._slots.leave()
+        return bool(self._children or self._waiting)
+
+    @property
+    def _slots(self) -> Slots:
+        return Slots.of(self._here.cluster, self._here.node)
+
+    def _is_turn(self) -> bool:
+        return any(
+            time.time() >= run.not_before and self._slots.is_turn(run.kind, run.rank)
+            for run in self._waiting[:1]
+        )
+
+    def _look(self) -> None:
+        self._next_look = time.monotonic() + TICK_SECONDS
+        here = self._here = self._settings()
+        self._waiting = list(
+            filter(self._may_start, due.runs(here, {run.vm for run in self._children}))
+        )
+        if error := probe(here, self._root):  # so no guest is frozen, and no retry is put off
+            raise KvmhaError(f"backups wait: {error}")
+        if self._is_turn():
+            run = self._waiting[0]
+            if slot := self._slots.take(run.kind, run.vm):
+                self._children[run] = start(here, run, slot)
+                self._started[run.vm, run.kind] = time.monotonic()
+                self._waiting = list(filter(self._may_start, self._waiting))
+        if self._waiting:
+            self._slots.queue(self._waiting[0].rank)
+        else:
+            self._slots.leave()
+
+    def _may_start(self, run: Run) -> bool:
+        """A refused run stays due, and must not spin. Two proofs would count on the same memory."""
+        if run.kind == PROOF and any(other.kind == PROOF for other in self._children):
+            return False
+        return (
+            time.monotonic() >= self._started.get((run.vm, run.kind), -TICK_SECONDS) + TICK_SECONDS
+        )
 
 
-def _logged(here: Here, act: Callable[[], object]) -> None:
-    """One VM's failure must not keep the others from their backups."""
+def start(here: Here, run: Run, slot: ExitStack) -> BaseProcess:
+    """Begin ``run`` in a fork, which alone keeps ``slot``."""
+    child = get_context("fork").Process(target=_work, args=(here, run))
+    with slot:
+        child.start()
+    return child
+
+
+def _work(here: Here, run: Run) -> None:
+    here.tell(f"the {run.kind} of {run.vm} is due")
     try:
-        if isinstance(done := act(), Plan):
-            here.tell(done.text())
+        if run.kind == BACKUP:
+            here.tell(back_up(here, run.vm, has_slot=True).text())
+        else:
+            here.tell(prove(here, run.vm).error or f"the proof of {run.vm} has succeeded")
     except (KvmhaError, OSError) as error:
         here.tell(str(error))
 
@@ -109,10 +148,13 @@ def main(argv: list[str]) -> int:
     def log(line: str) -> None:
         sys.stderr.write(f"{line}\n")
 
-    try:
+    def settings() -> Here:
         config = Path(argv[0] if argv else TIMER.config)
-        cluster, settings = timer.saved(Settings, config, "kvmha_vm_backups.scheduled")
-        run(Here(Runner(), cluster, settings.node, log))
+        cluster, saved = timer.saved(Settings, config, "kvmha_vm_backups.scheduled")
+        return Here(Runner(), cluster, saved.node, log)
+
+    try:
+        Dispatcher(settings).run()
     except KvmhaError as error:
         log(str(error))
         return 1

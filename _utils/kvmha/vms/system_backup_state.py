@@ -11,7 +11,7 @@ from kvmha.host import system as host
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.vm_backup import schedule
-from kvmha.vm_backup.desired import TIMER
+from kvmha.vm_backup.desired import DIRECTORY_ERROR, TIMER
 from kvmha.vm_backup.format_records import BACKUP, HISTORY, SCRATCH, Attempt, History
 from kvmha.vms.system_lock import holders
 from kvmha.vms.tasks.record import is_task
@@ -31,10 +31,15 @@ def histories(spec: ClusterSpec) -> dict[str, History]:
     return found
 
 
-def scheduled_since() -> float:
+def directory_error(root: Path = Path("/")) -> str:
+    """Return why this node could not write to ``vm_backups.directory`` at its last probe."""
+    return files.read(files.below(root, DIRECTORY_ERROR)) or ""
+
+
+def scheduled_since(root: Path = Path("/")) -> float:
     """Return when this node's schedule was last deployed, in epoch seconds; 0 without one."""
     try:
-        return Path(TIMER.config).stat().st_mtime
+        return files.below(root, TIMER.config).stat().st_mtime
     except OSError:
         return 0.0
 

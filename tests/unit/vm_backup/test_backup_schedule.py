@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+import errno
+import os
+import signal
+import time
+from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
+from kvmha.core.values import utc
 from kvmha.health import problems_backups, text
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
@@ -18,13 +25,14 @@ from kvmha.monitoring import metrics
 from kvmha.monitoring import system as monitoring
 from kvmha.pillar import load
 from kvmha.storage import system_answers
-from kvmha.vm_backup import schedule, system_timer
-from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History
+from kvmha.vm_backup import schedule, system_due, system_probe, system_timer
+from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
 from kvmha.vm_backup.store import system as system_store
 from kvmha.vm_backup.take import system_stopped
 from kvmha.vms import system_backup_state
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
-from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.system_lock import holder, vm_lock
+from kvmha.vms.tasks.system import Cancelled, running
 
 SETTINGS = {"directory": "/mnt/nas", "every": "1d", "hour": 22, "prove_every": "7d"}
 
@@ -36,8 +44,8 @@ def at(day: int, hour: float) -> float:
 
 def history(*attempts: tuple[str, float, str]) -> History:
     made = History()
-    for kind, time, error in attempts:
-        made = made.after(kind, Attempt(time, error=error))
+    for kind, when, error in attempts:
+        made = made.after(kind, Attempt(when, error=error))
     return made
 
 
@@ -63,9 +71,12 @@ PROVED = (PROOF, at(4, 0), "")
         ([(BACKUP, at(4, 23.5), "")], at(5, 12), [PROOF]),
         ([PROVED, (BACKUP, at(4, 23.5), "")], at(5, 21.9), []),
         ([PROVED, (BACKUP, at(4, 23.5), "")], at(5, 22), [BACKUP]),
-        ([PROVED, (BACKUP, at(4, 23), "full")], at(4, 23.9), []),
-        ([PROVED, (BACKUP, at(4, 23), "full")], at(5, 0), [BACKUP]),
-        ([PROVED, (BACKUP, at(10, 22), "")], at(10, 23), [PROOF]),
+        ([PROVED, (BACKUP, at(4, 23), "full")], at(4, 23.05), []),
+        ([PROVED, (BACKUP, at(4, 23), "full")], at(4, 23.1), [BACKUP]),
+        ([PROVED, *[(BACKUP, at(4, 23), "full")] * 9], at(5, 2.9), []),
+        ([PROVED, *[(BACKUP, at(4, 23), "full")] * 9], at(5, 3), [BACKUP]),
+        ([*[(PROOF, at(4, 23), "silent")] * 2, (BACKUP, at(5, 22), "")], at(5, 23), []),
+        ([PROVED, (BACKUP, at(11, 22), "")], at(11, 23), [PROOF]),
         ([(BACKUP, at(4, 22), ""), (PROOF, at(4, 23), "silent")], at(5, 12), []),
         ([(PROOF, at(4, 23), "silent"), (BACKUP, at(5, 22), "")], at(5, 23), [PROOF]),
     ],
@@ -87,14 +98,16 @@ def test_a_failed_or_overdue_run_is_a_problem_and_a_metric(cluster):
         "ap1": history((BACKUP, at(19, 22), ""), (PROOF, at(19, 23), "the guest is silent")),
         "db1": history((BACKUP, at(17, 22), ""), PROVED),
         "off1": History(),
+        "other1": History().after(BACKUP, Attempt(now, freeze_error="VSS failed")),
     }
     node = ObservedNode("ha-host1", answered=True, backups=histories, backups_since=since)
     status = combined(cluster, Snapshot(now, (node,)))
-    found = [*problems_backups.failed(cluster, status), *problems_backups.overdue(cluster, status)]
+    found = problems_backups.of_vms(cluster, status)
     assert [(problem.code, problem.message) for problem in found] == [
         ("PROOF_FAILED", "the last proof of ap1 failed: the guest is silent"),
         ("BACKUP_OVERDUE", "the backup of db1 is overdue: the last one is 2 d 2 h old"),
         ("PROOF_OVERDUE", "the proof of db1 is overdue: the last one is 16 d old"),
+        ("FREEZE_FAILED", "the last backup of other1 is not frozen: VSS failed"),
     ]
     assert schedule.overdue(cluster, "off1", History(), at(22, 0), since) == [BACKUP]
     assert "ap1 2 h ago never" in " ".join(text.text(status).split())
@@ -105,6 +118,7 @@ def test_a_failed_or_overdue_run_is_a_problem_and_a_metric(cluster):
         'kvmha_backup_failed{vm="ap1",kind="proof"} 1',
         'kvmha_backup_overdue{vm="db1",kind="backup"} 1',
         'kvmha_backup_overdue{vm="ap1",kind="backup"} 0',
+        'kvmha_backup_freeze_failed{vm="other1"} 1',
     } <= set(lines)
 
 
@@ -125,41 +139,134 @@ def test_a_node_reads_histories_and_jobs_from_the_folders(cluster, tmp_path, mon
     assert jobs == {"db1": "an interrupted backup", "off1": "a restore on ha-host1"}
 
 
-@pytest.mark.parametrize(
-    ("node", "expected"), [("ha-host1", ["db1", "off1", "ap1"]), ("ha-host2", ["other1"])]
-)
-def test_a_node_takes_its_vms_and_the_leader_the_stopped_ones(cluster, monkeypatch, node, expected):
+def test_a_vm_has_its_own_settings(document, changed):
+    own = {"every": "1h", "prove": False, "rate": "1MiB", "keep_weekly": 0}
+    spec = load(changed(document, {"vm_backups.keep_weekly": 4, "vms[0].backup": own}))
+    common = schedule.policy(spec, "db1")
+    assert (common.keep_weekly, common.prove_every, common.rate) == (4, 7 * 86_400_000, 0)
+    assert schedule.policy(spec, "ap1") == replace(
+        common, every=3_600_000, full_every=3 * 86_400_000, prove_every=0, rate=2**20, keep_weekly=0
+    )
+
+
+def manifest(when, parent=None):
+    return Manifest(
+        "", "ap1", utc(when, "%Y%m%dT%H%M%SZ"), when, (), {}, parent.name if parent else ""
+    )
+
+
+def test_failed_proofs_cost_one_full_backup_and_a_chain_has_an_end(cluster):
+    chain, past, reasons = [manifest(at(4, 1))], History(), []
+    for hour in range(2, 6):
+        past = past.after(PROOF, Attempt(at(4, hour - 0.5), chain[0].name, "mute"))
+        reasons.append(schedule.why_full(cluster, "ap1", chain, past, at(4, hour)))
+        chain = [manifest(at(4, hour)), *([] if reasons[-1] else chain)]
+    assert reasons == ["the proof of an earlier one failed", "", "", ""]
+    assert "at most 100" in schedule.why_full(cluster, "ap1", chain * 25, past, at(4, 7))
+
+
+def test_the_weekly_and_monthly_backups_are_full_ones(cluster):
+    rules = replace(
+        schedule.policy(cluster, "ap1"), keep=1, keep_daily=2, keep_weekly=3, keep_monthly=3
+    )
+    left = []
+    for day in range(100):  # full on Wednesdays
+        left.append(manifest(at(6, 22.5 + 24 * day), left[-1] if day % 7 else None))
+        left = [it for it in left if it.name in schedule.kept(rules, left)]
+    days = [f"{datetime.fromtimestamp(it.time):%m-%d}" for it in left]
+    assert days == ["02-03", "03-03", "03-31", "04-07", "04-14", "04-15"]
+    assert schedule.kept(rules, [replace(left[0], time=1e99)]) == {left[0].name}
+
+
+@pytest.fixture
+def here(document, changed, tmp_path, monkeypatch):
+    """The first node, with stand-ins for Pacemaker and for the mount of the NAS."""
     places = {"ap1": ["ha-host1"], "db1": ["ha-host1"], "off1": [], "other1": ["ha-host2"]}
     resources = [{"id": f"vm-{vm}", "active": bool(on), "nodes": on} for vm, on in places.items()]
     status = {"running": True, "quorate": True, "resources": resources}
-    monkeypatch.setattr(system_timer.pacemaker, "status", lambda _: status)
-    monkeypatch.setattr(system_timer, "of_crm_mon", lambda _: {"online": ["ha-host1"], "flags": {}})
-    system_store.record_attempt(cluster, cluster.vms[0], BACKUP, Attempt(1e9))
-    ran = []
+    monkeypatch.setattr(system_due.pacemaker, "status", lambda _: status)
+    monkeypatch.setattr(system_due, "of_crm_mon", lambda _: {"online": ["ha-host1"], "flags": {}})
+    monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {}})
+    monkeypatch.setattr(system_timer, "POLL_SECONDS", 0.01)
+    for name in (*places, "nas"):
+        (tmp_path / name).mkdir()
+    settings = {"directory": f"{tmp_path}/nas", "every": "1d"}
+    return Here(Runner(), load(changed(document, {"vm_backups": settings})), "ha-host1")
 
-    def fail(_here, vm):
-        ran.append(vm)
+
+@pytest.mark.parametrize(
+    ("node", "expected"), [("ha-host1", ["db1", "off1", "ap1"]), ("ha-host2", ["other1"])]
+)
+def test_a_node_takes_its_vms_and_the_leader_the_stopped_ones(
+    here, monkeypatch, tmp_path, node, expected
+):
+    system_store.record_attempt(here.cluster, here.vm("ap1"), BACKUP, Attempt(1e9))
+
+    def fail(*_, has_slot):
+        with (tmp_path / "log").open("a") as log:
+            print(has_slot and holder(f"{tmp_path}/backup@1"), file=log)
         raise KvmhaError("the NAS is full")
 
-    monkeypatch.setattr(system_timer, "JOBS", {BACKUP: fail})
-    system_timer.run(Here(Runner(), cluster, node))
-    assert ran == expected
+    monkeypatch.setattr(system_timer, "back_up", fail)
+    system_timer.Dispatcher(lambda: replace(here, node=node), tmp_path).run()
+    assert (tmp_path / "log").read_text().splitlines() == [f"a backup of {vm}" for vm in expected]
+    assert not [*tmp_path.glob(".waiting*"), *tmp_path.glob("nas/.*")]
 
 
-def test_a_series_of_failures_is_announced_daily_and_at_its_end(cluster, monkeypatch):
-    posted = []
-    monkeypatch.setattr(system_store.outbox, "post", lambda *words, **_: posted.append(words))
-    for day, error in ((0, "full"), (0, "full"), (1, "still"), (1, ""), (1, ""), (1, "gone")):
-        attempt = Attempt(1e9 + day * 86_400, error=error)
-        system_store.record_attempt(cluster, cluster.vms[0], BACKUP, attempt)
-    system_store.record_attempt(cluster, cluster.vms[0], PROOF, Attempt(1e9, error="mute"))
-    assert posted == [
-        ("backup_failed", "The backup of ap1 has failed: full"),
-        ("backup_failed", "The backup of ap1 has failed: still"),
-        ("resolved", "The backup of ap1 has succeeded."),
-        ("backup_failed", "The backup of ap1 has failed: gone"),
-        ("backup_failed", "The proof of a backup of ap1 has failed: mute"),
-    ]
+def test_a_killed_backup_has_failed_and_a_cancelled_one_rests(here, monkeypatch, tmp_path):
+    def end(_here, vm, **_):
+        with running(f"{tmp_path}/{vm}", BACKUP, here.node, here.tell):
+            if vm == "db1":
+                os.kill(os.getpid(), signal.SIGKILL)
+            raise Cancelled("for a move")
+
+    monkeypatch.setattr(system_timer, "back_up", end)
+    system_timer.Dispatcher(lambda: here, tmp_path).run()
+    past = [system_store.history(here.cluster, vm).backups for vm in here.cluster.vms[:2]]
+    assert [it.failures for it in past] == [0, 1] and "has died" in past[1].last.error
+    assert system_due.runs(here, ()) == []
+    monkeypatch.setattr(time, "time", Mock(return_value=time.time() + 901))
+    assert len(system_due.runs(here, ())) == 3
+
+
+def test_overdue_counts_from_the_first_schedule_and_failures_end_with_it(here):
+    spec, vm, later = here.cluster, here.vm("ap1"), time.time() + 3 * 86_400
+    system_due.runs(here, ())
+    assert schedule.overdue(spec, "ap1", system_store.history(spec, vm), later, later) == [BACKUP]
+    system_store.record_attempt(spec, vm, BACKUP, Attempt(later, error="full"))
+    spec = replace(spec, vm_backups=replace(spec.vm_backups, exclude=("ap1",)))
+    system_due.runs(replace(here, cluster=spec), ())
+    assert system_store.history(spec, vm) == History()
+
+
+@pytest.mark.parametrize(
+    ("fault", "words"),
+    [
+        (OSError(errno.EROFS, "Read-only file system"), "is not writable: Read-only"),
+        (lambda _: signal.pause(), "has not responded"),
+        (OSError(errno.ENOSPC, "No space left on device"), ""),
+    ],
+)
+def test_the_probe_of_a_standin_nas(here, monkeypatch, tmp_path, fault, words):
+    monkeypatch.setattr(system_probe, "_SECONDS", 0.1 if callable(fault) else 60)
+    monkeypatch.setattr(os, "statvfs", Mock(side_effect=fault))
+    error = system_probe.probe(here, tmp_path)
+    assert words in error and bool(error) == bool(words)
+
+
+def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, tmp_path):
+    monkeypatch.setattr(system_timer.timer, "plan", lambda *_: system_timer.Plan())
+    (tmp_path / "nas").rmdir()
+    words = f"cannot write backups: {tmp_path}/nas does not exist"
+    assert system_timer.plan(here, {}, tmp_path).advice == (f"ha-host1 {words}",)
+    error = system_backup_state.directory_error(tmp_path)
+    node = ObservedNode("ha-host1", answered=True, backups_error=error)
+    assert words in " ".join(text.text(combined(here.cluster, Snapshot(0, (node,)))).split())
+    seen = metrics.Observed("ha-host1", backups_error=error)
+    assert 'kvmha_backup_directory_ok{cluster="gamma"} 0' in monitoring.render(here.cluster, seen)
+    (tmp_path / "nas").mkdir()
+    assert not system_timer.plan(here, {}, tmp_path).advice
+    assert not system_backup_state.directory_error(tmp_path)
 
 
 def test_without_backups_the_timer_costs_no_program_and_is_removed(example, tmp_path):

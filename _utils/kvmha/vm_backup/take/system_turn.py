@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator, Mapping
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -13,9 +13,10 @@ from kvmha.core.errors import Refused
 from kvmha.core.wait import pause
 from kvmha.jobs.system_node_calls import Here
 from kvmha.pacemaker import system as pacemaker
+from kvmha.vm_backup.format_records import BACKUP
+from kvmha.vm_backup.system_slots import Slots
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import vm_lock
 from kvmha.vms.tasks.system import Task
 
 PAUSED = Path("/run/kvmha/backups-paused")
@@ -64,24 +65,18 @@ def require(here: Here, vm: Vm) -> bool:
 
 @contextmanager
 def slot(here: Here, vm: Vm, task: Task) -> Iterator[None]:
-    """Wait for one of the cluster's ``at_once`` lock files, and hold it."""
-    shared = (item.mount for item in here.cluster.storage.filesystems if item.is_shared)
-    mount = next(shared, Path(here.cluster.folder_of(vm)).parent)
-    limit, is_told = here.cluster.vm_backups.at_once, False
-    with ExitStack() as held:
-        while not any(_take(held, f"{mount}/backup@{n + 1}", vm) for n in range(limit)):
-            if not is_told:
-                here.tell(f"{vm.name}: waiting for other backups; vm_backups.at_once is {limit}")
-                is_told = True
+    """Wait for one of the cluster's ``at_once`` slots, ahead of the schedule, and hold it."""
+    slots = Slots.of(here.cluster, f"{here.node}@{vm.name}")
+    if not (held := slots.take(BACKUP, vm.name)):
+        here.tell(f"{vm.name}: waiting for other backups; vm_backups.at_once is {slots.count}")
+    try:
+        while not held:
+            slots.queue("0")
             task.report("waiting for a slot")
             pause(_POLL_SECONDS)
             require(here, vm)
+            held = slots.take(BACKUP, vm.name)
+    finally:
+        slots.leave()
+    with held:
         yield
-
-
-def _take(held: ExitStack, name: str, vm: Vm) -> bool:
-    try:
-        held.enter_context(vm_lock(name, f"a backup of {vm.name}", wait=False))
-    except Refused:
-        return False
-    return True

@@ -1,0 +1,85 @@
+"""The backups and proofs that this node owes: of its VMs, and on the leader of the stopped ones."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha.core.errors import KvmhaError
+from kvmha.health.leader import leader
+from kvmha.health.system import of_crm_mon
+from kvmha.jobs.system_node_calls import Here
+from kvmha.pacemaker import system as pacemaker
+from kvmha.vm_backup import schedule
+from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, Attempts, History
+from kvmha.vm_backup.schedule import Run
+from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.system_node import clean_up
+from kvmha.vm_backup.take.system_turn import hosts_of
+from kvmha.vms.schema import Vm
+from kvmha.vms.system_lock import holder, vm_lock
+from kvmha.vms.tasks.record import DONE, RUNNING
+from kvmha.vms.tasks.system import latest
+
+# After a task that has left no attempt in the history. A proof may have read for hours by then.
+_REST_SECONDS = {BACKUP: 900, PROOF: 6 * 3600}
+
+
+def runs(here: Here, busy: Collection[str]) -> list[Run]:
+    """Clean up after killed backups, and return the due runs in their order; none of ``busy``."""
+    found = []
+    for vm in (vm for vm in _own_vms(here) if vm.name not in busy):
+        try:
+            clean_up(here, vm.name)
+        except (KvmhaError, OSError) as error:  # the backup tries again, and records its failure
+            here.tell(str(error))
+        try:
+            found.append(_run(here, vm))
+        except (KvmhaError, OSError) as error:
+            here.tell(str(error))
+    return sorted(filter(None, found), key=lambda run: run.rank)
+
+
+def _own_vms(here: Here) -> list[Vm]:
+    status = pacemaker.status(here.runner)
+    if not (status["running"] and status["quorate"]):
+        return []
+    seen = of_crm_mon(status)
+    first = leader([node.name for node in here.cluster.nodes], seen["online"], seen["flags"])
+    places = [[here.node], []] if first == here.node else [[here.node]]
+    vms = (vm for vm in here.cluster.vms if hosts_of(status, vm.name) in places)
+    return [vm for vm in vms if Path(here.cluster.folder_of(vm)).is_dir()]
+
+
+def _run(here: Here, vm: Vm) -> Run | None:
+    spec, folder, now = here.cluster, here.cluster.folder_of(vm), time.time()
+    history = store.history(spec, vm)
+    if _amended(here, vm, history) != history and not holder(folder):
+        with vm_lock(folder, f"the schedule on {here.node}", wait=False):
+            history = _amended(here, vm, store.history(spec, vm))
+            store.write_history(spec, vm, history)
+    if not (run := schedule.next_run(spec, vm, history, now)) or holder(folder):
+        return None
+    task = latest(folder, run.kind)
+    if task and task.state != DONE and task.began > history.of(run.kind).last.time:
+        is_resting = now < (task.ended or task.began) + _REST_SECONDS[run.kind]
+        return None if is_resting else run
+    return run
+
+
+def _amended(here: Here, vm: Vm, history: History) -> History:
+    """Note when a schedule begins, drop the failures of one that ends, and add a killed backup."""
+    kinds = schedule.intervals(here.cluster, vm.name)
+    for kind in (BACKUP, PROOF):
+        attempts = history.of(kind)
+        if kind in kinds and not attempts.scheduled:
+            history = history.having(kind, replace(attempts, scheduled=time.time()))
+        elif kind not in kinds and attempts.scheduled:
+            history = history.having(kind, Attempts(attempts.good, attempts.good))
+    task = latest(here.cluster.folder_of(vm), BACKUP) if BACKUP in kinds else None
+    if task and task.state == RUNNING and task.began > history.backups.last.time:
+        error = f"its process or its host {task.node} has died"
+        return history.after(BACKUP, Attempt(task.began, error=error))
+    return history

@@ -1,0 +1,56 @@
+"""Whether this node can write backups. The result is left for those who must not touch the NAS."""
+
+from __future__ import annotations
+
+import errno
+import os
+from contextlib import suppress
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.host import system as host
+from kvmha.jobs.system_node_calls import Here
+from kvmha.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
+from kvmha.vm_backup.store.system_directory import mounted_folder
+from kvmha.vms.tasks.system_child import Hangs, in_child
+
+_SECONDS, _HASTY_SECONDS = 60.0, 10.0
+# On a full NAS, backups must still begin: they expire old ones. Another probe removes our folder.
+_HARMLESS = (errno.ENOSPC, errno.EDQUOT, errno.ENOENT)
+
+
+def probe(here: Here, root: Path, *, is_hasty: bool = False) -> str:
+    """Record and return the fault of ``vm_backups.directory``, if it has one.
+
+    A probe that ``is_hasty`` cannot tell a busy NAS from a dead one, and records neither.
+    """
+    directory, own = here.cluster.vm_backups.directory, filesystem_with_backups(here.cluster)
+    error, path = "", files.below(root, DIRECTORY_ERROR)
+    try:
+        if directory and (not own or own.mount in host.mounts()):
+            in_child(lambda _: _write(here), directory, _HASTY_SECONDS if is_hasty else _SECONDS)
+    except KvmhaError as failure:
+        error = failure.message
+        if is_hasty and isinstance(failure, Hangs):
+            return error
+    with suppress(OSError):
+        if error:
+            files.write(path, error)
+        else:
+            files.remove(path)
+    return error
+
+
+def _write(here: Here) -> None:
+    """Make a folder, not a file: no signal ends the wait for a file's data."""
+    own = mounted_folder(here.cluster, "vm").parent
+    path = (own if own.is_dir() else own.parent) / f".probe-{here.node}"
+    try:
+        os.statvfs(path.parent)
+        files.make_folder(path)
+    except OSError as error:
+        if error.errno not in _HARMLESS:
+            raise KvmhaError(f"{path.parent} is not writable: {error.strerror or error}") from None
+    with suppress(OSError):
+        files.remove_folder(path)
