@@ -104,14 +104,12 @@ def next_run(spec: ClusterSpec, vm: Vm, history: History, now: float) -> Run | N
         return None
     kind, cycle, good = kinds[0], _cycle(spec, vm.name, BACKUP), history.backups.good.time
     order = f"{history.of(kind).last.time:012.0f} {_size(vm):020} {vm.name}"
-    if kind == PROOF:
-        return Run(vm.name, kind, f"3 {order}")
     is_raw = any(it.is_block or it.format == "raw" or it.file.endswith(".raw") for it in vm.disks)
-    if not is_raw and cycle.number(good) == cycle.number(now):
+    if kind == BACKUP and not is_raw and cycle.number(good) == cycle.number(now):
         return Run(vm.name, kind, f"1 {order}")
-    elapsed = (_local(cycle.rules, now) - _SUNDAY).total_seconds() % (cycle.rules.every / 1000)
-    has_night = good and cycle.rules.every >= _DAY
-    return Run(vm.name, kind, f"2 {order}", now - elapsed + _HEAD_START if has_night else 0.0)
+    night = now - (_local(cycle.rules, now) - _SUNDAY).seconds
+    group = 2 if kind == BACKUP else 3
+    return Run(vm.name, kind, f"{group} {order}", night + _HEAD_START if good else 0.0)
 
 
 def overdue(spec: ClusterSpec, vm: str, history: History, now: float, since: float) -> list[str]:

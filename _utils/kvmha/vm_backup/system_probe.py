@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import errno
-import os
 from contextlib import suppress
 from pathlib import Path
 
@@ -47,7 +46,6 @@ def _write(here: Here) -> None:
     own = mounted_folder(here.cluster, "vm").parent
     path = (own if own.is_dir() else own.parent) / f".probe-{here.node}"
     try:
-        os.statvfs(path.parent)
         files.make_folder(path)
     except OSError as error:
         if error.errno not in _HARMLESS:

@@ -86,8 +86,8 @@ def test_a_month_of_60_vms_and_10_tb(site, name, proofs, night, all_work):
         "first round, h": ((max(first.values()) - START) / HOUR, 27),
         "longest night, h": (longest_night(backups), night),
         "with its proofs, h": (longest_night(world.copies), all_work),
-        "longest gap, h": (longest_gap(world, BACKUP, world.spec.vms), 31),
-        "room, TB": (world.most_room / 1e12, 42),
+        "longest gap, h": (longest_gap(world, BACKUP, world.spec.vms), 30),
+        "room, TB": (world.most_room / 1e12, 35),
     }
     print(name, proofs, {key: round(value, 1) for key, (value, _) in figures.items()})
     assert len(first) == 60 and all(value < most for value, most in figures.values())

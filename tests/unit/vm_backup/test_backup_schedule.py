@@ -249,7 +249,7 @@ def test_overdue_counts_from_the_first_schedule_and_failures_end_with_it(here):
 )
 def test_the_probe_of_a_standin_nas(here, monkeypatch, tmp_path, fault, words):
     monkeypatch.setattr(system_probe, "_SECONDS", 0.1 if callable(fault) else 60)
-    monkeypatch.setattr(os, "statvfs", Mock(side_effect=fault))
+    monkeypatch.setattr(system_probe.files, "make_folder", Mock(side_effect=fault))
     error = system_probe.probe(here, tmp_path)
     assert words in error and bool(error) == bool(words)
 
