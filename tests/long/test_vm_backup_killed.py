@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shutil
 import signal
 from contextlib import suppress
 from pathlib import Path
@@ -19,7 +20,6 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host.system import free_space
 from kvmha.operations.vm_tasks.system_node import vacate
 from kvmha.vm_backup.transfer import system_save
 from lab import linux_guest
@@ -178,7 +178,7 @@ def test_maintenance_cleans_up_after_a_killed_backup(vm, monkeypatch):
 def test_the_guest_does_not_notice_a_full_or_missing_target(vm, fault):
     before, filler = vm.verify() or [vm.back_up().name], vm.nas / "filler"
     if fault == "are free":
-        run("fallocate", "--length", free_space(vm.nas) - 2**20, filler)
+        run("fallocate", "--length", shutil.disk_usage(vm.nas).free - 2**20, filler)
     else:
         vm.set(directory=str(vm.folder / "lib"))
     with pytest.raises(KvmhaError, match=fault) as error:

@@ -9,7 +9,6 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from kvmha.core import files, limits, marked_block, secrets, values
-from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Change, Plan
 from kvmha.host import format_fstab as fstab
@@ -42,22 +41,6 @@ def unwritable(*folders: str, least: int = 16 * values.MIB) -> Iterator[str]:
             continue
         problems.setdefault(status.f_fsid, text)
     yield from problems.values()
-
-
-def free_space(folder: str | Path) -> int:
-    """Return the bytes that can be written in ``folder``, without root's reserve."""
-    status = os.statvfs(folder)
-    return status.f_bavail * status.f_frsize
-
-
-def require_space(folder: str | Path, needed: int, what: str, hint: str) -> None:
-    """Raise KvmhaError unless ``folder`` has room for ``what``, which takes ``needed`` bytes."""
-    if needed > (free := free_space(folder)):
-        raise KvmhaError(
-            f"{what} needs {values.rounded_size(needed)} in {folder}, but only "
-            f"{values.rounded_size(free)} are free",
-            hint=hint,
-        )
 
 
 def was_node() -> bool:
