@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -38,4 +39,6 @@ def search_path(folder: Path) -> str:
     links = {"awk": "mawk", "which": "which.debianutils"}
     for name, target in (links | dict.fromkeys(["logger", "modprobe"], "true")).items():
         (folder / name).symlink_to(f"/usr/bin/{target}")
+    for name in ("find", "xargs"):
+        shutil.copy(f"/usr/bin/{name}", folder)
     return f"{os.environ['PATH']}:{folder}"

@@ -115,11 +115,13 @@ def _error_message(done: Result) -> str:
     return ": ".join(filter(None, [message, root.findtext("status/errors/error")]))
 
 
-def propose(runner: Runner, base: str, change: Callable[[Any], object]) -> Proposal:
+def propose(
+    runner: Runner, base: str, change: Callable[[Any], object], *, only: tuple[str, ...] = ()
+) -> Proposal:
     """Return the ``preview`` of the edit that ``change`` makes to the root of the CIB ``base``."""
     root = cib.parse(base)
     change(root)
-    return preview(runner, base, xml_text.text_of(root))
+    return preview(runner, base, xml_text.text_of(root), only=only)
 
 
 def preview(runner: Runner, base: str, new: str, *, only: tuple[str, ...] = ()) -> Proposal:

@@ -69,14 +69,21 @@ def transition(
     return done
 
 
-def plain(runner: Runner, title: str, change: Callable[[Any], object], *subjects: str) -> Edit:
+def plain(
+    runner: Runner,
+    title: str,
+    change: Callable[[Any], object],
+    *subjects: str,
+    is_task: bool = False,
+) -> Edit:
     """Return the edit that ``change`` makes to the CIB's root, with ``title`` as its plan.
 
-    Its price is the VMs that it disturbs; their addresses follow them.
+    Its price is the VMs that it disturbs; their addresses follow them. One that ``is_task`` runs
+    beside other jobs, and leaves their targets alone.
     """
 
     def edit(base: str) -> Proposal:
-        proposal = propose(runner, base, change)
+        proposal = propose(runner, base, change, only=subjects if is_task else ())
         vms = {name: item for name, item in proposal.services.items() if item.is_machine}
         proposal = replace(proposal, services=vms, subjects=subjects)
         return proposal.priced([Change(Action.RUN, "cib:edit", None, title)])

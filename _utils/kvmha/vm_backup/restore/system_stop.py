@@ -76,7 +76,9 @@ def _volumes_kept(here: Here, task: Task, work: Restore) -> Iterator[None]:
 
     def change(edit: Callable[[Any], None]) -> None:
         if volumes:
-            transition(here.runner, plain(here.runner, "place volumes", edit, *volumes))
+            transition(
+                here.runner, plain(here.runner, "place volumes", edit, *volumes, is_task=True)
+            )
 
     def renew() -> None:
         nonlocal renewed
