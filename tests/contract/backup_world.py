@@ -46,8 +46,10 @@ from kvmha.vms.libvirt.system_binding import Binding
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.snapshots.system_machine import Machine
-from tests.backup_site import EXAMPLE, Site, run
+from tests.backup_site import Site, run
+from tests.conftest import ROOT
 
+EXAMPLE = ROOT / "pillar/examples/lab.sls"
 NAME, NODE = "model", "ha-host1"
 VM = {"name": NAME, "memory": "32MiB", "type": "qemu"}
 SECTOR, CLUSTER = 512, 65536
@@ -97,7 +99,7 @@ class World:
         fast = {"name": "fast", "device": "/dev/disk/by-id/scsi-fast", "mount": f"{folder}/fast"}
         del pillar["validate"]
         pillar["storage"]["filesystems"][0]["mount"] = f"{folder}/vms"
-        pillar["storage"]["filesystems"][1:] = [fast]
+        pillar["storage"]["filesystems"].append(fast)
         entries = (self.entries[letter] for letter in sorted(self.in_pillar))
         disks = [entry | {"size": f"{entry['size'] // MIB}MiB"} for entry in entries]
         settings = {"directory": str(self.site.nas), "keep": self.keep}
@@ -352,7 +354,7 @@ def _stand_in_for_the_cluster(patch: pytest.MonkeyPatch, world: World) -> None:
 @contextmanager
 def new_world(site: Site, counts: Counter[str]) -> Iterator[World]:
     """Yield a stopped VM without backups. At the end, all that are listed must still restore."""
-    for folder in (site.backups, site.folder / "vms", site.folder / "fast"):
+    for folder in (*site.nas.iterdir(), site.folder / "vms", site.folder / "fast"):
         shutil.rmtree(folder, ignore_errors=True)
     for name in ("vms", "fast"):
         (site.folder / name).mkdir()

@@ -102,9 +102,10 @@ class Site:
         return catalogues.read(self.here.cluster, self.here.vm("web1"))
 
     def files(self) -> list[str]:
-        """Return the files of the VM, but its XML and log."""
+        """Return the files of the VM, but its XML, log and catalogue."""
         paths = [*self.home.glob("*"), *self.fast.glob("*")]
-        return sorted(path.name for path in paths if path.name not in ("web1.xml", "serial.log"))
+        others = ("web1.xml", "serial.log", ".snapshots.json")
+        return sorted(path.name for path in paths if path.name not in others)
 
 
 @contextmanager
