@@ -27,11 +27,11 @@ from kvmha.core.wait import eventually
 from kvmha.disks.system_blockdev import held
 from kvmha.host.system_room import NoRoom
 from kvmha.vm_backup.take.system_images import marked
-from kvmha.vm_backup.transfer import system_stream
+from kvmha.vm_backup.transfer import system_save, system_stream
 from kvmha.vm_backup.transfer.clusters import CLUSTER, SPAN, Clusters, pieces
 from kvmha.vm_backup.transfer.format_qcow2 import Layout
 from kvmha.vm_backup.transfer.system_load import Damaged, Layer, load, verify
-from kvmha.vm_backup.transfer.system_save import estimate, save
+from kvmha.vm_backup.transfer.system_save import save
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.system import running
 from kvmha.vms.tasks.system_child import Hangs
@@ -67,9 +67,9 @@ class Disk:
         folder.mkdir(parents=True, exist_ok=True)
         return folder / "vda.qcow2"
 
-    def save(self, changes=None, rate=0):
+    def save(self, changes=None, rate=0, **more):
         path, how = self.next_path(), {"parent": str(len(self.layers) - 1), "rate": rate}
-        digest = save(self.task, Runner(), self.image, path, changes=changes, **how)
+        digest = save(self.task, Runner(), self.image, path, changes=changes, **how, **more)
         self.layers.insert(0, Layer(path, digest, self.size))
         return path
 
@@ -129,7 +129,6 @@ def test_each_backup_and_its_restore_equal_the_disk(task, size, days, kind):
             path = disk.save(changes)
             disk.assert_same(path)
             assert disk.layers[0].sha256 == sha256(path)
-            assert path.stat().st_size <= estimate(Runner(), disk.image, changes)
         disk.assert_same(disk.load(kind, more=MIB))
 
 
@@ -245,7 +244,7 @@ def test_damage_is_named(disk):
         (patched(2 * MIB, 1), "its checksum is wrong"),
         (patched(4 * CLUSTER + 8 * 130, 0), "its checksum is wrong"),
         (good + b"\0", "its checksum is wrong"),
-        (good[: 4 * MIB], "it is cut short"),
+        (good[: 4 * MIB], "it is truncated"),
         (b"", "it is no qcow2 image of"),
         (patched(24, TIB), "it is no qcow2 image of"),
         (patched(8, 200), "it refers to a file outside"),
@@ -289,6 +288,16 @@ def test_a_full_filesystem_is_named(disk):
             load(disk.task, Runner(), disk.layers, small / "disk", format="raw", size=disk.size)
     finally:
         run("umount", small)
+
+
+def test_room_is_asked_for_before_and_during_the_copy(disk, monkeypatch):
+    def admit(length):
+        if length != 8 * MIB + 4 * CLUSTER:
+            raise NoRoom(f"asked for {length} bytes")
+
+    monkeypatch.setattr(system_save, "_ADMIT_SECONDS", 0)
+    with pytest.raises(NoRoom, match="asked for 0 bytes"):
+        disk.save(admit=admit)
 
 
 def test_a_hanging_nas_gets_few_dirty_pages_and_frees_the_disk(task, tmp_path, monkeypatch):

@@ -162,7 +162,7 @@ class Reader:
 
     def _await(self, place: int, kind: int, offset: int) -> None:
         if place >= self._length:
-            raise Malformed("it is cut short")
+            raise Malformed("it is truncated")
         is_invalid = not place or place % CLUSTER or place in self._awaited
         if is_invalid or len(self._awaited) >= _MOST_AWAITED:
             raise Malformed("its tables are invalid")

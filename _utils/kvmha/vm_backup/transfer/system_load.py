@@ -127,7 +127,7 @@ def _read_layer(
 
     def use(block: bytes) -> None:
         if len(block) < min(MIB, length - (place := next(places))):
-            raise Malformed("it is cut short")
+            raise Malformed("it is truncated")
         for offset, data in reader.feed(place, block):
             write(offset, data)
         count(len(block))

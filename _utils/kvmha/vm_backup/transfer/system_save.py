@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import errno
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 from kvmha.core import values
@@ -29,6 +30,7 @@ from kvmha.vms.tasks.system_child import Advance
 
 _ALLOCATION, _IS_ZERO = "base:allocation", 2
 _SAMPLE = 4096
+_ADMIT_SECONDS = 10.0
 
 
 def save(
@@ -45,7 +47,8 @@ def save(
     """Write ``image`` to ``path``, synced and closed, and return the file's SHA-256.
 
     With ``changes``, it has only those, on its namesake in the backup ``parent``. ``rate`` is in
-    bytes a second; 0 is no limit. The child calls ``admit`` with the file's length first.
+    bytes a second; 0 is no limit. The child calls ``admit`` with the file's length first,
+    and later now and then with 0.
     """
 
     def copy(advance: Advance) -> str:
@@ -53,7 +56,7 @@ def save(
             layout = _layout(disk, changes, stream.progress(advance, f"scanning {name}", disk.size))
             admit(layout.length)
             backing = "" if changes is None else f"../{parent}/{path.name}"
-            blocks = layout.stream(backing, disk.read)
+            blocks = _admitted(layout.stream(backing, disk.read), admit)
             count = stream.progress(advance, f"copying {name}", 2 * layout.length)
             count(0)
             try:
@@ -69,17 +72,18 @@ def save(
         return task.apart(copy, place)
 
 
-def estimate(runner: Runner, image: Options, changes: Extents | None) -> int:
-    """Return the most bytes that ``save`` writes. Reads no data, so written zeros count."""
-    with (
-        nbd.served(runner, image, "--read-only") as export,
-        nbd.connected(export, _ALLOCATION) as disk,
-    ):
-        return _layout(disk, changes, None).length
+def _admitted(blocks: Iterable[bytes], admit: Callable[[int], None]) -> Iterator[bytes]:
+    """Others write to the NAS, too."""
+    asked = time.monotonic()
+    for block in blocks:
+        if time.monotonic() >= asked + _ADMIT_SECONDS:
+            admit(0)
+            asked = time.monotonic()
+        yield block
 
 
-def _layout(disk: Client, changes: Extents | None, scanning: stream.Progress | None) -> Layout:
-    """Find the clusters with data: by QEMU's map, and if ``scanning`` by reading, too."""
+def _layout(disk: Client, changes: Extents | None, count: stream.Progress) -> Layout:
+    """Find the clusters with data: by QEMU's map, then by reading."""
     if disk.size > LARGEST:
         text = f"disk {disk.name} is larger than {values.size(LARGEST)}"
         raise KvmhaError(text, hint="add its VM to vm_backups.exclude")
@@ -88,10 +92,8 @@ def _layout(disk: Client, changes: Extents | None, scanning: stream.Progress | N
         if mask := wanted.mask(table):
             parts = disk.status((table * SPAN, SPAN))
             mask &= Clusters(part[:2] for part in parts if not part[2] & _IS_ZERO).mask(table)
-        if scanning:
-            scanning(SPAN - mask.bit_count() * CLUSTER if (table + 1) * SPAN < disk.size else 0)
-            mask &= ~_zeros(disk, extents_of(table, mask), scanning).mask(table)
-        data.masks[table] = mask
+            data.masks[table] = mask & ~_zeros(disk, extents_of(table, mask), count).mask(table)
+        count(SPAN - mask.bit_count() * CLUSTER)
     return Layout(disk.size, data, data if changes is None else wanted)
 
 
