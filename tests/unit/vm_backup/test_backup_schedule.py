@@ -17,6 +17,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
 from kvmha.health import problems_backups, text
+from kvmha.health.problems import problems
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
 from kvmha.host import system as host
@@ -261,7 +262,8 @@ def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, 
     assert system_timer.plan(here, {}, tmp_path).advice == (f"ha-host1 {words}",)
     error = system_backup_state.directory_error(tmp_path)
     node = ObservedNode("ha-host1", answered=True, backups_error=error)
-    assert words in " ".join(text.text(combined(here.cluster, Snapshot(0, (node,)))).split())
+    (problem,) = problems(here.cluster, combined(here.cluster, Snapshot(0, (node,))), ["backups"])
+    assert (problem.code, problem.message) == ("BACKUP_DIRECTORY_UNUSABLE", words)
     seen = metrics.Observed("ha-host1", backups_error=error)
     assert 'kvmha_backup_directory_ok{cluster="gamma"} 0' in monitoring.render(here.cluster, seen)
     (tmp_path / "nas").mkdir()
