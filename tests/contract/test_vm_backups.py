@@ -16,7 +16,7 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
-from kvmha.vm_backup import system_node
+from kvmha.vm_backup import system_due, system_node, system_timer
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory, system_draft
 from kvmha.vm_backup.take import system as system_backup
@@ -186,6 +186,15 @@ def test_a_cancelled_backup_is_no_failure(vm, monkeypatch):
     with pytest.raises(Refused, match="maintenance"):
         vm.back_up()
     assert (vm.verify(), vm.leftovers(), vm.history().backups.last.error) == ([], [], "")
+
+
+def test_the_timer_takes_one_backup_in_a_process_of_its_own(vm, monkeypatch, tmp_path):
+    monkeypatch.setattr(system_due, "_own_vms", lambda _: [vm.vm])  # a stand-in for Pacemaker
+    monkeypatch.setattr(system_timer, "POLL_SECONDS", 0.05)
+    vm.set(every=365 * 86_400_000)
+    for _ in range(2):
+        system_timer.Dispatcher(lambda: vm.here, tmp_path).run()
+    assert (vm.verify(), vm.leftovers()) == ([vm.history().backups.good.backup], [])
 
 
 def test_a_backup_waits_for_a_free_slot(vm):
