@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.wait import pause
 from kvmha.jobs.system_node_calls import Here
@@ -19,21 +17,7 @@ from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
 from kvmha.vms.tasks.system import Task
 
-PAUSED = Path("/run/kvmha/backups-paused")
-_PAUSE_SECONDS = 300  # by then the node is in standby
 _POLL_SECONDS = 5
-
-
-def pause_backups() -> None:
-    """End the backups on this node, and keep new ones from beginning for some minutes."""
-    files.write(PAUSED, "")
-
-
-def refuse_paused(here: Here) -> None:
-    """Raise Refused while backups are paused."""
-    if PAUSED.exists() and time.time() < PAUSED.stat().st_mtime + _PAUSE_SECONDS:
-        text = f"backups on {here.node} have been ended for its maintenance"
-        raise Refused(text, hint="repeat the backup in five minutes")
 
 
 def hosts_of(status: Mapping[str, Any], vm: str) -> list[str] | None:
@@ -44,7 +28,6 @@ def hosts_of(status: Mapping[str, Any], vm: str) -> list[str] | None:
 
 def require(here: Here, vm: Vm) -> bool:
     """Raise Refused unless it is this node's turn; return True if Pacemaker runs ``vm`` here."""
-    refuse_paused(here)
     status = pacemaker.status(here.runner)
     hosts, reason = hosts_of(status, vm.name) or [], ""
     if status["running"] and not status["quorate"]:
