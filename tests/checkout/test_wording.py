@@ -21,6 +21,7 @@ VALUES = {
     *("shut off", "paused (user)", "paused (I/O error)"),  # states of libvirt's
     "unknown data",  # a type of signature, beside those that blkid names
     " and ",  # between the hosts of a sample in the records of drills
+    " on ",  # between kind and node in the lock of a VM, which is a stored format
     "none: ",  # in the documentation of keys, before what an empty list means
 }
 # Attributes that are texts, and functions that return some.

@@ -13,7 +13,7 @@ from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.operations.vm_move import system_node
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.tasks.record import is_cancellation
+from kvmha.vms.tasks.record import gives_way
 
 
 def apply(
@@ -29,9 +29,10 @@ def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
     todo = job.ask(job.leader(), system_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
-    cancelled = [vm for vm in vms if any(is_cancellation(vm, it) for it in todo.impact)]
-    if not any(job.snapshot.transition(f"vm-{vm}") for vm in vms):
-        refuse(failing_moves(job, todo, waited_for=cancelled))
+    if not any(job.snapshot.transition(f"vm-{vm}") for vm in vms) and failing_moves(job, todo):
+        nodes = job.look().nodes  # libvirt's job may be that of a backup, which the move cancels
+        ended = [vm for vm in vms if any(gives_way(node.jobs.get(vm, "")) for node in nodes)]
+        refuse(failing_moves(job, todo, waited_for=ended))
 
     def act() -> Plan:
         hosts = job.hosts(todo.interrupted)

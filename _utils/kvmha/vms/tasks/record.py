@@ -72,11 +72,6 @@ def cancellation(vm: str, job: str) -> str:
     return f"{vm} is busy with {job}, which is cancelled"
 
 
-def is_cancellation(vm: str, line: str) -> bool:
-    """Return True if ``line`` is a ``cancellation`` for ``vm``."""
-    return gives_way(line.removeprefix(f"{vm} is busy with "))
-
-
 def busy(vm: str, job: str) -> Refused:
     """Return the error for a VM that ``job`` has locked."""
     hint = "repeat the command when that has finished"
