@@ -20,7 +20,7 @@ from kvmha.storage import system_answers as answers
 from kvmha.vm_backup.format_records import Identity
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory as directory
-from kvmha.vm_backup.store.shelf import Shelf
+from kvmha.vm_backup.store.system_shelf import Shelf
 from kvmha.vm_backup.take import system as backup
 from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms.system_lock import vm_lock

@@ -23,7 +23,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import Manifest
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_source as source
-from kvmha.vm_backup.store.shelf import Shelf, Stored
+from kvmha.vm_backup.store.system_shelf import Shelf, Stored
 from kvmha.vms.tasks.system_child import Advance
 
 DRAFTS, _REMOVED = ".partial", ".removed-"

@@ -21,8 +21,8 @@ from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, Attempt, Manifest, SavedDisk
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory as directory
-from kvmha.vm_backup.store.shelf import Shelf
 from kvmha.vm_backup.store.system_draft import Draft, name_at
+from kvmha.vm_backup.store.system_shelf import Shelf
 from kvmha.vm_backup.take import format_libvirt
 from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take import system_stopped as stopped
