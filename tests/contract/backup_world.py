@@ -336,7 +336,8 @@ def _pick(names: list[str], number: int) -> str:
 def _stand_in_for_the_cluster(patch: pytest.MonkeyPatch, world: World) -> None:
     def status(*_: object, **__: object) -> dict[str, Any]:
         resource = {"id": f"vm-{NAME}", "active": world.runs, "nodes": [NODE]}
-        return NOT_RUNNING | {"resources": [resource]}
+        resource |= {"managed": True, "blocked": False, "orphaned": False}
+        return NOT_RUNNING | {"running": True, "quorate": True, "resources": [resource]}
 
     patch.setattr(pacemaker, "status", status)
     patch.setattr(pacemaker, "query", lambda *_: None)

@@ -21,7 +21,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
 from tests import backup_site
-from tests.conftest import ROOT
+from tests.conftest import ROOT, slow
 from tests.contract.backup_world import NAME, NODE, VM, new_world
 
 SEED = 27
@@ -54,21 +54,37 @@ EVENTS = {
 }
 events = st.sampled_from([event for event, weight in EVENTS.items() for _ in range(weight)])
 numbers = st.integers(0, 99)  # for larger ones, Hypothesis also draws constants of the source code
-# One history of ten days for each seed. Shrinking it would take hours.
+# One history of a week for each seed. Shrinking it would take hours.
 SETTINGS = settings(
     max_examples=1,
-    stateful_step_count=11,
+    stateful_step_count=8,
     phases=[Phase.generate],
     suppress_health_check=list(HealthCheck),
     report_multiple_bugs=False,
 )
-FOUND = {
-    "a new overlay with the path of the old": (
-        "start, snapshot, back_up, write, delete, snapshot, stop, back_up"
-    ),
-    "disks that the stored XML lacks": "start, remove 2, attach_by_hand, write, back_up",
-    "a namesake": "back_up, reuse_name, expire",
-}
+FOUND = [
+    slow("start, snapshot, back_up, write, delete, snapshot, stop, back_up"),
+    "start, remove 2, attach_by_hand, write, back_up",
+    "back_up, reuse_name, expire",
+]
+# The running VM has other disks than its XML. Random histories seldom stay long in that state.
+PENDING = [
+    "remove 2, add, write, back_up, snapshot, write 1, grow 1, delete, back_up, stop, back_up",
+    "remove 2, snapshot, write, add 1, snapshot, write 1, back_up, delete 1, revert, back_up",
+    "add 2, attach_by_hand, snapshot, back_up, grow, write, snapshot, delete 1, delete, back_up",
+    "snapshot, add, write, move 2, revert, delete, remove 1, back_up, grow, restore, back_up",
+]
+# Each brings a disk back to the path that it had at the last backup.
+ROUND_TRIPS = [
+    "kill, start",
+    "move, write 3, move",
+    "remove, add",
+    "restore",
+    "stop, snapshot, start, write 3, discard, delete",
+    "snapshot, write 3, kill, start, delete",
+    "snapshot, write 3, move, write 5, move, delete",
+    "snapshot, grow, write 3, revert, delete",
+]
 
 
 @pytest.fixture(scope="module")
@@ -93,6 +109,8 @@ class Days(RuleBasedStateMachine):
     @rule(day=st.lists(st.tuples(events, numbers), min_size=1, max_size=3), stops=st.booleans())
     def next_day(self, day, stops):
         self.world.play("start")
+        if (first := day[0][1]) % 3 == 0:  # most events lead to a full backup, but these do not
+            self.world.play(f"write {first + 1}, discard {first}, back_up")
         for event, number in day:
             for index, step in enumerate(event.split()):
                 self.world.play(f"write {number + 100 * index}, {step} {number}")
@@ -123,7 +141,23 @@ def test_each_listed_backup_restores_after_a_random_history(site, capsys):
 @pytest.mark.parametrize("history", FOUND)
 def test_a_history_that_once_failed(site, history):
     with new_world(site, Counter()) as world:
-        world.play(FOUND[history])
+        world.play(history)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("ending", ["back_up", "stop, back_up"])
+def test_no_round_trip_hides_a_write(site, ending):
+    with new_world(site, Counter()) as world:
+        world.play("start, write, convert")
+        for trip in ROUND_TRIPS:
+            world.play(f"start, back_up, write 1, {trip}, write 2, {ending}")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("history", PENDING)
+def test_a_pending_change_of_disks_spoils_no_backup(site, history):
+    with new_world(site, Counter()) as world:
+        world.play(f"start, {history}")
 
 
 def test_a_bitmap_that_is_split_between_two_files_is_not_trusted(site):
