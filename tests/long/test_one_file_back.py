@@ -27,6 +27,7 @@ def appliance(monkeypatch, tmp_path):
         root = linux_guest.unpack("guestfs", folder, ["linux-image-cloud-amd64"])
         run("depmod", "--basedir", root, next(root.glob("lib/modules/*")).name)
 
+    Path("/lib/modules").mkdir(exist_ok=True)  # supermin copies its mode
     root = cache.made("guestfs", cache.digest(recipe.SUITE), unpack) / "root"
     monkeypatch.setenv("SUPERMIN_KERNEL", str(next(root.glob("boot/vmlinuz-*"))))
     monkeypatch.setenv("SUPERMIN_MODULES", str(next(root.glob("lib/modules/*"))))

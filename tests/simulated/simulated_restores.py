@@ -18,7 +18,7 @@ _BACKUP = "20261227T010000Z"
 class NodeWithRestores(Node):
     """A node that has the backups mounted. The real code stops and starts its VMs."""
 
-    def vm_restore__preview(self, request: dict[str, Any]) -> Preview:
+    def restore__preview(self, request: dict[str, Any]) -> Preview:
         assert self.has_storage
         name = request["to"] or request["vm"]
         if not request["to"]:
@@ -28,8 +28,8 @@ class NodeWithRestores(Node):
         changes = tuple(Change(Action.CREATE, f"file:{path}", None, "new") for path in new)
         return Preview(_BACKUP, Plan(changes).to_dict(), {"name": name})
 
-    def vm_restore__restore(self, request: dict[str, Any], expect: str) -> Plan:
-        Plan.from_dict(self.vm_restore__preview(request).plan).refuse_stale(expect)
+    def restore__restore(self, request: dict[str, Any], expect: str) -> Plan:
+        Plan.from_dict(self.restore__preview(request).plan).refuse_stale(expect)
         if request["to"]:
             self.cluster.files.append(_disk(request["to"]))
             return Plan()
@@ -37,10 +37,10 @@ class NodeWithRestores(Node):
         vm_power.stop(here, (request["vm"],))
         return vm_power.start(here, (request["vm"],))
 
-    def vm_backup__provable(self, **_: Any) -> str:
+    def proof__provable(self, **_: Any) -> str:
         return _BACKUP
 
-    def vm_backup__prove(self, vm: str, backup: str) -> Attempt:
+    def proof__prove(self, vm: str, backup: str) -> Attempt:
         return Attempt(1, backup, "no answer" if vm in self.cluster.hung else "")
 
 
