@@ -48,6 +48,7 @@ def vm(host):
     if system_backup.Running(host.here, host.vm).is_active():
         host.virsh("destroy")
     shutil.rmtree(host.backups, ignore_errors=True)
+    shutil.rmtree(host.files.with_name(".tasks"), ignore_errors=True)
     (host.files / ".backups.json").unlink(missing_ok=True)
     (host.nas / "filler").unlink(missing_ok=True)
     host.xml.write_text(xml)
