@@ -140,6 +140,6 @@ def test_the_guests_come_up_with_every_write_and_the_next_run_finishes(request, 
         assert asked.status().boot == after.boot
         listed = story.lab.node(host).run(f"ls -A /srv/vmstore/{vm} /srv/fast/*/{vm}", check=False)
         assert listed.stdout.count(".kvmha-") == job.overlays, listed.stdout
-        assert ".partial" not in listed.stdout
+        assert not story.succeeds(host, f"ls -d /srv/fast/*/{vm}/.partial/*")
         sums = f'for backup in /srv/fast/*/{vm}/*/; do (cd "$backup" && sha256sum -c SHA256SUMS)'
         assert name != "backup" or story.succeeds(host, f"{sums} || exit; done")

@@ -91,7 +91,7 @@ class Freezer:
         except CommandFailed as error:
             raise self._may_be_frozen(error.output) from None
         reason = _error_in(froze) or _error_in(thawed)
-        was_frozen = bool(re.match(r"\s*Froze [1-9]", froze))
+        was_frozen = bool(re.search(r"(?m)^Froze [1-9]", froze))
         was_asked = "domain is not running" not in froze  # libvirt's words for a paused guest too
         if was_asked and _error_in(thawed) and not self.thaw():
             if was_frozen:
