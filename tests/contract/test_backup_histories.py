@@ -138,6 +138,14 @@ def test_each_listed_backup_restores_after_a_random_history(site, capsys):
     assert counts["incremental"], "full backups alone prove little"
 
 
+def test_the_steps_that_the_seeded_history_lacks(site):
+    with new_world(site, Counter()) as world:
+        world.play(
+            "start, write, convert, back_up, write 1, kill, grow, back_up, restore 1, expire"
+        )
+        assert world.counts["expired"] == 2
+
+
 @pytest.mark.parametrize("history", FOUND)
 def test_a_history_that_once_failed(site, history):
     with new_world(site, Counter()) as world:
