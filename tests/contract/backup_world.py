@@ -313,8 +313,8 @@ class World:
 
     def check(self, name: str) -> None:
         """Restore the backup ``name`` as a new VM, and compare its disks with the model."""
-        folder, restored = self.site.files.with_name("clone"), {}
         self._restore(Request(NAME, name, to="clone"))
+        folder, restored = next(self.site.folder.glob("*/clone")), {}  # on its first disk's mount
         for path, disk in overlays.disks(domain.parse((folder / "clone.xml").read_text())).items():
             run("qemu-img", "convert", "-f", overlays.format_of(disk), path, folder / "bytes")
             restored[overlays.target_of(disk)] = (folder / "bytes").read_bytes()
