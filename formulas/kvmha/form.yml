@@ -824,8 +824,8 @@ kvmha:
             $name: File
             $type: text
             $default: ''
-            $help: 'Image file: a name in the virtual machine''s directory, or an absolute path. For example
-              disk0.raw.'
+            $help: 'Image file: a name in the virtual machine''s directory, or an absolute path. Changing
+              its suffix from ''.raw'' to ''.qcow2'' converts it while the guest runs. For example disk0.qcow2.'
           filesystem:
             $name: Filesystem
             $type: text
@@ -855,10 +855,12 @@ kvmha:
             $name: Format
             $type: select
             $values:
+            - ''
             - raw
             - qcow2
-            $default: raw
-            $help: Format of the file; volumes and devices are raw.
+            $default: ''
+            $help: 'Format of the file; volumes and devices are raw. Default: an existing file keeps its
+              format. A new one is qcow2, unless it is shared or its name ends in ''.raw'' or ''.img''.'
           source:
             $name: Source
             $type: text
@@ -1051,6 +1053,11 @@ kvmha:
         - serial
         $default: cpu
         $help: With 'serial', a deployment waits for output on the serial console. 'cpu' is no check.
+      freeze:
+        $name: Freeze
+        $type: boolean
+        $default: true
+        $help: Let the guest agent freeze the guest's filesystems for each backup and snapshot.
       prefer:
         $name: Prefer
         $type: edit-group
