@@ -13,6 +13,7 @@ from typing import Any
 import yaml
 
 from lab import san
+from lab.api import Node
 from lab.model import CHECKOUT
 from tests.cluster.story import Story, background
 
@@ -122,6 +123,19 @@ def kill_at(story: Story, line: str, *words: str) -> None:
     with background(story.start(*words)) as process:
         story.until(lambda: line in log(story), during=process)
         story.lab.master.run("pkill -KILL -f '[s]alt-run'", check=False)
+
+
+def task(node: Node, vm: str, kind: str) -> dict[str, Any]:
+    """Return the record of the latest task of ``kind``, without Salt; empty if there is none."""
+    text = node.run(f"cat /srv/vmstore/.tasks/{vm}@{kind}.json", check=False).stdout
+    return dict(json.loads(text or "{}"))
+
+
+def stage(node: Node, vm: str, kind: str) -> str:
+    """Return the first word of the stage of a running task, or else its state."""
+    record = task(node, vm, kind)
+    state = record.get("state", "")
+    return str(record["stage"].partition(" ")[0] if state == "running" else state)
 
 
 def starts(story: Story, vm: str) -> int:

@@ -11,15 +11,9 @@ import yaml
 from lab.shell import PATIENCE
 from tests.cluster.storage_loss import fail_over, recover
 from tests.cluster.story import background
-from tests.long.day_two import OFFER, boots, edited, log, run
+from tests.long.day_two import OFFER, boots, edited, log, run, stage
 
 pytestmark = pytest.mark.lab
-
-# A stand-in for a large disk: the copy lasts as long as libvirt exports it.
-_SLOW_COPY = """#!/bin/sh
-while [ "$1" = convert ] && grep -q kvmha.nbd /proc/net/unix; do sleep 1; done
-exec /usr/bin/qemu-img "$@"
-"""
 
 
 @pytest.fixture(scope="module")
@@ -66,11 +60,13 @@ def test_a_restore_in_place_needs_consent_and_brings_the_journal_back(story, sav
 def slow_backup(story, vm):
     """Yield the run of a backup of ``vm``, whose host is copying and will not finish."""
     host = story.lab.node(story.host_of(vm))
-    host.run("cat >/usr/local/bin/qemu-img; chmod 755 /usr/local/bin/qemu-img", text=_SLOW_COPY)
-    with background(story.start("kvmha.backup_vm", vm)) as backup:
-        story.until(lambda: story.succeeds(host.name, "pgrep -f '[i]mg convert'"), during=backup)
+    with edited(story) as pillar:
+        pillar["vm_backups"]["rate"] = "2KiB"
+    with background(story.start("kvmha.backup_vm", vm, "full=True")) as backup:
+        story.until(lambda: stage(host, vm, "backup") == "copying", during=backup)
+        with edited(story) as pillar:
+            del pillar["vm_backups"]["rate"]
         yield backup
-    host.run("rm -f /usr/local/bin/qemu-img")
 
 
 @pytest.mark.disrupts(hosts=1, vms=["*"])
@@ -81,9 +77,9 @@ def test_disks_that_hang_during_a_backup_lose_no_write_and_harm_no_backup(story,
         print(log(story))
         recover(story)
     assert ", full," in run(story, "backup_vm web1")
-    sums = "for it in /srv/fast/alpha/web1/*/; do cd $it && sha256sum -c SHA256SUMS || exit; done"
+    sums = "for it in /mnt/nas/alpha/web1/*/; do cd $it && sha256sum -c SHA256SUMS || exit; done"
     assert story.nodes[0].run(sums).stdout.count("domain.xml: OK") > 1
-    assert not story.succeeds("ha-host1", "ls -d /srv/fast/alpha/web1/.partial/*")
+    assert not story.succeeds("ha-host1", "ls -d /mnt/nas/alpha/web1/.partial/*")
 
 
 @contextmanager

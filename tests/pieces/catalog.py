@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from lab.nas import MOUNT, NFS, SMB
 from tests.pieces import pillars
 from tests.pieces.piece import Piece, Site
 
@@ -34,8 +35,9 @@ _DEMO = Site(pillars.demo())
 _NEW = Site(pillars.one_vm(validate=_PROVEN), deployed=False)
 _TWO_HOSTS = Site(pillars.cluster(2), nodes=2, deployed=False)
 _LIVED_IN = Site(pillars.lived_in())
-# GFS2 stands in for a NAS.
-_LINUX = Site(pillars.lived_in(linux=True, vm_backups={"directory": "/srv/fast"}))
+_LINUX = Site(pillars.lived_in(linux=True))
+_BACKED_UP = Site(pillars.lived_in(linux=True, vm_backups={"directory": MOUNT}), nas=[NFS] * 3)
+_NAS = Site(pillars.on_a_nas(), mem="1536M", nas=[NFS, SMB, NFS])
 _MIGRATING = Site(pillars.all_migrating())
 _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
@@ -56,9 +58,10 @@ CORE = (
     Piece("hosts", "maintenance with permission; a rolling patch and a reboot with live migration",
           live(disk_names=REST, maintenance=["a_paused_vm", "is_switched_off"], real_updates=REST,
                reboot=REST), _LINUX),
-    Piece("guests", "import from VMware, a proven backup and its restore, snapshots",
-          whole("imported_guest_boots") | live(vm_backups=["a_proof", "in_place"], snapshots=REST),
-          _LINUX),
+    Piece("guests", "import from VMware, snapshots, a proven backup; a restore onto a new cluster",
+          whole("imported_guest_boots")
+          | live(vm_backups=["a_proof", "in_place"], snapshots=REST, rebuilt_cluster=REST),
+          _BACKED_UP),
     Piece("drills", "disk leases; drills that cut links and fence",
           live(migration=["second_start", "by_virtlockd"], drills=["[partition3]", "[isolate]"]),
           _BREADTH),
@@ -133,7 +136,9 @@ FURTHER = (
           live(vm_disks=REST, passwords=REST),
           replace(_LIVED_IN, bmc=True, iscsi=True, kernel="compiled")),
     Piece("vm-backups", "a clone; backups beside hanging disks and maintenance",
-          live(vm_backups=REST), _LINUX),
+          live(vm_backups=REST), _BACKED_UP),
+    Piece("nas", "backups, proofs and restores on NFS and SMB; a conversion", live(nas=REST), _NAS),
+    Piece("nas-faults", "the NAS fills up, reboots and hangs", live(nas=["a_nas_that"]), _NAS),
     Piece("cuts-snapshot", "power cuts while a snapshot is taken or reverted to",
           live(vm_jobs_power_cuts=["[create", "[revert"]), _POWER_CUTS),
     Piece("cuts-merge", "power cuts while a snapshot is deleted",

@@ -35,6 +35,7 @@ class Site:
     release: str = "trixie"
     image: str = "prepared"
     kernel: str = "packaged"
+    mem: str = "1024M"
     bmc: bool = False
     iscsi: bool = False
     binding: bool = False
@@ -66,7 +67,7 @@ class Site:
                 pillar = Path(folder, "kvmha.sls")
                 pillar.write_text(json.dumps(self.pillar), encoding="utf-8")  # JSON is YAML
             lab.up(
-                self.nodes, SALT, self.image, pillar=pillar, release=self.release,
+                self.nodes, SALT, self.image, self.mem, pillar=pillar, release=self.release,
                 kernel=self.kernel, bmc=self.bmc, iscsi=self.iscsi, nas=bool(self.nas), stays=stays,
             )  # fmt: skip
 

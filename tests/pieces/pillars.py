@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection
 from typing import Any
 
 import yaml
 
-from lab import san
+from lab import nas, san
 from lab.model import CHECKOUT, MASTER_ADDRESS
 from tests import receivers
 from tests.cluster import uplinks
@@ -19,11 +20,13 @@ BREADTH = EXAMPLES / "lab_breadth.sls"
 LINK = "192.168.56.10"
 SECOND_LINK = "10.0.56.10"
 WEBHOOK_PORT = 8099  # in the lab's own network
+BACKUPS = f"{nas.MOUNT}/kvmha"  # does not exist at first
 DISK = "/dev/disk/by-id/scsi-lab-"
 DISK_OF = {"ocfs1": "vmstore", "gfs1": "gfs", "vol1": "lvm", "lun1": "raw"}  # see on_storage
 DISKLESS = {"devices": [], "watchdog_timeout": "15s", "watchdog_module": "softdog"}
 SBD = DISKLESS | {"devices": [f"{DISK}sbd"]}
 
+_HOOK = f"http://{MASTER_ADDRESS}:{WEBHOOK_PORT}{receivers.HOOK}"
 _DEFAULT_SBD = {"devices": [f"{DISK}sbd"], "watchdog_module": "softdog"}
 _DEADLINES = {"answer": "2min", "check": "30s", "heartbeat": "10min", "membership": "10min"}
 _DEADLINES |= {"resources": "20min", "failover": "20min"}
@@ -188,8 +191,21 @@ def unattended() -> Pillar:
         vms=[web1, _boot_sector("db1")],
         notifications={"webhook": "secret:hook"},
     )
-    hook = f"http://{MASTER_ADDRESS}:{WEBHOOK_PORT}{receivers.HOOK}"
-    return pillar | {"kvmha_secrets": {"san": san.PASSWORD, "hook": hook}}
+    return pillar | {"kvmha_secrets": {"san": san.PASSWORD, "hook": _HOOK}}
+
+
+def on_a_nas() -> Pillar:
+    """Return a webhook, and two Linux guests with daily backups. Only web2's disk is raw."""
+    vms = [_linux("web1", 1, {"file": "disk0.qcow2"}), _linux("web2", 2)]
+    far_hour = (time.gmtime().tm_hour + 12) % 24  # no new day begins during a test
+    pillar = cluster(
+        storage={"filesystems": [_STORE]},
+        libvirt=_LIBVIRT,
+        vms=[vm | {"migrate": True, "monitor_interval": "60s"} for vm in vms],
+        vm_backups={"directory": BACKUPS, "every": "1d", "hour": far_hour, "at_once": 2},
+        notifications={"webhook": "secret:hook"},
+    )
+    return pillar | {"kvmha_secrets": {"hook": _HOOK}}
 
 
 def diskless_pair() -> Pillar:

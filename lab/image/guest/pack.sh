@@ -15,7 +15,7 @@ $busybox mkdir proc sys dev run modules
 number=10 # init loads them in this order
 for name in virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev virtio_pci virtio_blk \
     virtio_console virtio_balloon failover net_failover virtio_net evdev button pvpanic \
-    pvpanic-mmio; do
+    pvpanic-mmio brd; do
     $busybox cp "$($busybox find /lib/modules -name $name.ko)" modules/$((number += 1))-$name.ko
 done
 $busybox cp -L --parents $busybox $agent $libraries .

@@ -1,0 +1,165 @@
+"""Backups on a real NAS. web1's host mounts it by NFS and web2's by SMB, so each test has both."""
+
+from __future__ import annotations
+
+import time
+from contextlib import contextmanager
+
+import pytest
+
+from lab.model import NAS
+from lab.nas import SHARE, Nas
+from lab.shell import PATIENCE
+from tests.cluster.outages import night_of
+from tests.cluster.story import background
+from tests.long.day_two import edited, log, run, stage, task
+from tests.pieces.pillars import BACKUPS
+
+pytestmark = pytest.mark.lab
+
+HOSTS = {"web1": "ha-host1", "web2": "ha-host2"}
+_SUMS = f"for it in {SHARE}/kvmha/*/*/*Z; do cd $it && sha256sum --quiet -c SHA256SUMS || exit; pwd"
+
+
+def stages(story, kind="backup"):
+    return {stage(story.nodes[2], vm, kind) for vm in HOSTS}
+
+
+def intact(nas):
+    """Return the backups, which must all have their checksums on the NAS's own disk."""
+    return set(nas.machine.run(f"{_SUMS}; done").stdout.split())
+
+
+@pytest.fixture(scope="module")
+def night(story):
+    with night_of(story) as made:
+        yield made
+
+
+@pytest.fixture
+def nas(story, night):
+    """Yield the NAS with a backup of each VM, which must be unharmed after the test."""
+    for vm, host in HOSTS.items():
+        if story.host_of(vm) != host:
+            run(story, f"move_vm {vm} to={host}")
+    if story.succeeds("ha-host1", f"mkdir {BACKUPS}"):
+        story.everywhere("systemctl start --no-block kvmha-backups")
+        story.until(lambda: stages(story) <= {"done", "failed"})
+        assert "failed" not in run(story, "tasks")
+    before, night.earlier = intact(made := Nas(story.lab)), len(night.servers.got("webhook"))
+    yield made
+    night.print_messages()
+    assert before <= intact(made)
+
+
+def guests_write(story):
+    for guest in map(story.guest, HOSTS):
+        first = guest.status()
+        story.until(lambda: guest.status().acknowledged > first.acknowledged)  # noqa: B023
+        assert not guest.status().disk_errors
+
+
+@contextmanager
+def copying(story, nas):
+    """Yield the command that backs up both VMs, in the middle of their copies on a slow link."""
+    with (
+        nas.throttled(3),
+        background(story.start("kvmha.backup_vm", "web1,web2", "full=True")) as it,
+    ):
+        story.until(lambda: stages(story) == {"copying"}, during=it)
+        yield it
+        print(log(story))
+
+
+def test_a_missing_directory_is_noticed(story, night):
+    assert f"{BACKUPS} does not exist" in run(story, "plan")
+    assert f"{BACKUPS} does not exist" in run(story, "status silent=20", status=1)
+    night.until_told("backup_failed")
+
+
+def test_a_raw_disk_is_converted_and_then_backed_up_incrementally(story, nas):
+    guest = story.guest("web2")
+    before = guest.status()
+    with edited(story) as pillar:
+        pillar["vms"][1]["disks"][0]["file"] = "disk0.qcow2"
+    run(story, "deploy")
+    assert not story.succeeds("ha-host2", "test -e /srv/vmstore/web2/disk0.raw")
+    assert not guest.losses(before)
+    run(story, "backup_vm web2")
+    assert run(story, "backup_vm web1,web2").count(", incremental,") == 2
+
+
+def test_backups_are_proven(story, nas):
+    for vm, host in HOSTS.items():
+        assert "the guest answered" in run(story, f"prove_backup {vm} node={host}")
+
+
+@pytest.mark.disrupts(reverts=HOSTS)
+def test_two_restores_outlive_their_commands_beside_a_maintenance(story, nas):
+    before = {vm: story.guest(vm).status() for vm in HOSTS}
+    run(story, "backup_vm web1,web2")
+    after = {vm: story.guest(vm).status() for vm in HOSTS}
+    with nas.throttled(0.8):
+        for vm in HOSTS:
+            consent = (f"confirm={vm}", f"allow={{data_loss: [{vm}]}}")
+            with background(story.start("kvmha.restore_vm", vm, *consent)) as it:
+                story.until(lambda: stage(story.nodes[0], vm, "restore") == "restoring", it)  # noqa: B023
+                story.lab.master.run("pkill -KILL -f '[s]alt-run'")
+        assert run(story, "tasks").count("running") == 2
+        run(story, "maintenance ha-host3 confirm=ha-host3")
+    run(story, "maintenance ha-host3 confirm=ha-host3 end=True")
+    story.until(lambda: stages(story, "restore") <= {"done", "failed"})
+    assert stages(story, "restore") == {"done"}, run(story, "tasks")
+    for vm in HOSTS:
+        found = story.guest(vm).wait(after=before[vm]).found
+        assert before[vm].acknowledged <= found <= after[vm].acknowledged + 1
+        assert not story.guest(vm).losses(before[vm])
+    assert "has succeeded already" in run(story, "restore_vm web1 test=True")
+
+
+def test_a_nas_that_fills_up(story, nas, night):
+    with copying(story, nas) as backup, nas.full():
+        assert backup.wait(PATIENCE) == 1 and stages(story) == {"failed"}
+        guests_write(story)
+        assert "are free" in run(story, "backup_vm web1 full=True test=True", status=1)
+        night.until_told("backup_failed")
+    run(story, "backup_vm web1,web2")
+
+
+def test_a_nas_that_reboots(story, nas):
+    """Whether a copy goes on is up to the protocol; a backup that is listed must be whole."""
+    with copying(story, nas) as backup:
+        story.lab.off(NAS)
+        guests_write(story)
+        story.lab.on(NAS)
+        backup.wait(PATIENCE)
+    assert "damaged" not in run(story, "vm_backups")
+    run(story, "backup_vm web1,web2")
+
+
+def test_a_nas_that_hangs(story, nas, night):
+    with copying(story, nas) as backup, nas.silent():
+        began = time.monotonic()
+        run(story, "vm_backups", status=1)
+        guests_write(story)
+        assert backup.wait(PATIENCE) == 1 and stages(story) == {"failed"}
+        print(f"# both backups had failed after {time.monotonic() - began:.0f} s")
+        night.until_told("backup_failed")
+        # The host must be able to unmount, although the backup's process may still be there.
+        print(story.everywhere("ps -eo stat,wchan:30,comm | grep ^D"))
+        story.nodes[0].run("crm_standby --update on")
+        story.until(lambda: not story.succeeds("ha-host1", "grep /srv/vmstore /proc/mounts"))
+        story.nodes[0].run("crm_standby --delete")
+        guests_write(story)
+    began = time.monotonic()
+    story.until(lambda: stages(story) == {"done"})
+    print(f"# both VMs had a new backup {time.monotonic() - began:.0f} s after the NAS's return")
+
+
+def test_a_backup_gives_way_to_a_move_and_another_is_cancelled(story, nas):
+    with copying(story, nas) as backup, nas.silent():
+        run(story, "cancel web2")
+        run(story, "move_vm web1 to=ha-host3")
+        assert backup.wait(PATIENCE) == 1
+    assert stages(story) == {"cancelled"}
+    assert "kvmha.cancel" in task(story.nodes[2], "web2", "backup")["outcome"]
