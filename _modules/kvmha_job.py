@@ -45,7 +45,7 @@ def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> d
 
     .. code-block:: bash
 
-        salt ha-host1 kvmha_job.act operations.vm_power.system_node.start confirm=alpha
+        salt ha-host1 kvmha_job.act jobs.system_vm_power.start confirm=alpha
     """
     answer = node_calls.answer(_here(spec), "act", name, arguments or {})
     return answer | incidents()

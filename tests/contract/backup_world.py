@@ -25,8 +25,8 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
+from kvmha.jobs import system_vm_power as power
 from kvmha.jobs.system_node_calls import Here
-from kvmha.operations.vm_power import system_node as power
 from kvmha.operations.vm_snapshot import system_node as snapshots
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING

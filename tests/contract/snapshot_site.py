@@ -21,8 +21,8 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
+from kvmha.jobs import system_vm_power as power
 from kvmha.jobs.system_node_calls import Here
-from kvmha.operations.vm_power import system_node as power
 from kvmha.pacemaker import desired as pacemaker
 from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pacemaker.cib.merge import edit

@@ -8,10 +8,10 @@ import time
 import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.jobs import system_vm_power as vm_power
 from kvmha.notifications.events import Memory
 from kvmha.notifications.look import Look
 from kvmha.operations.vm_move import system_node as vm_move
-from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.outcome import MigrationFailed

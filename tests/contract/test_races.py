@@ -13,8 +13,8 @@ from kvmha.config_backup import system as backup
 from kvmha.config_backup import system_restore as restore
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
+from kvmha.jobs import system_vm_power as vm_power
 from kvmha.operations.maintenance import system_standby as standby
-from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.operations.vm_restart import system_node as vm_restart
 from tests.contract.cluster_of_three import PATIENCE, until
 from tests.contract.commands_on_three import location, site, spec, three  # noqa: F401

@@ -9,9 +9,9 @@ from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.jobs import system_vm_power as power
 from kvmha.jobs.system_node_calls import Here
 from kvmha.operations.vm_move import system_node as move
-from kvmha.operations.vm_power import system_node as power
 from kvmha.pacemaker import retries, steering, system_cib
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation

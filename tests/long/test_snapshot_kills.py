@@ -17,7 +17,7 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.wait import eventually
-from kvmha.operations.vm_power import system_node as power
+from kvmha.jobs import system_vm_power as power
 from kvmha.operations.vm_snapshot import system_node as node
 from kvmha.vms import system_freeze
 from lab import linux_guest

@@ -6,8 +6,8 @@ from typing import Any
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
+from kvmha.jobs import system_vm_power as vm_power
 from kvmha.jobs.system_node_calls import Here
-from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.vm_backup.format_records import Attempt
 from kvmha.vm_backup.restore.system_node import Preview
 from tests.simulated.simulated_node import Node

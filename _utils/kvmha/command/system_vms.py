@@ -11,7 +11,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.health.text import table
-from kvmha.operations.vm_power import system_node as vm_power
+from kvmha.jobs import system_vm_power as vm_power
 from kvmha.pacemaker import domains
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib

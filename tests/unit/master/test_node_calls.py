@@ -7,9 +7,9 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.jobs import system_node_calls as node_calls
+from kvmha.jobs.system_vm_power import stop
 from kvmha.operations.vm_console.system_node import consoles
 from kvmha.operations.vm_list.system_node import details
-from kvmha.operations.vm_power.system_node import stop
 from kvmha.pillar import load
 
 
@@ -22,7 +22,7 @@ def test_a_request_names_its_entry_and_arrives(here):
     assert node_calls.request(stop, ("web1",), force=True) == (
         "kvmha_job.act",
         {
-            "name": "operations.vm_power.system_node.stop",
+            "name": "jobs.system_vm_power.stop",
             "arguments": {"vms": ["web1"], "force": True},
         },
     )
@@ -33,9 +33,9 @@ def test_a_request_names_its_entry_and_arrives(here):
 @pytest.mark.parametrize(
     "name",
     [
-        "operations.vm_power.system_node.stop",  # it acts
-        "operations.vm_power.system_node.cut_power",  # it is not marked
-        "operations.vm_power.system_node.pacemaker",
+        "jobs.system_vm_power.stop",  # it acts
+        "jobs.system_vm_power.cut_power",  # it is not marked
+        "jobs.system_vm_power.pacemaker",
         "operations.nothing.system_node.stop",
         "core.files.read",
         "",
@@ -49,7 +49,7 @@ def test_look_reaches_only_what_is_marked_as_looking(here, name):
 @pytest.mark.parametrize("arguments", [{}, {"vms": "web1"}, {"vms": [1]}, {"vms": [], "more": 1}])
 def test_arguments_of_another_shape_are_refused(here, arguments):
     with pytest.raises(KvmhaError, match="invalid arguments"):
-        node_calls.answer(here, "act", "operations.vm_power.system_node.stop", arguments)
+        node_calls.answer(here, "act", "jobs.system_vm_power.stop", arguments)
 
 
 @pytest.mark.parametrize("response", [{}, {"result": []}, {"result": {"output": "text"}}])

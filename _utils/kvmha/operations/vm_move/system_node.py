@@ -11,7 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import eventually
 from kvmha.jobs.system_node_calls import Here, acts, looks
-from kvmha.operations.vm_power.system_node import folders_in
+from kvmha.jobs.system_vm_power import folders_in
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import retries, steering, system_migrations
 from kvmha.pacemaker import system as pacemaker

@@ -7,11 +7,12 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.plan import Plan
+from kvmha.jobs import system_vm_power as power
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.maintenance.system_master import failing_moves
-from kvmha.operations.vm_power import system_node, system_resume
+from kvmha.operations.vm_power import system_resume
 from kvmha.salt_adapter.system_salt_master import Master
 
 
@@ -28,11 +29,11 @@ def stop(
 def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
     hosts, names = job.hosts(vms), ", ".join(vms)
     leader = job.leader(preferring=hosts)  # only a VM's host knows whether it was forced off
-    todo = job.ask(leader, system_node.plan_stop, vms, force)
+    todo = job.ask(leader, power.plan_stop, vms, force)
 
     def act() -> Plan:
         nodes = hosts if force and hosts else [leader]
-        done = job.ask_each(nodes, system_node.stop, vms, force)
+        done = job.ask_each(nodes, power.stop, vms, force)
         if not force:
             job.find_power_cuts(hosts)
         return max(done.values(), key=lambda plan: len(plan.changes))  # of the node that wrote
@@ -71,7 +72,7 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
         it.mount for vm in vms_named(job.cluster, vms) if (it := job.cluster.filesystem_of(vm))
     }
     leader = job.leader(preferring=[it.name for it in job.snapshot.nodes if homes <= {*it.mounts}])
-    todo = job.ask(leader, system_node.plan_start, vms)
+    todo = job.ask(leader, power.plan_start, vms)
     resumes = {vm: step for vm in vms if (step := _resume(job, vm))}
     if not todo:
         notes = [f"{vm} runs already" for vm in vms if vm not in resumes]
@@ -81,7 +82,7 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
     def act() -> Plan:
         due = {change.address for change in todo.changes}
         others = tuple(vm for vm in vms if vm not in resumes or f"vm:{vm}" in due)
-        return job.ask(leader, system_node.start, others, todo)
+        return job.ask(leader, power.start, others, todo)
 
     return Work(
         [Step(todo, act, f"starting {', '.join(vms)}"), *resumes.values()],

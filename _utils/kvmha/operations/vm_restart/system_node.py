@@ -17,7 +17,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
-from kvmha.operations.vm_power.system_node import cut_power
+from kvmha.jobs.system_vm_power import cut_power
 from kvmha.pacemaker import consequences, retries, services, steering, transitions
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker

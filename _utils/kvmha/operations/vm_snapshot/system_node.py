@@ -10,8 +10,8 @@ from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
+from kvmha.jobs import system_vm_power as power
 from kvmha.jobs.system_node_calls import Here, acts, lasts, looks
-from kvmha.operations.vm_power import system_node as power
 from kvmha.spec.rule_helpers import known
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_freeze as freezes

@@ -16,9 +16,9 @@ from kvmha.core.wait import eventually
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system_room as room
+from kvmha.jobs import system_vm_power as vm_power
 from kvmha.jobs.system_node_calls import Here, lasts, looks
 from kvmha.jobs.system_runner import command_line
-from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.storage.lvm import system as lvm
 from kvmha.vm_backup.restore import system_stop as stop
 from kvmha.vm_backup.restore.domain import entry_note, with_new_generation

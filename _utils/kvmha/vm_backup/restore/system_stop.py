@@ -14,8 +14,8 @@ from typing import Any
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually, pause
+from kvmha.jobs import system_vm_power as vm_power
 from kvmha.jobs.system_node_calls import Here
-from kvmha.operations.vm_power import system_node as vm_power
 from kvmha.pacemaker import retries, steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import lvm
