@@ -107,7 +107,8 @@ def _zero_rest(
 
 def _read_chain(layers: Sequence[Layer], write: _Write, advance: Advance, verb: str) -> None:
     """The newest layer comes first and hides the others' clusters, so none is written twice."""
-    stage, lengths, hidden = f"{verb} {layers[0].path.stem}", [], Clusters()
+    stage, hidden = f"{verb} {layers[0].path.stem}", Clusters()
+    lengths: list[int] = []
     for layer in layers:
         advance(stage, len(lengths), 0)
         with _opened(layer) as file:

@@ -106,7 +106,7 @@ def driver_type(vm: Vm, disk: Disk) -> str:
 
 def _settings(vm: Vm, disk: Disk) -> list[DomainDisk]:
     entries = vm.domain.devices.disks if vm.domain and vm.domain.devices else ()
-    return [it for it in entries if (disk, it.target.get("dev")) in disk_sources.targets(vm)]
+    return [it for it in entries if (disk, str(it.target.get("dev"))) in disk_sources.targets(vm)]
 
 
 def stem(path: str) -> str:
