@@ -36,21 +36,19 @@ def due(
     """
     nodes = [node.name for node in spec.nodes if node.name not in snapshot.out_of_service]
     table = stages(spec)
-    changed = {
-        stage.name: [step for step in _steps(stage) if step.id in parts and parts[step.id].pending]
+    changed = [
+        (stage, step)
         for stage in table
-    }
-    changing = [step for listed in changed.values() for step in listed]
+        for step in _steps(stage)
+        if step.id in parts and parts[step.id].pending
+    ]
+    changing = [step for _, step in changed]
     is_up = all(node.pacemaker and node.quorate for node in map(snapshot.node, nodes))
     if not is_up or any(step.affects_all for step in changing):
         return None
     running = snapshot.places
     # A property, such as a timeout, starts nothing that a gate could wait for.
-    causes = {
-        name
-        for name, listed in changed.items()
-        if not all(_sets_properties(parts[step.id]) for step in listed)
-    }
+    causes = {stage.name for stage, step in changed if not _sets_properties(parts[step.id])}
     causes |= {_cause(step, running) for step in changing}
     causes |= {IMPACT for part in parts.values() for plan in part.plans.values() if plan.impact}
 
