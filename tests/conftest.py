@@ -36,6 +36,14 @@ def pytest_configure() -> None:
         signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
+@pytest.fixture(scope="session", autouse=True)
+def _small_reserve() -> Iterator[None]:
+    """Let no job need 3 % of this machine's disk; a test's own small filesystem keeps its 3 %."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("kvmha.host.system_room._LARGEST_RESERVE", 32 * 2**20)
+        yield
+
+
 @pytest.fixture(scope="session")
 def event_listener() -> Iterator[EventListener]:
     """Hear the events of the Salt masters that tests start: on loopback, not on every address."""
