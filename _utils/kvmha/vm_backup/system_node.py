@@ -119,8 +119,8 @@ def listing(here: Here, vms: tuple[str, ...] = (), cluster: str = "") -> Listing
 def plan_deletion(here: Here, vm: str, names: tuple[str, ...], cluster: str = "") -> Plan:
     """Return what ``delete`` would do; raise Refused while the backups are in use."""
     todo = _deletion(here, _shelf(here, vm, cluster), names)
-    with store.unused(here.cluster, vm):
-        return todo
+    store.refuse_used(here.cluster, vm)
+    return todo
 
 
 @lasts

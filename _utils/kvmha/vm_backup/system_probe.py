@@ -12,27 +12,27 @@ from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import Here
 from kvmha.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
 from kvmha.vm_backup.store.system_directory import mounted_folder
-from kvmha.vms.tasks.system_child import Hangs, in_child
+from kvmha.vms.tasks.system_child import in_child
 
-_SECONDS, _HASTY_SECONDS = 60.0, 10.0
+_SECONDS = 60.0
 # On a full NAS, backups must still begin: they expire old ones. Another probe removes our folder.
 _HARMLESS = (errno.ENOSPC, errno.EDQUOT, errno.ENOENT)
 
 
-def probe(here: Here, root: Path, *, is_hasty: bool = False) -> str:
-    """Record and return the fault of ``vm_backups.directory``, if it has one.
-
-    A probe that ``is_hasty`` cannot tell a busy NAS from a dead one, and records neither.
-    """
+def fault(here: Here, seconds: float = 10.0) -> str:
+    """Return the fault of ``vm_backups.directory``, if it has one."""
     directory, own = here.cluster.vm_backups.directory, filesystem_with_backups(here.cluster)
-    error, path = "", files.below(root, DIRECTORY_ERROR)
     try:
         if directory and (not own or own.mount in host.mounts()):
-            in_child(lambda _: _write(here), directory, _HASTY_SECONDS if is_hasty else _SECONDS)
+            in_child(lambda _: _write(here), directory, seconds)
     except KvmhaError as failure:
-        error = failure.message
-        if is_hasty and isinstance(failure, Hangs):
-            return error
+        return failure.message
+    return ""
+
+
+def probe(here: Here, root: Path) -> str:
+    """Record and return the ``fault``. This waits long enough for a busy NAS."""
+    error, path = fault(here, _SECONDS), files.below(root, DIRECTORY_ERROR)
     with suppress(OSError):
         if error:
             files.write(path, error)

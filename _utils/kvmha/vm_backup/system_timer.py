@@ -28,7 +28,7 @@ from kvmha.vm_backup.desired import TICK_SECONDS, TIMER
 from kvmha.vm_backup.format_records import BACKUP, PROOF
 from kvmha.vm_backup.proof.system import prove
 from kvmha.vm_backup.schedule import Run
-from kvmha.vm_backup.system_probe import probe
+from kvmha.vm_backup.system_probe import fault, probe
 from kvmha.vm_backup.system_slots import Slots
 from kvmha.vm_backup.take.system import back_up
 
@@ -40,7 +40,7 @@ def plan(here: Here, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
     """Return what sets the timer up, or removes it. Without backups it starts no program."""
     wanted = _files(here, document)
     todo = TIMER.plan(wanted, {path: files.read(files.below(root, path)) for path in TIMER.paths})
-    error = probe(here, root, is_hasty=True)
+    error = fault(here)
     advice = Plan(advice=(f"{here.node} cannot write backups: {error}",) if error else ())
     return Plan.joined([todo, timer.plan(here.runner, TIMER, wanted, root), advice])
 
@@ -48,6 +48,7 @@ def plan(here: Here, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
 def apply(here: Here, document: Mapping[str, Any], todo: Plan, root: Path = _ROOT) -> None:
     """Do what ``plan`` has returned."""
     timer.apply(here.runner, TIMER, _files(here, document), todo, root)
+    probe(here, root)  # the last result may be of another directory, and the timer gone
 
 
 def _files(here: Here, document: Mapping[str, Any]) -> dict[str, str]:

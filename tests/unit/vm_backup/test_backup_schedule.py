@@ -260,6 +260,8 @@ def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, 
     (tmp_path / "nas").rmdir()
     words = f"cannot write backups: {tmp_path}/nas does not exist"
     assert system_timer.plan(here, {}, tmp_path).advice == (f"ha-host1 {words}",)
+    assert not system_backup_state.directory_error(tmp_path), "that pillar is not deployed"
+    system_timer.Dispatcher(lambda: here, tmp_path).run()
     error = system_backup_state.directory_error(tmp_path)
     node = ObservedNode("ha-host1", answered=True, backups_error=error)
     (problem,) = problems(here.cluster, combined(here.cluster, Snapshot(0, (node,))), ["backups"])
@@ -267,7 +269,11 @@ def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, 
     seen = metrics.Observed("ha-host1", backups_error=error)
     assert 'kvmha_backup_directory_ok{cluster="gamma"} 0' in monitoring.render(here.cluster, seen)
     (tmp_path / "nas").mkdir()
-    assert not system_timer.plan(here, {}, tmp_path).advice
+    todo = system_timer.plan(here, {}, tmp_path)
+    assert not todo.advice
+    assert system_backup_state.directory_error(tmp_path)
+    monkeypatch.setattr(system_timer.timer, "apply", Mock())
+    system_timer.apply(here, {}, todo, tmp_path)
     assert not system_backup_state.directory_error(tmp_path)
 
 

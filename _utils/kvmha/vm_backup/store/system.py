@@ -116,6 +116,18 @@ def unused(cluster: ClusterSpec, vm: str) -> Iterator[None]:
         yield
 
 
+def refuse_used(cluster: ClusterSpec, vm: str) -> None:
+    """Preview ``unused``, without making its file."""
+    if _lock_path(cluster, vm).exists():
+        with unused(cluster, vm):
+            pass
+
+
+def _lock_path(cluster: ClusterSpec, vm: str) -> Path:
+    shared_first = sorted(cluster.storage.filesystems, key=lambda it: not it.is_shared)
+    return Path(next((it.mount for it in shared_first), "/run"), f".{vm}@backups.lock")
+
+
 @contextmanager
 def _locked(cluster: ClusterSpec, vm: str, how: int, seconds: float, why: str) -> Iterator[None]:
     def locked() -> str:
@@ -125,9 +137,7 @@ def _locked(cluster: ClusterSpec, vm: str, how: int, seconds: float, why: str) -
             return why
         return ""
 
-    shared_first = sorted(cluster.storage.filesystems, key=lambda it: not it.is_shared)
-    mount = next((it.mount for it in shared_first), "/run")
-    with files.opened(Path(mount, f".{vm}@backups.lock"), "append") as stream:
+    with files.opened(_lock_path(cluster, vm), "append") as stream:
         try:
             eventually(locked, timeout=seconds, interval=0.2)
         except TimedOut:
