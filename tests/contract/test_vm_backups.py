@@ -20,7 +20,7 @@ from kvmha.vm_backup import system_due, system_node, system_timer
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory, system_draft
 from kvmha.vm_backup.take import system as system_backup
-from kvmha.vm_backup.transfer import system_save
+from kvmha.vm_backup.transfer import system_save, system_stream
 from kvmha.vms.system_lock import ask_to_end, holder, vm_lock
 from kvmha.vms.tasks import system as tasks
 from tests.backup_site import run, site
@@ -336,6 +336,24 @@ def test_nothing_waits_long_for_a_dead_nas(vm, monkeypatch):
         with pytest.raises(KvmhaError, match="nas has not responded"):
             function(vm.here, "saved")
     assert "not responded" in vm.history().backups.last.error and not vm.history().bitmaps
+
+
+def test_qemu_responds_while_the_copy_waits_for_the_nas(vm, monkeypatch):
+    """virsh stands in for a slow write. To stop its CPUs, QEMU awaits all NBD requests."""
+
+    def suspend(_stream, start, _length, how):
+        if (start, how) == (0, system_stream._BEGIN_WRITING):
+            commands = "resume saved; suspend saved"
+            vm.here.runner.run(["virsh", "--connect", vm.here.uri, commands], timeout=20)
+
+    write(vm, "write -P 1 0 8M")
+    monkeypatch.setattr(system_stream, "_sync_range", suspend)
+    assert_equal(vm, vm.back_up())
+
+
+def test_the_preview_of_a_deletion_leaves_no_file(host):
+    assert not system_node.plan_deletion(host.here, "misspelt", ("20270101T000000Z",))
+    assert not list(host.files.parent.glob(".misspelt*"))
 
 
 @pytest.mark.slow

@@ -34,6 +34,7 @@ _READ, _WRITE, _DISCONNECT, _FLUSH, _WRITE_ZEROES, _BLOCK_STATUS = 0, 1, 2, 3, 6
 _REQUEST, _SIMPLE_REPLY = 0x25609513, 0x67446698
 _FIXED_NEWSTYLE_NO_ZEROES, _DONT_FRAGMENT, _DONE, _OFFSET_DATA, _ERROR = 3, 4, 1, 1, 1 << 15
 _AT_ONCE = 16  # as many requests as QEMU works on
+_READ_AHEAD = 4 * MIB
 # Else glibc takes fresh pages from the kernel for each request: mallopt(3).
 _REUSING_MEMORY = ("env", f"MALLOC_MMAP_THRESHOLD_={4 * MIB}", f"MALLOC_TRIM_THRESHOLD_={32 * MIB}")
 _SECONDS = int(0.9 * STALL_SECONDS)  # a disk that hangs must not be taken for a NAS that does
@@ -71,13 +72,17 @@ class Client:
                     offset += length
 
     def read(self, extents: Extents) -> Iterator[bytes]:
-        """Yield the bytes of ``extents``, in ``pieces``. QEMU reads ahead."""
-        asked: deque[int] = deque()
-        for piece in pieces(extents, self.size):
-            asked.append(self._request(_READ, *piece, flags=_DONT_FRAGMENT))
-            if len(asked) == _AT_ONCE:
-                yield self._reply(asked.popleft())
-        yield from map(self._reply, asked)
+        """Yield the bytes of ``extents``, in ``pieces``.
+
+        A thread reads ahead, and takes all replies even if the caller hangs. With one left unread,
+        all of QEMU would hang as soon as its guest stops.
+        """
+        parts = pieces(extents, self.size)
+        with ThreadPoolExecutor(max_workers=1) as thread:
+            ahead = thread.submit(self._read_some, parts)
+            while blocks := ahead.result():
+                ahead = thread.submit(self._read_some, parts)
+                yield from blocks
 
     def write(self, offset: int, data: memoryview) -> None:
         """Begin to write ``data``. Writes may overtake each other."""
@@ -101,6 +106,15 @@ class Client:
         """Without this, QEMU logs an error."""
         with suppress(KvmhaError):
             self._request(_DISCONNECT, 0, 0)
+
+    def _read_some(self, parts: Iterator[Extent]) -> list[bytes]:
+        asked, blocks, size = deque[int](), [], 0
+        while size < _READ_AHEAD and (part := next(parts, None)):
+            asked.append(self._request(_READ, *part, flags=_DONT_FRAGMENT))
+            size += part[1]
+            if len(asked) == _AT_ONCE:
+                blocks.append(self._reply(asked.popleft()))
+        return [*blocks, *map(self._reply, asked)]
 
     def _begin(self, command: int, offset: int, length: int) -> None:
         self.wait(but=_AT_ONCE - 1)
