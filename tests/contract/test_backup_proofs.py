@@ -10,12 +10,14 @@ import time
 from dataclasses import replace
 from fnmatch import fnmatch
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.values import MIB
 from kvmha.host import system as host
+from kvmha.vm_backup import schedule
 from kvmha.vm_backup.proof import system as proof
 from kvmha.vm_backup.proof import system_boot as boot
 from kvmha.vm_backup.store import system as store
@@ -79,6 +81,32 @@ def test_a_backup_that_boots_but_is_damaged_fails(site):
     assert "boot kvmha" in (site.folder / f"proof@{NAME}-serial.log").read_text()
 
 
+def test_the_backup_of_a_mute_guest_is_verified_once_in_each_interval(site, monkeypatch):
+    """The boot is a stand-in."""
+    monkeypatch.setattr(boot.Boot, "run", Mock(side_effect=boot.Silent("no answer")))
+    settings = replace(site.here.cluster.vm_backups, prove_every=365 * 86_400_000)
+    spec = replace(site.here.cluster, vms=(replace(site.vm, heartbeat=""),), vm_backups=settings)
+    here = replace(site.here, cluster=spec)
+    disks.write(str(next(site.backups.glob("2*/*.qcow2"))), 60_000, b"x")
+    assert "checksum is wrong" in proof.prove(here, NAME).error
+    site.back_up()
+    with pytest.raises(Refused, match="checksums are right"):
+        proof.prove(here, NAME)
+    past = site.history()
+    assert not past.proofs.good.time and not past.proofs.last.error
+    assert schedule.due(spec, NAME, past, past.proofs.last.time) == []
+
+
+def test_damage_is_not_built_on_after_the_proof_of_an_older_backup(site, monkeypatch):
+    """The boot is a stand-in."""
+    monkeypatch.setattr(boot.Boot, "run", Mock())
+    older, newer = store.names(site.backups)[0], site.back_up()
+    disks.write(str(next(site.backups.glob(f"{newer.name}/*.qcow2"))), 60_000, b"x")
+    assert proof.prove(site.here, NAME).error and not proof.prove(site.here, NAME, older).error
+    why = schedule.why_full(site.here.cluster, NAME, [newer], site.history(), newer.time)
+    assert why == f"{newer.name} is damaged"
+
+
 @pytest.mark.slow
 def test_a_chain_of_a_large_disk_that_is_longer_than_libvirt_allows_is_proven(site):
     full = last = store.manifest(site.backups, store.names(site.backups)[0])
@@ -115,7 +143,8 @@ def test_silence_fails_only_a_guest_that_can_answer(site, monkeypatch):
         return replace(site.here, cluster=replace(cluster, vms=vms, deadlines=deadlines))
 
     monkeypatch.setattr(boot, "_BEATS", 3)
-    untried(site, "neither a guest agent nor a heartbeat", impatient(heartbeat=""))
+    with pytest.raises(Refused, match="neither a guest agent nor a heartbeat"):
+        proof.prove(impatient(heartbeat=""), NAME)
     assert "nor the console responds" in proof.prove(impatient(), NAME).error
 
 

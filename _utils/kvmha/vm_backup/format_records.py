@@ -115,7 +115,8 @@ class Attempts:
 class History:
     """The backups and proofs of a VM. It lies in the VM's folder, so no status waits for a NAS.
 
-    ``bitmaps`` are those that its disks may have.
+    ``bitmaps`` are those that its disks may have. ``damaged`` is the newest backup in whose chain
+    a proof has found damage.
     """
 
     backups: Attempts = field(default_factory=Attempts)
@@ -123,6 +124,7 @@ class History:
     version: int = VERSION
     bitmaps: tuple[str, ...] = ()
     identity: Identity | None = None
+    damaged: str = ""
 
     def of(self, kind: str) -> Attempts:
         """Return the attempts of the ``kind`` BACKUP or PROOF."""

@@ -131,7 +131,7 @@ def why_full(
 ) -> str:
     """Return why no backup may build on ``chain``, whose full one is last; nothing if one may.
 
-    A series of failed proofs costs one full backup: if that does not help, no other will.
+    A series of failed boots costs one full backup: if that does not help, no other will.
     """
     if not chain:
         return "the first one"
@@ -139,6 +139,8 @@ def why_full(
     is_renewed = 0 < history.proofs.failing_since < full.time
     if proof.error and proof.backup >= full.name and not is_renewed:
         return "the proof of an earlier one failed"
+    if history.damaged >= full.name:
+        return f"{history.damaged} is damaged"
     if len(chain) >= LONGEST_CHAIN:
         return f"a chain has at most {LONGEST_CHAIN} backups"
     return "vm_backups.full_every" if _cycle(spec, vm, BACKUP).is_due(full.time, now) else ""

@@ -45,17 +45,10 @@ def provable(here: Here, vm: str, backup: str = "") -> str:
 def prove(here: Here, vm: str, backup: str = "") -> Attempt:
     """Boot ``backup`` of ``vm``, by default its newest; record the outcome, and return it.
 
-    Raises Refused, and adds nothing to the history, if the proof could not be tried.
+    Raises Refused, and records neither success nor failure, if the proof could not be tried.
     """
     machine = here.vm(vm)
     folder = here.cluster.folder_of(machine)
-
-    def record(task: Task, error: str) -> Attempt:
-        name = task.record.subject or store.history(here.cluster, machine).backups.good.backup
-        attempt = Attempt(time.time(), printable.line(name), printable.line(error))
-        store.record_attempt(here.cluster, machine, PROOF, attempt)
-        return attempt
-
     with (
         suppress(Damaged, Unbootable),
         running(folder, PROOF, here.node, here.tell, backup) as task,
@@ -64,15 +57,25 @@ def prove(here: Here, vm: str, backup: str = "") -> Attempt:
             with store.in_use(here.cluster, vm):
                 _prove(here, task, machine, find(here.cluster, vm, backup))
         except (Damaged, Unbootable) as error:
-            attempt = record(task, str(error))
+            attempt = _record(here, machine, task, error)
             raise
         except Refused:
             raise
         except (KvmhaError, OSError) as failure:
             cause = of_system(failure) if isinstance(failure, OSError) else failure
             raise _untried(machine, cause.message, cause.hint) from None
-        attempt = record(task, "")
+        attempt = _record(here, machine, task, None)
         task.conclude("the guest answered")
+    return attempt
+
+
+def _record(here: Here, vm: Vm, task: Task, error: KvmhaError | None) -> Attempt:
+    history = store.history(here.cluster, vm)
+    name = printable.line(task.record.subject or history.backups.good.backup)
+    if isinstance(error, Damaged) and history.damaged < name <= history.backups.good.backup:
+        history = replace(history, damaged=name)
+    attempt = Attempt(time.time(), name, printable.line(str(error or "")))
+    store.write_history(here.cluster, vm, history.after(PROOF, attempt))
     return attempt
 
 
@@ -80,8 +83,17 @@ def _prove(here: Here, task: Task, vm: Vm, backup: Backup) -> None:
     """The boot comes first: it takes minutes, and it is the part that may be impossible."""
     task.write(replace(task.record, subject=backup.name))
     failure = _boot(here, task, vm, _fitting(here, vm, backup))
+    is_mute = isinstance(failure, Silent) and not _can_answer(here, vm)
     for layers in backup.layers.values():
         verify(task, layers)
+    if is_mute:  # no success, but the schedule must not read it all again before its interval
+        history = store.history(here.cluster, vm)
+        proofs = history.proofs.after(Attempt(time.time(), backup.name))
+        proofs = replace(proofs, good=history.proofs.good)
+        store.write_history(here.cluster, vm, history.having(PROOF, proofs))
+        why = "it has neither a guest agent nor a heartbeat; the backup's checksums are right"
+        hint = "install qemu-guest-agent in the guest, or turn off its scheduled proofs"
+        raise _untried(vm, why, hint)
     if failure:
         raise failure
 
@@ -99,9 +111,6 @@ def _boot(here: Here, task: Task, vm: Vm, boot: Boot) -> Unbootable | None:
         with task.guarded(keep_memory):
             boot.run(task)
     except Unbootable as error:
-        if isinstance(error, Silent) and not _can_answer(here, vm):
-            hint = "install qemu-guest-agent in the guest, or turn off its scheduled proofs"
-            raise _untried(vm, "it has neither a guest agent nor a heartbeat", hint) from None
         return error
     return None
 
