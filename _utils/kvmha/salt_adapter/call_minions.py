@@ -93,6 +93,10 @@ def call_by_ids(
     return _with_one_pillar(call, minions, function, kwargs)
 
 
+class Silent(KvmhaError):
+    """A minion has not answered."""
+
+
 def call_all_minions(
     cmd: Callable[..., Any],
     cluster: ClusterSpec,
@@ -109,9 +113,9 @@ def call_all_minions(
     seconds = timeout or cluster.deadlines.answer / 1000
     cmd = patient(cmd, cluster)
     returned = call_minions(cmd, cluster, function, kwargs, timeout=seconds, nodes=nodes)
-    wrong = [*answers.silent(returned), *answers.broken(returned)]
-    if wrong:
-        raise KvmhaError("\n".join(texts(wrong)))
+    silent = answers.silent(returned)
+    if wrong := [*silent, *answers.broken(returned)]:
+        raise (Silent if silent else KvmhaError)("\n".join(texts(wrong)))
     return {node: answer for node, answer in returned.items() if answer is not None}
 
 

@@ -15,6 +15,7 @@ from kvmha.health.text import table
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.salt_adapter.call_minions import Silent
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup import system_node as node
 from kvmha.vm_backup.system_node import Entry, Listing
@@ -86,7 +87,7 @@ def listing(master: Master, vms: Sequence[str], cluster: str = "") -> dict[str, 
             found = job.ask(name, node.listing, tuple(vms), cluster)
         except KvmhaError as error:
             errors.append(str(error))
-            if master.world.now() > deadline and spec.vm_backups.directory in str(error):
+            if master.world.now() > deadline and not isinstance(error, Silent):
                 break
         else:
             return {**serialize.to_dict(found), "time": master.world.now()}

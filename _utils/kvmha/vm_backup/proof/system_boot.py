@@ -132,9 +132,8 @@ class Boot:
             export = servers.enter_context(served(runner, image, "--read-only", *label))
         except TimedOut:
             raise
-        except KvmhaError as error:  # QEMU quotes the whole chain before its reason
-            why = error.message.rpartition("}': ")[2]
-            raise Unbootable(f"the backup does not start: {target}: {why}") from None
+        except KvmhaError as error:
+            raise Unbootable(f"the backup does not start: {error.message}") from None
         private, socket = export["server"]["path"], self.socket(target)
         runner.run(["chmod", "600", private])
         runner.run(["chown", user, private])

@@ -8,6 +8,7 @@ import struct
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -38,6 +39,7 @@ def plan(here: Here, work: Restore) -> Plan | None:
 
 def wait_until_possible(here: Here, task: Task, work: Restore) -> Plan:
     """Return the stop as it is now. Maintenance and the like only delay it, and keep the copy."""
+    tell_once = lru_cache(maxsize=1)(here.tell)
     while True:
         status = pacemaker.status(here.runner)
         if status["quorate"]:
@@ -45,8 +47,7 @@ def wait_until_possible(here: Here, task: Task, work: Restore) -> Plan:
         try:
             return _plan(here, work, status)
         except (Refused, CommandFailed) as error:
-            if (stage := f"waiting: {error.message}") != task.record.stage:
-                here.tell(stage)
+            tell_once(stage := f"waiting: {error.message}")
             task.report(stage)
         pause(_POLL_SECONDS)
 

@@ -225,7 +225,8 @@ def served(runner: Runner, image: Options, *options: str) -> Iterator[Options]:
         def connect() -> str:
             if server.done():
                 error = server.exception()
-                why = error.output if isinstance(error, CommandFailed) else error
+                output = error.output if isinstance(error, CommandFailed) else str(error)
+                why = output.rpartition("}': ")[2]  # QEMU quotes all options before its reason
                 raise KvmhaError(f"cannot open {name}: {why}", hint=f"see: qemu-img info -U {name}")
             try:
                 stack.enter_context(connected(over_nbd(path, name)))  # it ends with its last client
