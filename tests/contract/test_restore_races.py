@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
 
 def test_the_stop_waits_out_maintenance_finds_the_vm_and_keeps_its_volume(site, monkeypatch):
     here = site.here
-    work = SimpleNamespace(vm=here.vm("db1"), entry={})
+    work = SimpleNamespace(vm=here.vm("db1"), entry={}, late_disks=[])
     assert "on ha-host1" in stop.plan(here, work).text()
     site.move("db1", "ha-host2")
     site.run("crm_attribute --name maintenance-mode --update true")

@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import fcntl
 import os
+import re
 import struct
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any
 
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually, pause
+from kvmha.host import system_processes as processes
 from kvmha.jobs import system_vm_power as vm_power
 from kvmha.jobs.system_node_calls import Here
 from kvmha.pacemaker import retries, steering
@@ -27,6 +29,7 @@ from kvmha.vms.tasks.system import Task
 
 _POLL_SECONDS, _UNLOCK_SECONDS, _STAY_SECONDS = 5.0, 15.0, 7200.0
 _F_OFD_GETLK, _FLOCK = 36, struct.Struct("hhqqi4x")
+_VOLUME_AGENTS = ("LVM-activate", "LVM")
 _WRITER_BYTE = 101  # which a QEMU that may write has locked: block/file-posix.c
 
 
@@ -67,7 +70,31 @@ def stopped(here: Here, task: Task, work: Restore) -> Iterator[None]:
         task.report(f"stopping {name}")
         vm_power.stop(here, (name,))
         eventually(doubt, timeout=here.cluster.deadlines.resources / 1000)
-        yield
+        if work.late_disks:  # a guest may take minutes to shut down
+            _refuse_gone(here, work, pacemaker.status(here.runner))
+        with task.guarded(partial(_refuse_deactivation, here, _volumes(here, work))):
+            yield
+
+
+def _refuse_deactivation(here: Here, volumes: Collection[str]) -> None:
+    """Raise Refused as soon as the agent of one of ``volumes`` is stopping it, as for a standby.
+
+    LVM waits 5 s for an open volume (``retry_deactivation``); then the node would be fenced.
+    The CIB is too slow for that.
+    """
+    names = {volume.removesuffix("-clone") for volume in volumes}
+    for process in processes.processes() if names else ():
+        if processes.name(process) in _VOLUME_AGENTS and (name := _stopped_by(process)) in names:
+            raise Refused(f"Pacemaker is stopping {name} on {here.node}", hint="repeat the restore")
+
+
+def _stopped_by(agent: Path) -> str:
+    """Return the resource that the process ``agent`` is stopping, if any."""
+    with suppress(OSError):
+        found = re.search(rb"OCF_RESOURCE_INSTANCE=([^:\0]+)", (agent / "environ").read_bytes())
+        if found and (agent / "cmdline").read_bytes().endswith(b"\0stop\0"):
+            return found[1].decode(errors="replace")
+    return ""
 
 
 @contextmanager
@@ -98,8 +125,12 @@ def _volumes_kept(here: Here, task: Task, work: Restore) -> Iterator[None]:
 
 def _own_volumes(here: Here, work: Restore) -> list[str]:
     """Return the resources of the VM's exclusive volumes."""
+    return [name for name in _volumes(here, work) if not name.endswith("-clone")]
+
+
+def _volumes(here: Here, work: Restore) -> list[str]:
     found = {lvm.base(here.cluster, disk.volume) for disk in work.vm.disks if disk.volume}
-    return sorted(name for name in found if name and not name.endswith("-clone"))
+    return sorted(filter(None, found))
 
 
 def refuse_running(here: Here, work: Restore) -> None:
@@ -136,10 +167,13 @@ def _doubt(here: Here, work: Restore, status: Mapping[str, Any]) -> str:
 
 
 def _refuse_gone(here: Here, work: Restore, status: Mapping[str, Any]) -> None:
-    """Raise Refused if the VM has left the cluster, or one of its volumes has left this node."""
+    """Raise Refused if the VM has left the cluster, or this node is losing its storage."""
     name = work.vm.name
     if all(resource["orphaned"] for resource in _resources(status, work)):
         raise Refused(f"{name} was removed from the cluster", hint="restore with to=NAME")
+    if status["nodes"].get(here.node, {}).get("standby") or here.node in status.get("leaving", ()):
+        text = f"{here.node} is leaving service; {name} still has its data"
+        raise Refused(text, hint="repeat the restore")
     for volume in _own_volumes(here, work):
         hosts = retries.hosts(status, volume)
         if hosts and here.node not in hosts:
