@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -43,8 +44,11 @@ from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import generation
 from kvmha.vms.domain.desired_disks import FILLED, STARTED, Written
 from kvmha.vms.snapshots import system_layers as layers
+from kvmha.vms.system_lock import holder
+from kvmha.vms.tasks.record import is_blocking
 
 _OF_ALL = re.compile(
     r"corosync\.conf:(nodelist\.node\[|quorum\.device|totem\.crypto_(cipher|hash))"
@@ -100,7 +104,8 @@ def apply(
         elif todo.disruption is Disruption.RELOAD:
             corosync.write_and_reload(runner, text, read(corosync.CONF))
         elif todo:
-            files.write(here.paths[name], text, mode=_MODES.get(backup.kind_of(name)))
+            new = _with_generation(name, text, read(here.paths[name]), renews=True)
+            files.write(here.paths[name], new, mode=_MODES.get(backup.kind_of(name)))
     if "cib" not in objects or len(others.changes) == len(approved.changes):
         return others
     if _is_erased(cib.parse(pacemaker.require_cib(runner))):
@@ -110,6 +115,25 @@ def apply(
         runner.run(["stonith_admin", "--cleanup", "--history=*"])  # tried without a device
     edit = partial(_cib, runner, here, objects["cib"], only)
     return Plan.joined([others, transition(runner, edit, no_worse_than(approved), on_progress)])
+
+
+def _with_generation(name: str, text: str, current: str | None, *, renews: bool = False) -> str:
+    """A VM keeps its generation ID, like its disks. If that is lost, a write ``renews`` it."""
+    if backup.kind_of(name) != "domain" or "<genid>" not in text:
+        return text
+    root = domain.parse(text)
+    if renews:
+        generation.renew(root)
+    with suppress(KvmhaError):
+        generation.keep(root, domain.parse(current or ""), is_preview=not renews)
+    return domain.render(root)
+
+
+def _busy(folder: Path, *texts: str) -> str:
+    """Return why a domain XML must stay: in its place, a VM could start on half of its data."""
+    if is_blocking(job := holder(str(folder))):
+        return f"the VM is busy with {job}"
+    return "a restore of the VM was not finished" if any(map(domain.is_unfinished, texts)) else ""
 
 
 def _is_intact(text: str | None, path: object) -> bool:
@@ -128,11 +152,13 @@ def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
         why = "its filesystem is not mounted, or the VM is not in the pillar"
         return Plan(notes=(f"{name} is not compared: {why}",))
     current = read(path)
-    changes = tuple(backup.of_object(name, current, text))
+    changes = tuple(backup.of_object(name, current, _with_generation(name, text, current)))
     if not changes:
         return Plan()
+    why = _busy(path.parent, text, current or "") if kind == "domain" else ""
     if kind == "disks.json" and (_is_intact(current, path) or _UNFINISHED.search(text)):
         why = "with an older record, a deployment could fill or install a disk again"
+    if why:
         return Plan(notes=(f"{name} differs, and is not restored: {why}",))
     if kind == "corosync.conf":
         _refuse_other_cluster(runner, here.spec, text)
