@@ -28,6 +28,12 @@ def test_its_host_is_maintained_only_after_a_cancellation(site):
     assert site.type("tasks").answer["tasks"] == []
 
 
+def test_its_host_is_not_removed(site, changed):
+    site.document = changed(site.document, {"nodes[2]": None})
+    outcome = site.type("deploy allow=cluster_stop")
+    assert outcome.status == 1 and "salt-run kvmha.cancel new1" in str(outcome)
+
+
 def test_another_host_is_maintained_whatever_a_task_does_to_its_vm(site, monkeypatch):
     host, hold = site.cluster.hosts["ha-host3"], Minion.kvmha_maintenance__hold
 

@@ -24,10 +24,12 @@ from kvmha.jobs.system_runner import Step, perform, preview
 from kvmha.jobs.system_silence import still_silent
 from kvmha.operations.maintenance.system_master import failing_moves, obstacles
 from kvmha.operations.node_removal.system_node import NODE
+from kvmha.operations.vm_tasks.system_node import listed
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.tasks.record import RUNNING, busy, is_blocking
 
 _RETIRED = "retired_ids.json"
 _SILENT = "kvmha_silent"  # in the context: former minions that this run has waited for in vain
@@ -96,6 +98,7 @@ def _removal(job: Job) -> _Removal:
                 reasons.append(reset(answer["base"], driver))
             reasons += _paused(job, answer["base"], answer.get("paused", ()))
     reasons += [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
+    reasons += _tasks(job, removal.running)
     reasons = reasons or [
         line for name in removal.running for line in obstacles(job, name, "fencing")
     ]
@@ -172,6 +175,20 @@ def _paused(job: Job, node: str, paused: Collection[str]) -> Iterator[str]:
     for vm in paused if not job.snapshot.is_parked(node) else ():
         if node in job.snapshot.active_on(job.snapshot.resource_of(vm)):
             yield f"{vm} is paused on {node} (hint: run virsh resume {vm} there)"
+
+
+def _tasks(job: Job, nodes: Collection[str]) -> Iterator[str]:
+    """Yield the tasks that ``nodes`` would lose, as the nodes that stay see them."""
+    for filesystem in job.cluster.storage.filesystems if nodes else ():
+        mount = filesystem.mount
+        readers = [
+            it.name
+            for it in job.snapshot.nodes
+            if it.quorate and mount in {*it.mounts} - {*it.failing_mounts}
+        ]
+        for task in job.ask(readers[0], listed, mount) if readers else ():
+            if task.node in nodes and task.state == RUNNING and is_blocking(task.job):
+                yield str(busy(task.vm, task.job))
 
 
 def _objections(job: Job, removal: _Removal) -> Iterator[str]:
