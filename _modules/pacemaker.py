@@ -159,7 +159,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     done, left = pacemaker.apply(
         runner, desired, expect, cib_file, allowed, switch_agents=switch, on_progress=_progress
     )
-    done = done.noted(*(f"{vm} gets no resource: its domain XML is missing" for vm in waiting))
+    done = done.noted(*(f"{vm} gets no resource: its files are not ready" for vm in waiting))
     if done and seconds:
         pacemaker.settle(runner, seconds, _progress)
     return {**done.to_dict(), "left": left.to_dict()}

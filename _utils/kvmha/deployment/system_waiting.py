@@ -13,11 +13,19 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
+from kvmha.vms.domain.format import is_unfinished
+from kvmha.vms.schema import Vm
+from kvmha.vms.system_lock import is_blocked
 
 
 def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
-    """Return the new VMs that could not start: their disks or XML were refused, or have failed."""
-    missing = [vm for vm in spec.vms if files.read(domain.xml_path(spec, vm)) is None]
+    """Return the new VMs whose disks or XML were refused, have failed, or are being restored."""
+
+    def is_ready(vm: Vm) -> bool:
+        text = files.read(domain.xml_path(spec, vm))
+        return text is not None and not is_unfinished(text) and not is_blocked(spec.folder_of(vm))
+
+    missing = [vm for vm in spec.vms if not is_ready(vm)]
     known = (pacemaker.query(runner) or "") if missing else ""
     return tuple(vm.name for vm in missing if f'id="vm-{vm.name}"' not in known)
 
