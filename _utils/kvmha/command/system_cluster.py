@@ -15,6 +15,7 @@ from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.shutdown.system_node import cancel_wait_for_all
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.spec.rule_helpers import known
 
 _SECONDS = 600
@@ -24,13 +25,18 @@ def require_status(runner: Runner) -> dict[str, Any]:
     """Return Pacemaker's status; raise KvmhaError if it does not run here."""
     status = pacemaker.status(runner)
     if not status["running"]:
-        hint = "see journalctl -b -u sbd -u corosync; if the cluster was stopped: kvmha start --yes"
+        hint = (
+            "after a boot, wait some minutes, and see journalctl -b -u sbd -u corosync; "
+            "if the cluster was stopped: kvmha start --yes"
+        )
         raise KvmhaError(pacemaker.NOT_RUNNING_HERE, hint=hint)
     return status
 
 
 def obstacle(runner: Runner, node: str, status: Mapping[str, Any]) -> str:
     """Return why no VM can start, with the next step; nothing if they can."""
+    if node in poweroff.requests(status):
+        return f"the cluster is powering off (hint: journalctl -u {poweroff.UNIT})"
     if not status["quorate"]:
         if absent := _awaited(runner, status):
             return str(waiting.problem(node, absent))

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import subprocess
 import time
 from types import SimpleNamespace
 
 import pytest
 
 from kvmha.command import system_poweroff as command
+from kvmha.command.system_cluster import obstacle
 from kvmha.command.system_main import main
+from kvmha.notifications.desired import WATCHER
 from kvmha.pacemaker import system_poweroff as poweroff
+from kvmha.pacemaker.agents import retry
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
 from kvmha.vms.tasks import system as tasks
@@ -99,3 +103,23 @@ def test_a_frozen_host_is_not_made_to_unmount(play, monkeypatch):
     monkeypatch.setattr(command.pacemaker, "status", lambda _: NOT_RUNNING | status)
     unmanage, standby = (f"attrd_updater --name={name}" for name in ("maintenance", "standby"))
     assert play(ASK, unmanage, standby).keys() == {unmanage, ASK, FORCE}
+
+
+@pytest.mark.parametrize(("value", "starts"), [("1000-1300", True), ("", False)])
+def test_the_standby_of_a_power_off_starts_a_stopped_watcher(value, starts, tmp_path):
+    """Both programs are stand-ins."""
+    answer = f'[ "$2" = --name={POWEROFF} ] && echo \'name="{POWEROFF}" host="a" value="{value}"\''
+    programs = {"attrd_updater": answer, "systemctl": 'echo "$@"'}
+    for name, text in programs.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    env = {"PATH": f"{tmp_path}:/usr/bin:/bin", "KVMHA_RUN": str(tmp_path)}
+    said = subprocess.check_output(
+        ["bash", "-c", retry.SCRIPT, "Retry", "stop"], env=env, text=True
+    )
+    assert said == (f"start --no-block {WATCHER.unit}\n" if starts else "")
+
+
+def test_a_power_off_is_given_as_the_reason_why_no_vm_starts():
+    status = {"quorate": True, "options": {}, "nodes": {"a": {POWEROFF: "1000-1300"}}}
+    assert "powering off" in obstacle(StandinHost(), "a", status)

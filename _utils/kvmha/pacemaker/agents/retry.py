@@ -204,10 +204,16 @@ round() {
     for ((i = 0; i < ${#due[@]}; i += 3)); do retry "${due[@]:i:3}"; done
 }
 
+# A power-off stops this clone on every host. Only the watcher can do the host's further part.
+wake_watcher() {
+    [[ $(timeout 5 attrd_updater --query --name=kvmha-poweroff 2>&1) != *' value="'[0-9]* ]] ||
+        timeout 5 systemctl start --no-block kvmha-notifications.service
+}
+
 case $1 in
     meta-data) meta_data ;;
     start) mkdir -p "$run" && : > "$run/active" ;;
-    stop) rm -f "$run/active" ;;
+    stop) wake_watcher; rm -f "$run/active" ;;
     monitor)
         [[ -e $run/active ]] || exit 7
         setsid --fork flock --nonblock "$run/lock" "$0" round < /dev/null &> /dev/null ;;
