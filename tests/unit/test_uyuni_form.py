@@ -72,7 +72,8 @@ def test_numbers_and_blanks_arrive_as_forms_bring_them(form, example):
     assert repr(pillar["nodes"][0]["id"]) == "1.0"
     assert pillar["nodes"][0]["minion"] == ""
     assert pillar["vms"][0]["name"] == ""
-    assert pillar["vms"][0]["disks"][0]["format"] == "raw"
+    assert pillar["vms"][0]["disks"][0]["format"] == ""
+    assert repr(pillar["vms"][0]["vcpus"]) == "1.0"
     assert pillar["validate"]["vm"] == ""  # hidden, and there all the same
     assert "servers" not in pillar["time"]
 

@@ -33,7 +33,8 @@ class Meta:
     may have it; with ``blank`` an empty text is a value. ``key`` is where corosync.conf keeps it,
     if not under the field's own name (see ``kvmha.corosync.keys``); with ``reloadable`` a running
     corosync takes over a change of it. A value has one line, but where it goes into XML or with
-    ``lines``. A size is rounded up to a multiple of ``step``.
+    ``lines``. A size is rounded up to a multiple of ``step``. Forms that an earlier release
+    has saved hold the ``former_default`` where nobody has filled them in.
     """
 
     kind: str
@@ -52,6 +53,7 @@ class Meta:
     lines: bool = False
     reloadable: bool = False
     step: int = 1
+    former_default: Any = None
 
     @property
     def is_quotable(self) -> bool:

@@ -250,7 +250,7 @@ def _is_untouched(value: Any, cls: type, name: str, meta: Meta) -> bool:
     if meta.required or meta.many or meta.kind == "object":
         return False
     try:
-        return bool(kinds.read(value, meta) == default_of(cls, name))
+        return kinds.read(value, meta) in (default_of(cls, name), meta.former_default)
     except kinds.Unreadable:
         return False
 

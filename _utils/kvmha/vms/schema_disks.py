@@ -48,6 +48,7 @@ class Disk:
         "Format of the file; volumes and devices are raw. Default: an existing file keeps its "
         "format. A new one is qcow2, unless it is shared or its name ends in `.raw` or `.img`.",
         default="",
+        former_default="raw",
         choices=("raw", "qcow2"),
         example="raw",
     )
