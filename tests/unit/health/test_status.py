@@ -203,7 +203,7 @@ def test_the_ledger_outlives_the_history_of_the_cluster():
 def test_the_manual_shows_what_is_printed():
     manual = (FOLDER.parents[2] / "docs" / "how-to" / "status.md").read_text()
     parts = (FOLDER / "two_partitions" / "status.txt").read_text().partition("\nlink 0")[0]
-    path = FOLDER.parent / "explain" / "failed_too_often" / "words.txt"
+    path = FOLDER.parent / "explain" / "banned_until_a_retry" / "words.txt"
     assert (FOLDER / "healthy" / "status.txt").read_text() in manual
     assert parts in manual
     assert path.read_text().partition("\n\n")[2] in manual
