@@ -207,4 +207,5 @@ def _read(path: Path) -> Record | None:
 
 
 def _path(folder: str, kind: str) -> Path:
-    return Path(folder).with_name(_RECORDS) / f"{Path(folder).name}@{kind.replace(' ', '-')}.json"
+    vm, word = Path(folder), kind.replace(" ", "-")
+    return vm.with_name(_RECORDS) / f"{vm.name}@{word}.json"
