@@ -145,6 +145,8 @@ class Site:
                 module.cmd = lambda _, *call, **__: self._replies(*call)
                 module.publish = lambda _, *call: iter([self._replies(*call)])
                 module.sync = lambda *_, **__: None
+            if name.startswith("kvmha.") and hasattr(module, "without_libvirt"):
+                module.without_libvirt = tuple  # the QEMU of another test would change the plan
             if name.startswith("kvmha.") and hasattr(module, "Master"):
                 module.Master.load = classmethod(lambda cls, *_, **__: cls(opts, self.pillar))
 
