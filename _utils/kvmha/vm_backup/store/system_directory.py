@@ -24,6 +24,7 @@ from kvmha.vm_backup.format_records import Manifest
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_source as source
 from kvmha.vm_backup.store.system_shelf import Shelf, Stored
+from kvmha.vm_backup.transfer.system_load import damage_mark
 from kvmha.vms.tasks.system_child import Advance
 
 DRAFTS, _REMOVED = ".partial", ".removed-"
@@ -76,6 +77,9 @@ def _checked_sizes(
     sizes = {file: (folder / it.name / file).stat().st_size for file in it.checksums}
     if it.size not in (0, found := sum(sizes.values())):
         raise KvmhaError(f"the files of {folder / it.name} have {found} bytes, not {it.size}")
+    for path in (folder / it.name / f"{disk.target}.qcow2" for disk in it.disks):
+        if os.path.lexists(damage_mark(path)):
+            raise KvmhaError(f"a restore or proof has found wrong data in {path}")
     return sizes
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import os
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import BinaryIO
@@ -35,6 +36,11 @@ class Layer:
     path: Path
     sha256: str
     size: int
+
+
+def damage_mark(path: Path) -> Path:
+    """Return the file that exists if the last reader of the layer ``path`` found it damaged."""
+    return path.with_name(f"{path.name}.damaged")
 
 
 def verify(task: Task, layers: Sequence[Layer]) -> None:
@@ -117,8 +123,15 @@ def _read_chain(layers: Sequence[Layer], write: _Write, advance: Advance, verb: 
     backings = [*(f"../{it.path.parent.name}/{it.path.name}" for it in layers[1:]), ""]
     for layer, length, backing in zip(layers, lengths, backings, strict=True):
         reader = Reader(length, layers[0].size, backing, hidden)
-        while not reader.is_done:
-            _read_layer(layer, length, reader, write, count)
+        try:
+            while not reader.is_done:
+                _read_layer(layer, length, reader, write, count)
+        except Damaged:
+            with suppress(KvmhaError, OSError):  # the NAS may be read-only
+                files.opened(damage_mark(layer.path), "create").close()
+            raise
+        with suppress(KvmhaError, OSError):
+            files.remove(damage_mark(layer.path))
 
 
 def _read_layer(
