@@ -54,6 +54,7 @@ from kvmha.status import system_drift as drift
 from kvmha.storage import system_marks as marks
 from kvmha.vm_backup.restore.system_survey import read_record
 from kvmha.vm_backup.store import system as vm_backups
+from kvmha.vm_backup.take import system_changes
 from kvmha.vms import system_disks as disks
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain
@@ -179,6 +180,7 @@ FORMATS = {
     ".moving.json": of_vm(".moving.json", lambda s: moves.begun(s.spec, s.vm)),
     ".snapshots.json": of_vm(".snapshots.json", lambda s: catalogues.read(s.spec, s.vm)),
     ".backups.json": of_vm(".backups.json", lambda s: vm_backups.history(s.spec, s.vm)),
+    ".changes.json": of_vm(".changes.json", lambda s: system_changes.read(s.folder)),
     ".restore.json": of_vm(".restore.json", lambda s: read_record(s.folder)),
     "import.json": of_vm("import.json", lambda s: imports._read(s.folder)),
     "manifest.json": Format(

@@ -28,6 +28,7 @@ from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take import system_stopped as stopped
 from kvmha.vm_backup.take import system_turn as turn
 from kvmha.vm_backup.take.format_libvirt import Disk
+from kvmha.vm_backup.take.system_changes import with_earlier
 from kvmha.vm_backup.take.system_images import Source
 from kvmha.vm_backup.take.system_running import Running
 from kvmha.vm_backup.transfer import system_save
@@ -267,7 +268,10 @@ class _Backup:
         disk, runner, parent = source.disk, self.here.runner, self.base.parent
         size = images.info(runner, source.image)["virtual-size"]
         sizes = {it.target: it.size for it in parent.disks} if parent else {}
-        changes = source.changes if sizes.get(disk.target) == size else None
+        changes, key = source.changes, f"{disk.target} {size}"
+        if changes is not None and (previous := self.base.previous):
+            changes = with_earlier(self.home, previous.bitmap, key, changes, keep=not self.running)
+        changes = changes if sizes.get(disk.target) == size else None
         is_overlay = base_of(disk.path) != disk.path
         own = layers.chain(runner, disk.path)[-1].format if is_overlay else disk.format
         digest = system_save.save(

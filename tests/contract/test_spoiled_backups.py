@@ -1,0 +1,53 @@
+"""Backups after a file has changed behind kvmha's back, with a real libvirt and QEMU."""
+# ruff: noqa: F811 - the fixtures are imported
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.plan import Plan
+from kvmha.vm_backup import system_node
+from kvmha.vm_backup.restore import system_node as restores
+from kvmha.vm_backup.restore import system_survey
+from kvmha.vm_backup.transfer.system_load import Damaged
+from tests.contract import disks
+from tests.contract.test_vm_backups import assert_equal, host, vm  # noqa: F401
+
+
+def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mended(vm, monkeypatch):
+    def restore():
+        request = system_survey.Request("saved", last.name, to="clone")
+        restores.restore(
+            vm.here, request, Plan.from_dict(restores.preview(vm.here, request).plan).digest
+        )
+
+    def damaged():
+        return [it.name for it in system_node.listing(vm.here).backups if it.error]
+
+    monkeypatch.setattr(system_survey, "_folder", lambda *_: vm.files.with_name("clone"))
+    _, second, last = (vm.back_up() for _ in range(3))
+    file = str(vm.backups / second.name / "vda.qcow2")
+    disks.write(file, 60_000, b"x")
+    with pytest.raises(Damaged, match="checksum is wrong"):
+        restore()
+    assert damaged() == [second.name, last.name]
+    assert not vm.back_up().parent
+    disks.write(file, 60_000, b"\0")
+    restore()
+    assert damaged() == []
+
+
+@pytest.mark.parametrize(("full", "runs"), [(False, False), (True, True)])
+def test_a_backup_is_right_after_an_older_copy_of_a_disk_was_put_back(vm, full, runs):
+    file = vm.files / "a.qcow2"
+    vm.back_up()
+    vm.virsh("destroy")
+    older = file.read_bytes()
+    disks.run("qemu-io", "-c", "write -P 1 1M 64k", str(file))
+    vm.back_up(full=full)
+    file.write_bytes(older)
+    disks.run("qemu-io", "-c", "write -P 2 2M 128k", str(file))
+    if runs:
+        vm.virsh("create", "--paused")
+    assert_equal(vm, last := vm.back_up())
+    assert last.parent
