@@ -5,11 +5,13 @@ No VM runs. Pacemaker's status and its agent for volumes are stand-ins.
 
 from __future__ import annotations
 
+import itertools
 import multiprocessing
 import subprocess
 from collections import defaultdict
 from contextlib import ExitStack
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -94,6 +96,18 @@ def test_the_stop_of_its_volume_makes_a_restore_close_it(site, changed, tmp_path
         with pytest.raises(Refused, match="Pacemaker is stopping lv-vg-a on ha-host1"):
             site.restore("web1", cluster="alpha")
         assert device not in {link(it) for process in processes() for it in handles(process)}
+
+
+@pytest.mark.usefixtures("node")
+def test_a_restore_waits_for_no_change_of_the_cib_while_it_writes(site, monkeypatch):
+    events, hours = [], itertools.count(step=3600)
+    monkeypatch.setattr(system_stop, "time", SimpleNamespace(time=lambda: next(hours)))
+    monkeypatch.setattr("kvmha.vms.tasks.system._CHECK_SECONDS", 0)
+    monkeypatch.setattr(system_stop, "_volumes", lambda *_: ["lv-vg-a"])
+    monkeypatch.setattr(system_stop, "transition", lambda *_: events.append("change"))
+    after_each(monkeypatch, system_node, "load", lambda: events.append("write"))
+    site.restore("web1", delete_first=True)
+    assert events == ["change", "write", "write", "change"]
 
 
 def test_a_vm_gets_no_resource_before_its_restore_has_finished(site, monkeypatch):

@@ -109,3 +109,10 @@ def test_a_filter_is_compared_without_its_blanks(example, changed):
 
 def test_nothing_is_touched_without_volume_groups(example):
     assert not clvm.plan_config(load(example("three_node")), SHIPPED, HOST)
+
+
+def test_a_deactivation_must_wait_for_an_open_volume(example):
+    text = "activation { retry_deactivation = 0 }"
+    wanted = clvm.settings(load(example("shared_lvm")), text, HOST)
+    assert wanted["activation/retry_deactivation"] == "1"
+    assert not clvm.plan_config(load(example("three_node")), text, HOST)

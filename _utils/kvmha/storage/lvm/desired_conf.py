@@ -17,6 +17,7 @@ from kvmha.storage.lvm.schema import CLVMD, LVMLOCKD
 CONFIG = "/etc/lvm/lvm.conf"
 LOCAL_CONFIG = "/etc/lvm/lvmlocal.conf"
 FILTER = "devices/global_filter"
+_RETRY = "activation/retry_deactivation"  # without it, a volume that is briefly open fences a node
 
 # The resource agents set the same values when they start. ocf:heartbeat:lvmlockd sets
 # use_lvmlockd and removes locking_type; ocf:lvm2:clvmd runs `lvmconf --enable-cluster`.
@@ -63,6 +64,8 @@ def settings(spec: ClusterSpec, text: str | None, host: ObservedHost) -> dict[st
     if text is None and not desired and "packages" in spec.as_found:
         return {}  # the host has no LVM, and no deployment installs it
     present = lvm_conf.parse(text or "")
+    if spec.storage.volume_groups and present.get(_RETRY, "1") != "1":
+        desired[_RETRY] = "1"
     is_ignored = host.has_devices_file and present.get("devices/use_devicesfile") != "0"
     _refuse_harmful(spec, host, is_ignored=is_ignored)
     current = present.get(FILTER, "")

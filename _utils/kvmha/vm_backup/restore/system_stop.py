@@ -15,6 +15,7 @@ from typing import Any
 
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Plan
+from kvmha.core.values import MIB
 from kvmha.core.wait import eventually, pause
 from kvmha.host import system_processes as processes
 from kvmha.jobs import system_vm_power as vm_power
@@ -28,6 +29,7 @@ from kvmha.vms.system_processes import guests
 from kvmha.vms.tasks.system import Task
 
 _POLL_SECONDS, _UNLOCK_SECONDS, _STAY_SECONDS = 5.0, 15.0, 7200.0
+_SLOWEST_RATE = 5 * MIB  # per second
 _F_OFD_GETLK, _FLOCK = 36, struct.Struct("hhqqi4x")
 _VOLUME_AGENTS = ("LVM-activate", "LVM")
 _WRITER_BYTE = 101  # which a QEMU that may write has locked: block/file-posix.c
@@ -65,7 +67,7 @@ def stopped(here: Here, task: Task, work: Restore) -> Iterator[None]:
         is_active = any(resource["active"] for resource in _resources(status, work))
         return f"{name} has not stopped" if is_active else _doubt(here, work, status)
 
-    with _volumes_kept(here, task, work):
+    with _volumes_kept(here, work):
         here.tell(f"stopping {name}")
         task.report(f"stopping {name}")
         vm_power.stop(here, (name,))
@@ -98,9 +100,13 @@ def _stopped_by(agent: Path) -> str:
 
 
 @contextmanager
-def _volumes_kept(here: Here, task: Task, work: Restore) -> Iterator[None]:
-    """Pacemaker may move the volumes of a stopped VM, and fences a node that has one open."""
-    volumes, renewed = _own_volumes(here, work), 0.0
+def _volumes_kept(here: Here, work: Restore) -> Iterator[None]:
+    """Pacemaker may move the volumes of a stopped VM, and fences a node that has one open.
+
+    The constraint is never renewed: that would wait for migrations, and hold up the task's guards.
+    """
+    volumes = _own_volumes(here, work)
+    seconds = _STAY_SECONDS + sum(disk.size for disk in work.late_disks) / _SLOWEST_RATE
 
     def change(edit: Callable[[Any], None]) -> None:
         if volumes:
@@ -108,16 +114,9 @@ def _volumes_kept(here: Here, task: Task, work: Restore) -> Iterator[None]:
                 here.runner, plain(here.runner, "place volumes", edit, *volumes, is_task=True)
             )
 
-    def renew() -> None:
-        nonlocal renewed
-        if (now := time.time()) > renewed + _STAY_SECONDS / 4:
-            change(lambda root: steering.keep_on(root, volumes, here.node, now + _STAY_SECONDS))
-            renewed = now
-
     try:
-        renew()
-        with task.guarded(renew):
-            yield
+        change(lambda root: steering.keep_on(root, volumes, here.node, time.time() + seconds))
+        yield
     finally:
         with suppress(KvmhaError):  # it expires
             change(lambda root: steering.let_move(root, volumes))
