@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from functools import partial
 
+from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
@@ -14,6 +16,7 @@ from kvmha.status.figures import Figures, Space
 from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem
+from kvmha.vms.tasks.system_child import in_child
 
 
 @looks
@@ -26,11 +29,13 @@ def figures(here: Here) -> Figures:
         for item in cluster.storage.filesystems
         if item.mount in mounted
     }
-    if directory := cluster.vm_backups.directory:
-        readers[directory] = partial(_of_folder, directory)
     if cluster.storage.volume_groups:
         readers["LVM"] = partial(_of_groups, here.runner)
-    found = at_once(readers, seconds)[0].values()
+    found: list[dict[str, Space]] = []
+    if directory := cluster.vm_backups.directory:  # the fork comes before any thread
+        with suppress(KvmhaError):
+            found.append(in_child(lambda _: _of_folder(directory), directory, seconds))
+    found += at_once(readers, seconds)[0].values()
     return Figures(
         host.memory(),
         os.cpu_count() or 0,
