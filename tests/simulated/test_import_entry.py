@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import yaml
+
+from kvmha.operations.vm_import import format_ovf
 
 
 def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):
@@ -16,3 +20,14 @@ def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):
         assert entry["interfaces"] == [{"mac": "00:50:56:ab:02:c9", "bridge": "br0", "vlan": 7}]
     site.document = site.document | {"vms": [*site.document["vms"], entry]}
     assert site.type(command).answer["notes"] == ["Buro-1 is imported, and in the pillar"]
+
+
+def test_a_repeated_import_tells_the_faults_of_its_source(site_with, monkeypatch):
+    site, parse = site_with(), format_ovf.parse
+    command = "import_vm /srv/vmstore/in/vm.ova networks='{VM Network: {bridge: br0}}'"
+    entry = site.type(command).answer["entry"]
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+    monkeypatch.setattr(format_ovf, "parse", lambda *it: replace(parse(*it), obstacles=("cut",)))
+    assert "check the source: cut" in site.type(command).answer["notes"]
+    site.document = site.document | {"vms": [*site.document["vms"], entry]}
+    assert "check the source: cut" in site.type(command).answer["notes"]
