@@ -13,6 +13,7 @@ from typing import Any
 
 from kvmha.compat.arguments import confirm_may_be_second
 from kvmha.core.allowance import Allowance
+from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import milliseconds
 from kvmha.deployment import system_desired_cib as desired_cib
@@ -71,6 +72,13 @@ def plan(
     desired = replace(desired, shorten_wait=True) if shorten_wait else desired
     losses = losses and part == "vms" and _counts(document)
     changes = pacemaker.plan(runner, desired, cib_file, losses=losses)
+    if changes and part == "vms" and not cib_file and not is_part(document):
+        cluster = load_own(__pillar__, document)
+        if busy := system_waiting.new_and_busy(cluster, changes):
+            rest = desired_cib.without(__pillar__, __grains__, cluster, busy)
+            changes = pacemaker.plan(
+                runner, replace(rest, shorten_wait=shorten_wait), losses=losses
+            )
     has_timeouts = part == "fencing" and not is_part(document)
     notes = timeouts.cluster_notes(load(document)) if has_timeouts else ()
     return changes.noted(*notes).to_dict()
@@ -156,8 +164,21 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
         desired, waiting = desired_cib.of_document(__pillar__, __grains__, spec, part), ()
     desired = replace(desired, shorten_wait=shorten_wait)
     switch = None if cib_file else partial(system_switch.apply, runner, desired, _progress)
+
+    def check(todo: Plan) -> None:
+        document = own_document(__pillar__, spec)
+        if todo and part == "vms" and not cib_file and not is_part(document):
+            system_waiting.spare_busy(load_own(__pillar__, document), todo)
+
     done, left = pacemaker.apply(
-        runner, desired, expect, cib_file, allowed, switch_agents=switch, on_progress=_progress
+        runner,
+        desired,
+        expect,
+        cib_file,
+        allowed,
+        switch_agents=switch,
+        check=check,
+        on_progress=_progress,
     )
     done = done.noted(*(f"{vm} gets no resource: its files are not ready" for vm in waiting))
     if done and seconds:

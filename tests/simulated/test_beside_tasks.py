@@ -65,3 +65,35 @@ def test_the_job_of_a_backup_does_not_refuse_a_move(site, monkeypatch):
     for command in ("move_vm db1 to=ha-host1", "restart_vm db1"):
         impact = site.type(f"{command} test=True").answer["impact"]
         assert "db1 is busy with a backup on ha-host3, which is cancelled" in impact
+
+
+def lock(monkeypatch, vm):
+    """Let the real modules find the lock of a restore."""
+    jobs = {f"/srv/vmstore/{vm}": "a restore on ha-host3"}
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+    monkeypatch.setattr("kvmha.vms.system_lock.holder", lambda folder: jobs.get(folder, ""))
+
+
+@pytest.mark.parametrize("is_new", [True, False])
+def test_a_deployment_succeeds_beside_a_busy_vm(site_with, changed, monkeypatch, is_new):
+    site = site_with({"vms[1]": None} if is_new else {})
+    hosts = site.cluster.hosts.values()
+    idle = next(it for it in hosts if not it.domains)
+    site.document = changed(site_with().document, {"vms[0].avoid": [idle.name]})
+    next((it for it in hosts if "db1" in it.domains), idle).tasks["db1"] = RESTORE
+    lock(monkeypatch, "db1")
+    outcome = site.type("deploy")
+    assert outcome.problems == []
+    assert "web1-avoid" in site.cluster.cib and ("vm-db1" in site.cluster.cib) != is_new
+
+
+@pytest.mark.parametrize(("vm", "is_seen"), [("web1", True), ("db1", True), ("db1", False)])
+def test_a_deployment_does_not_move_a_busy_vm(site_with, changed, monkeypatch, vm, is_seen):
+    """A task that the plan has not seen is found by the node."""
+    site = site_with()
+    (host,) = (it for it in site.cluster.hosts.values() if vm in it.domains)
+    site.document = changed(site.document, {f"vms[{int(vm == 'db1')}].avoid": [host.name]})
+    host.tasks |= {vm: RESTORE} if is_seen else {}
+    lock(monkeypatch, vm)
+    outcome = site.type(f"{'plan' if is_seen else 'deploy'} allow=resource_restart")
+    assert vm in host.domains and f"salt-run kvmha.cancel {vm}" in str(outcome)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -55,9 +55,15 @@ def startable(
     if is_part(document):
         return of_document(pillar, grains, document, "vms"), ()
     cluster = load_own(pillar, document)
-    if waiting := system_waiting.without_xml(Runner(), cluster):
-        cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name not in waiting))
-    return of_cluster(pillar, grains, cluster, "vms"), waiting
+    waiting = system_waiting.without_xml(Runner(), cluster)
+    return without(pillar, grains, cluster, waiting), waiting
+
+
+def without(pillar: _Data, grains: _Data, cluster: ClusterSpec, vms: Collection[str]) -> DesiredCib:
+    """Return the whole CIB of ``cluster``, but for ``vms``."""
+    if vms:
+        cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name not in vms))
+    return of_cluster(pillar, grains, cluster, "vms")
 
 
 def _types(mistakes: str) -> Typed:

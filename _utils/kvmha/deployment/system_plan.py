@@ -122,6 +122,7 @@ def plan(
     is_known = is_up and leader and not (later or own.later or broken)
     if is_known and (todo := due(cluster, parts, snapshot, leader)):
         master.context.update({DUE: todo.steps, IDLE: todo.idle})
+    jobs = {vm: work for node in snapshot.nodes for vm, work in node.jobs.items()}
     waiting = running_vms.waiting(snapshot, whole.whole.changes)
     return preview.of_plan(
         whole,
@@ -134,6 +135,7 @@ def plan(
             *_not_without(snapshot.out_of_service, needed),
             *refused,
             *running_vms.disks_in_use(snapshot, whole.whole.changes),
+            *running_vms.under_tasks(whole.whole, lambda vm: jobs.get(vm, "")),
             *own.problems,
         ],
         later=[*texts(later), *own.later],

@@ -5,17 +5,24 @@ from __future__ import annotations
 import copy
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import partial
 
 from kvmha.core import files
+from kvmha.core.address import PRIMITIVE
 from kvmha.core.errors import Refused
+from kvmha.core.in_parallel import at_once
+from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
+from kvmha.deployment.running_vms import under_tasks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.format import is_unfinished
 from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import is_blocked
+
+_LOOK_SECONDS = 5.0
 
 
 def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
@@ -23,11 +30,26 @@ def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
 
     def is_ready(vm: Vm) -> bool:
         text = files.read(domain.xml_path(spec, vm))
-        return text is not None and not is_unfinished(text) and not is_blocked(spec.folder_of(vm))
+        return not (text is None or is_unfinished(text) or lock.is_blocked(spec.folder_of(vm)))
 
     missing = [vm for vm in spec.vms if not is_ready(vm)]
     known = (pacemaker.query(runner) or "") if missing else ""
     return tuple(vm.name for vm in missing if f'id="vm-{vm.name}"' not in known)
+
+
+def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
+    """Return the VMs that ``plan`` gives a resource during a task. Their storage may hang."""
+    made = {it.address for it in plan.changes if it.action is Action.CREATE}
+    new = (vm for vm in spec.vms if f"{PRIMITIVE}/vm-{vm.name}" in made)
+    looks = {vm.name: partial(lock.is_blocked, spec.folder_of(vm)) for vm in new}
+    return [vm for vm, is_busy in at_once(looks, _LOOK_SECONDS)[0].items() if is_busy]
+
+
+def spare_busy(spec: ClusterSpec, plan: Plan) -> None:
+    """Raise Refused if ``plan`` disturbs a VM during a task."""
+    folders = {vm.name: spec.folder_of(vm) for vm in spec.vms}
+    for it in under_tasks(plan, lambda vm: lock.holder(folders[vm]) if vm in folders else ""):
+        raise Refused(it.message, hint=it.hint)
 
 
 def staying(runner: Runner, desired: DesiredCib, targets: Mapping[str, str] | None) -> DesiredCib:

@@ -48,7 +48,8 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         elif is_hidden(status, place) or len(place.nodes) > 1:
             continue
         elif not any(place.resource in node.resources for node in status.snapshot.nodes):
-            yield _without_resource(status, place, label)
+            if place.nodes or not status.snapshot.is_excused(place.resource):
+                yield _without_resource(status, place, label)
         elif not place.nodes and not place.believed:
             if place.address or any(vm.name == place.name for vm in spec.vms):
                 yield from _down(status, place, label)

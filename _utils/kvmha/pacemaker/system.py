@@ -101,6 +101,7 @@ def apply(
     allow: AllowanceLike = Disruption.DATA_LOSS,
     *,
     switch_agents: Callable[[], None] | None = None,
+    check: Approval = lambda _: None,
     on_progress: Callable[[str], None] = lambda _: None,
 ) -> tuple[Plan, Plan]:
     """Bring the CIB to ``desired`` with one patch; return what was changed, and what is left.
@@ -111,7 +112,12 @@ def apply(
     an address moves. One program when nothing is to change, else three, or four where something
     runs. A live cluster with VMs needs ``switch_agents``: see ``agents.system_switch``.
     """
-    edit, approved = _Edit(runner, desired), allowing(allow, expect)
+
+    def approved(todo: Plan) -> None:
+        check(todo)
+        allowing(allow, expect)(todo)
+
+    edit = _Edit(runner, desired)
     if cib_file:
         done = _apply_to_file(edit, approved, cib_file)
     else:
