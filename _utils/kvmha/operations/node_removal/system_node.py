@@ -28,6 +28,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.address import address
 from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vm_backup.desired import DIRECTORY_ERROR
 from kvmha.vm_backup.desired import TIMER as BACKUPS
 from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -87,6 +88,7 @@ def remove_own_services(runner: Runner, root: Path = Path("/")) -> None:
     """Stop and delete the timers and the watcher, and then the code that they run."""
     for timer in (METRICS, BACKUPS):
         system_timer.remove(runner, timer, root)
+    files.remove(files.below(root, DIRECTORY_ERROR))
     notifications.remove(runner, root)
     runtime.remove(root)
 
