@@ -99,7 +99,7 @@ def test_two_restores_outlive_their_commands_beside_a_maintenance(story, nas):
     before = {vm: story.guest(vm).status() for vm in HOSTS}
     run(story, "backup_vm web1,web2")
     after = {vm: story.guest(vm).status() for vm in HOSTS}
-    with nas.throttled(0.8):
+    with nas.throttled(1.5):
         for vm in HOSTS:
             consent = (f"confirm={vm}", f"allow={{data_loss: [{vm}]}}")
             with background(story.start("kvmha.restore_vm", vm, *consent)) as it:

@@ -221,10 +221,12 @@ class _Folder:
         file = f"{disk.target}.qcow2"
         expected = f"../{self.manifest.parent}/{file}" if disk.is_incremental else ""
         with self._opened(file) as stream:
-            head, size = stream.read(HEADER), os.fstat(stream.fileno()).st_size
+            handle = stream.fileno()  # SMB's buffer and read-ahead would take megabytes of each
+            os.posix_fadvise(handle, 0, 0, os.POSIX_FADV_RANDOM)
+            head, size = os.pread(handle, HEADER, 0), os.fstat(handle).st_size
             offset, length = int.from_bytes(head[8:16], "big"), int.from_bytes(head[16:20], "big")
-            stream.seek(min(offset, 2 * MIB))  # the name is in the first cluster
-            backing = stream.read(min(length, 1024)) if offset else b""
+            offset = min(offset, 2 * MIB)  # the name is in the first cluster
+            backing = os.pread(handle, min(length, 1024), offset) if offset else b""
         image = identify(head[:8] + bytes(8) + head[16:], 0)  # apart from its backing file
         if (image.format, image.size) != ("qcow2", disk.size):
             raise self.damaged(file, f"it is no qcow2 image of {disk.size} bytes")
