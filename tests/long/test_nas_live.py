@@ -17,12 +17,17 @@ from tests.pieces.pillars import BACKUPS
 
 pytestmark = pytest.mark.lab
 
-HOSTS = {"web1": "ha-host1", "web2": "ha-host2"}
+_SMB_HOST = "ha-host2"
+HOSTS = {"web1": "ha-host1", "web2": _SMB_HOST}
 _SUMS = f"for it in {SHARE}/kvmha/*/*/*Z; do cd $it && sha256sum --quiet -c SHA256SUMS || exit; pwd"
 
 
 def stages(story, kind="backup"):
-    return {stage(story.nodes[2], vm, kind) for vm in HOSTS}
+    return {stage(story.lab.node(_SMB_HOST), vm, kind) for vm in HOSTS}
+
+
+def empty_host(story):
+    return min({node.name for node in story.nodes} - set(map(story.host_of, HOSTS)))
 
 
 def intact(nas):
@@ -40,8 +45,9 @@ def night(story):
 def nas(story, night):
     """Yield the NAS with a backup of each VM, which must be unharmed after the test."""
     for vm, host in HOSTS.items():
-        if story.host_of(vm) != host:
+        if (story.host_of(vm) == _SMB_HOST) != (host == _SMB_HOST):
             run(story, f"move_vm {vm} to={host}")
+        story.guest(vm).wait()
     if story.succeeds("ha-host1", f"mkdir {BACKUPS}"):
         story.everywhere("systemctl start --no-block kvmha-backups")
         story.until(lambda: stages(story) <= {"done", "failed"})
@@ -99,15 +105,16 @@ def test_two_restores_outlive_their_commands_beside_a_maintenance(story, nas):
     before = {vm: story.guest(vm).status() for vm in HOSTS}
     run(story, "backup_vm web1,web2")
     after = {vm: story.guest(vm).status() for vm in HOSTS}
+    maintenance = "maintenance {0} confirm={0}".format(empty_host(story))
     with nas.throttled(1.5):
-        for vm in HOSTS:
+        for vm in reversed(HOSTS):
             consent = (f"confirm={vm}", f"allow={{data_loss: [{vm}]}}")
             with background(story.start("kvmha.restore_vm", vm, *consent)) as it:
                 story.until(lambda: stage(story.nodes[0], vm, "restore") == "restoring", it)  # noqa: B023
                 story.lab.master.run("pkill -KILL -f '[s]alt-run'")
         assert run(story, "tasks").count("running") == 2
-        run(story, "maintenance ha-host3 confirm=ha-host3")
-    run(story, "maintenance ha-host3 confirm=ha-host3 end=True")
+        run(story, maintenance)
+    run(story, f"{maintenance} end=True")
     story.until(lambda: stages(story, "restore") <= {"done", "failed"})
     assert stages(story, "restore") == {"done"}, run(story, "tasks")
     for vm in HOSTS:
@@ -147,9 +154,10 @@ def test_a_nas_that_hangs(story, nas, night):
         night.until_told("backup_failed")
         # The host must be able to unmount, although the backup's process may still be there.
         print(story.everywhere("ps -eo stat,wchan:30,comm | grep ^D"))
-        story.nodes[0].run("crm_standby --update on")
-        story.until(lambda: not story.succeeds("ha-host1", "grep /srv/vmstore /proc/mounts"))
-        story.nodes[0].run("crm_standby --delete")
+        host = story.lab.node(story.host_of("web1"))
+        host.run("crm_standby --update on")
+        story.until(lambda: not story.succeeds(host.name, "grep /srv/vmstore /proc/mounts"))
+        host.run("crm_standby --delete")
         guests_write(story)
     began = time.monotonic()
     story.until(lambda: stages(story) == {"done"})
@@ -159,7 +167,7 @@ def test_a_nas_that_hangs(story, nas, night):
 def test_a_backup_gives_way_to_a_move_and_another_is_cancelled(story, nas):
     with copying(story, nas) as backup, nas.silent():
         run(story, "cancel web2")
-        run(story, "move_vm web1 to=ha-host3")
+        run(story, f"move_vm web1 to={empty_host(story)}")
         assert backup.wait(PATIENCE) == 1
     assert stages(story) == {"cancelled"}
-    assert "kvmha.cancel" in task(story.nodes[2], "web2", "backup")["outcome"]
+    assert "kvmha.cancel" in task(story.lab.node(_SMB_HOST), "web2", "backup")["outcome"]
