@@ -74,7 +74,8 @@ def plan(
     changes = pacemaker.plan(runner, desired, cib_file, losses=losses)
     if changes and part == "vms" and not cib_file and not is_part(document):
         cluster = load_own(__pillar__, document)
-        if busy := system_waiting.new_and_busy(cluster, changes):
+        busy = system_waiting.new_and_busy(cluster, changes)
+        if busy:
             rest = desired_cib.without(__pillar__, __grains__, cluster, busy)
             changes = pacemaker.plan(
                 runner, replace(rest, shorten_wait=shorten_wait), losses=losses
