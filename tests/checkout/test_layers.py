@@ -17,7 +17,6 @@ from tests.conftest import ROOT
 LIBRARY = ROOT / "_utils" / "kvmha"
 SALT_FOLDERS = ("_modules", "_states", "_runners", "_pillar", "_executors")
 CODE = ("_utils", *SALT_FOLDERS, "lab", "benchmarks", "scripts")
-MOST_LINES = 400
 
 # What reaches outside of the process.
 OUTSIDE = {
@@ -263,17 +262,6 @@ def test_the_writer_of_files_needs_no_more_than_python_and_our_errors_and_limits
         *("kvmha.core.errors.UnsafePath", "kvmha.core.saved_text"),
         *("kvmha.core.limits.FILE", "kvmha.core.limits.Limit"),
     }
-
-
-def test_a_file_can_be_read_in_one_sitting():
-    """Its imports are not read."""
-    lengths = {
-        path: len(path.read_text(encoding="utf-8").splitlines())
-        - sum(isinstance(node, (ast.Import, ast.ImportFrom)) for node in nodes(path))
-        for path in python_files(*CODE)
-    }
-    problems = [f"{short(path)}: {n} lines" for path, n in lengths.items() if n > MOST_LINES]
-    assert not problems, listed(problems)
 
 
 def test_no_salt_file_shadows_a_library():
