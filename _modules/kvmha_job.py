@@ -65,8 +65,8 @@ def task(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
     return node_calls.answer(_here(spec), "task", name, arguments or {}) | incidents()
 
 
-def _here(spec: str) -> node_calls.Here:
+def _here(spec: str) -> node_calls.NodeContext:
     """Steps work with the minion's own pillar: a caller's document could name any file."""
     cluster = load_own(__pillar__, str(spec) if spec else None)
     node = cluster.name_of_minion(__opts__["id"])
-    return node_calls.Here(Runner(), cluster, node, partial(tell, __salt__, __opts__))
+    return node_calls.NodeContext(Runner(), cluster, node, partial(tell, __salt__, __opts__))

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.loading import virtual
@@ -50,7 +50,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
     return plan.carry_out(expect, lambda: timer.apply(here, document, plan)).to_dict()
 
 
-def _here(spec: dict[str, Any] | None) -> tuple[Here, Mapping[str, Any]]:
+def _here(spec: dict[str, Any] | None) -> tuple[NodeContext, Mapping[str, Any]]:
     document = own_document(__pillar__, spec)
     cluster = load(document)
-    return Here(Runner(), cluster, cluster.name_of_minion(__opts__["id"])), document
+    return NodeContext(Runner(), cluster, cluster.name_of_minion(__opts__["id"])), document

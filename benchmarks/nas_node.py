@@ -19,7 +19,7 @@ from kvmha.core import files
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.vm_backup.restore.system_node import preview, restore
 from kvmha.vm_backup.restore.system_survey import Request
@@ -48,7 +48,7 @@ def main(directory: str, size: int) -> None:
     _shell(f"rm -r {directory}/* {_STORE}/*; umount {_STORE}")
 
 
-def _paused_vm(directory: str, size: int) -> Here:
+def _paused_vm(directory: str, size: int) -> NodeContext:
     """The node's own disk stands in for the cluster filesystem."""
     document = yaml.safe_load(Path("pillar/examples/lab.sls").read_bytes())["kvmha"]
     disk = {"file": Path(_DISK).name, "size": f"{2 * size}MiB", "format": "qcow2"}
@@ -61,14 +61,14 @@ def _paused_vm(directory: str, size: int) -> Here:
     writes = " ".join(f"-c 'write -s {data} {2 * at}M 16M'" for at in range(0, size, 16))
     _shell(f"qemu-img create -f qcow2 {_DISK} {2 * size}M; qemu-io {writes} {_DISK}")
     _shell(f"virsh create --paused {xml}")
-    return Here(Runner(), cluster, cluster.nodes[0].name)
+    return NodeContext(Runner(), cluster, cluster.nodes[0].name)
 
 
 def _convert(source: str, target: str) -> None:
     os.execvp("sh", ["sh", "-ec", f"qemu-img convert -O qcow2 {source} {target}; sync {target}"])
 
 
-def _clone(here: Here) -> None:
+def _clone(here: NodeContext) -> None:
     request = Request(_VM, to="clone")
     restore(here, request, Plan.from_dict(preview(here, request).plan).digest)
 

@@ -14,7 +14,7 @@ from unittest.mock import patch
 import yaml
 
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.vm_backup.format_records import History, Manifest
 from kvmha.vm_backup.store import system as store
@@ -38,7 +38,7 @@ class Site:
     """``folder`` has libvirt's socket, the cluster filesystem ``vms``, and ``nas``."""
 
     folder: Path
-    here: Here
+    here: NodeContext
 
     def __post_init__(self) -> None:
         self.vm = self.here.cluster.vms[0]
@@ -108,7 +108,7 @@ def site(vm: dict[str, Any], nas: str = "64m") -> Iterator[Site]:
             patch.object(system_running, "PRIVATE", folder / "lib/qemu"),
         ):
             cluster = load(document)
-            made = Site(folder, Here(Runner(), cluster, cluster.nodes[0].name, uri=uri))
+            made = Site(folder, NodeContext(Runner(), cluster, cluster.nodes[0].name, uri=uri))
             made.files.mkdir(parents=True)
             made.xml.write_text(desired_xml(cluster, made.vm, Observed()))
             run("mount", *source, folder / "nas")

@@ -26,7 +26,7 @@ from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_snapshot import system_node as snapshots
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
@@ -106,7 +106,7 @@ class World:
         return pillar | {"vms": [VM | {"disks": disks}], "vm_backups": settings}
 
     def _load(self) -> None:
-        self.here = Here(self.runner, load(self.pillar()), NODE, uri=self.runner.uri)
+        self.here = NodeContext(self.runner, load(self.pillar()), NODE, uri=self.runner.uri)
 
     def play(self, history: str) -> None:
         """Take the steps of ``history``. One that does not apply returns False, and is left out."""

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.pacemaker import desired, retries
@@ -56,7 +56,7 @@ class Site:
     def __init__(self, three, spec, background):
         self.three, self.background, self.told = three, background, []
         self.runner = three.on("ha-host3")
-        self.here = Here(self.runner, spec, "ha-host3", self.told.append)
+        self.here = NodeContext(self.runner, spec, "ha-host3", self.told.append)
         self.db1, self.ap1 = map(three.vm, VMS)
 
     def run(self, command):

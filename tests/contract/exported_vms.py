@@ -91,7 +91,7 @@ class Importer:
 
     def ask(self, function: Any, *args: Any) -> Any:
         """Call ``function`` with the arguments and the result as plain data, as Salt does."""
-        here = node_calls.Here(Runner(), load(self.pillar), "ha-host1", self.lines.append)
+        here = node_calls.NodeContext(Runner(), load(self.pillar), "ha-host1", self.lines.append)
         entry, call = node_calls.request(function, *args)
         answer = node_calls.answer(here, entry.partition(".")[2], **call)
         return node_calls.result(function, here.node, answer)

@@ -10,7 +10,7 @@ from typing import Any
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.vm_backup.format_records import Manifest, SavedDisk
 from kvmha.vm_backup.restore import system_node
@@ -31,8 +31,8 @@ class Site:
     document: dict[str, Any]
 
     @property
-    def here(self) -> Here:
-        return Here(Runner(), load(self.document), "ha-host1")
+    def here(self) -> NodeContext:
+        return NodeContext(Runner(), load(self.document), "ha-host1")
 
     def folder(self, vm: str) -> Path:
         return Path(self.document["storage"]["filesystems"][0]["mount"], vm)

@@ -22,7 +22,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pacemaker import desired as pacemaker
 from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pacemaker.cib.merge import edit
@@ -65,8 +65,8 @@ class Site:
         return load(copy.deepcopy(self.pillar))
 
     @functools.cached_property
-    def here(self) -> Here:
-        return Here(Reading(self.cib), self.spec, "ha-host1", uri=self.uri)
+    def here(self) -> NodeContext:
+        return NodeContext(Reading(self.cib), self.spec, "ha-host1", uri=self.uri)
 
     def start(self, *_: object, paused: bool = False) -> Plan:
         self.cib.write_text(self._cibs[False])

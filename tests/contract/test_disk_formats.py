@@ -13,7 +13,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.deployment import system_copies
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vms import system_images as images
 from kvmha.vms import system_lock as lock
 from kvmha.vms import system_running_disks as running_disks
@@ -190,7 +190,7 @@ def test_a_conversion_keeps_all_writes_despite_failed_polls(running):
     plan = running_disks.plan(running.blocks, spec)
     assert "disk0.raw is converted to qcow2" in plan.text()
     assert not running_disks.plan(running.blocks, spec, copies=False)
-    here = Here(Meanwhile(act), spec, "ha-host1", uri=running.uri)
+    here = NodeContext(Meanwhile(act), spec, "ha-host1", uri=running.uri)
     assert system_copies.copy(here, "web1").changes == plan.changes
     assert running.stored() == ("disk0.qcow2", "qcow2") and running.disks() == ["disk0.qcow2"]
     assert running.content() == expected and not running.blocks.is_paused("web1")

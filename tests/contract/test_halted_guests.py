@@ -14,7 +14,7 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_power import system_resume
 from kvmha.pacemaker.agents import virtual_domain
 from kvmha.pacemaker.resources import vms
@@ -44,7 +44,7 @@ class Host:
     """Runs the agent, with shorter waits, in the namespaces of the libvirtd in ``folder``."""
 
     def __init__(self, spec, folder, uri):
-        self.folder, self.here, vm = folder, Here(Runner(), spec, "h1", uri=uri), spec.vms[0]
+        self.folder, self.here, vm = folder, NodeContext(Runner(), spec, "h1", uri=uri), spec.vms[0]
         self.inside = ["nsenter", "-m", "-n", "-t", (folder / "pid").read_text().strip()]
         self.guest = Guest("127.0.0.1", self.run)
         self.xml, self.check = (

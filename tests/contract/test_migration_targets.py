@@ -11,7 +11,7 @@ from kvmha.config_backup.system import Here as Backed
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.operations.vm_move import system_node as move
@@ -85,7 +85,7 @@ def running(tmp_path):
         (tmp_path / "cib.xml").write_text(simulated.text)
         for name in "abc":
             (tmp_path / name).mkdir()
-        return Here(Node(tmp_path / "cib.xml"), cluster, "ha-host1")
+        return NodeContext(Node(tmp_path / "cib.xml"), cluster, "ha-host1")
 
     return make
 

@@ -7,7 +7,7 @@ import os
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.status import system_node
 from kvmha.status.figures import Space
@@ -16,7 +16,9 @@ from kvmha.status.figures import Space
 @pytest.mark.filterwarnings("ignore:.*fork")
 def test_only_a_child_touches_the_nas(example, changed, tmp_path, monkeypatch):
     nas = str(tmp_path / "nas")
-    here = Here(Runner(), load(changed(example("demo"), {"vm_backups.directory": nas})), "ha-host1")
+    here = NodeContext(
+        Runner(), load(changed(example("demo"), {"vm_backups.directory": nas})), "ha-host1"
+    )
     assert nas not in system_node.figures(here).space
     monkeypatch.setattr(system_node, "_of_folder", lambda path: {path: Space(os.getpid(), 0)})
     assert system_node.figures(here).space[nas] != Space(os.getpid(), 0)

@@ -19,7 +19,7 @@ from kvmha.core.runner import Runner
 from kvmha.health.system_units import failed_units
 from kvmha.host import desired_runtime, platforms, system_runtime
 from kvmha.host.desired_runtime import LAUNCHER, LIBRARY
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.monitoring import desired as metrics
 from kvmha.monitoring import system as monitoring
 from kvmha.notifications import system as notifications
@@ -60,7 +60,7 @@ def deploy_all(node, example):
     document = example("lab") | {"monitoring": {"metrics": True}}
     document["vm_backups"] = {"directory": "/mnt/nas"}
     writer = metrics.Here(load(document), document, platforms.DEBIAN, "ha-host1")
-    here = Here(node, writer.spec, "ha-host1")
+    here = NodeContext(node, writer.spec, "ha-host1")
 
     def apply():
         if first := backups.plan(here, document, node.root):

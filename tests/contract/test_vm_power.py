@@ -10,7 +10,7 @@ from lxml.builder import E
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_move import system_node as move
 from kvmha.pacemaker import retries, steering, system_cib
 from kvmha.pacemaker import system as pacemaker
@@ -41,7 +41,7 @@ def scheduled(example, changed, tmp_path):
         cluster = Simulated(spec, tmp_path)
         cluster.happens()
         (tmp_path / "cib.xml").write_text(cluster.text)
-        return Here(Reading(tmp_path / "cib.xml"), spec, "ha-host1")
+        return NodeContext(Reading(tmp_path / "cib.xml"), spec, "ha-host1")
 
     return make
 
@@ -115,7 +115,7 @@ def test_a_stop_a_failed_start_and_a_start_with_a_real_pacemaker(example):
     resource = {"id": "vm-web1", "agent": "ocf:pacemaker:Dummy", "params": {"state": "/run/vm/on"}}
     cib = {"properties": {"stonith-enabled": False}, "resources": [resource]}
     with started() as pid:
-        here = Here(Inside(pid), load(example("lab")), "ha-host1")
+        here = NodeContext(Inside(pid), load(example("lab")), "ha-host1")
         here.runner.run(["mkdir", "/run/vm"])
         pacemaker.apply(here.runner, of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         power.start(here, WEB1)

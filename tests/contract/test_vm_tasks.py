@@ -67,7 +67,7 @@ def here(example, changed, tmp_path, monkeypatch):
     monkeypatch.setattr("kvmha.host.system.mounts", lambda: {str(tmp_path): {}})
     monkeypatch.setattr(node.Libvirt, "domains", lambda _: {})
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
-    return node_calls.Here(Runner(), spec, "a")
+    return node_calls.NodeContext(Runner(), spec, "a")
 
 
 def states(folder):

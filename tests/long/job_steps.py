@@ -19,7 +19,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_snapshot import system_node as snapshots
 from kvmha.pillar import load
 from kvmha.vm_backup.take import system as system_backup
@@ -93,7 +93,7 @@ def _written(path: str | Path) -> str:
     return next((step for end, step in _FILES.items() if re.search(f"{end}$", str(path))), "")
 
 
-def _preview_and_run(here: Here, vm: str, command: str) -> None:
+def _preview_and_run(here: NodeContext, vm: str, command: str) -> None:
     name, *words = command.split()
     preview, run = _JOBS[name]
     if preview(here, vm, *words):
@@ -102,7 +102,7 @@ def _preview_and_run(here: Here, vm: str, command: str) -> None:
 
 if __name__ == "__main__":
     asked = json.load(sys.stdin)
-    node = Here(Runner(), load(asked["pillar"]), asked["node"])
+    node = NodeContext(Runner(), load(asked["pillar"]), asked["node"])
     *first, last = (partial(_preview_and_run, node, asked["vm"], job) for job in asked["jobs"])
     for job in first:
         job()

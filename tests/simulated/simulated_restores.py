@@ -7,7 +7,7 @@ from typing import Any
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs import system_vm_power as vm_power
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup.format_records import Attempt
 from kvmha.vm_backup.restore.system_node import Preview
 from tests.simulated.simulated_node import Node
@@ -33,7 +33,7 @@ class NodeWithRestores(Node):
         if request["to"]:
             self.cluster.files.append(_disk(request["to"]))
             return Plan()
-        here = Here(Runner(), self.spec, self.host.name)
+        here = NodeContext(Runner(), self.spec, self.host.name)
         vm_power.stop(here, (request["vm"],))
         return vm_power.start(here, (request["vm"],))
 

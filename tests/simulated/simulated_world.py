@@ -191,7 +191,7 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any]) -
     *_, folder, _, function = name.split(".")
     if entry == "task" and jobs_lock._held:
         raise Violation(f"the master keeps the cluster locked during {name}")
-    here = node_calls.Here(Runner(), node.spec, node.host.name)
+    here = node_calls.NodeContext(Runner(), node.spec, node.host.name)
     if stand_in := getattr(node, f"{folder}__{function}", None):
         result = stand_in(**arguments)
         return {"result": result.to_dict() if isinstance(result, Plan) else to_dict(result)}

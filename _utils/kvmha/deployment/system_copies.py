@@ -12,7 +12,7 @@ from kvmha.deployment.cluster_plan import Line
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import Here, lasts
+from kvmha.jobs.system_node_calls import NodeContext, lasts
 from kvmha.jobs.system_states import UNREPORTED
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms import system_running_disks as running_disks
@@ -62,7 +62,7 @@ def as_state(master: Master) -> dict[str, Any]:
 
 
 @lasts
-def copy(here: Here, vm: str) -> Plan:
+def copy(here: NodeContext, vm: str) -> Plan:
     """Move and convert the disks of ``vm``; return what was done."""
     blocks = Blocks(here.runner, here.uri)
     if vm not in blocks.listed():

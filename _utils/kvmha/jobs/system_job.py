@@ -18,7 +18,7 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_health import observe
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import OUT, Master
@@ -155,7 +155,7 @@ class Job:
     def ask(
         self,
         node: str,
-        function: Callable[Concatenate[Here, P], R],
+        function: Callable[Concatenate[NodeContext, P], R],
         /,
         *args: P.args,
         **kwargs: P.kwargs,
@@ -166,7 +166,7 @@ class Job:
     def task(
         self,
         node: str,
-        function: Callable[Concatenate[Here, P], R],
+        function: Callable[Concatenate[NodeContext, P], R],
         /,
         *args: P.args,
         **kwargs: P.kwargs,
@@ -178,7 +178,7 @@ class Job:
     def ask_each(
         self,
         nodes: Collection[str],
-        function: Callable[Concatenate[Here, P], R],
+        function: Callable[Concatenate[NodeContext, P], R],
         /,
         *args: P.args,
         **kwargs: P.kwargs,

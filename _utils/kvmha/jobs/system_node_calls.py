@@ -1,6 +1,6 @@
 """How a job calls a function of this library on a node. See ADR 51.
 
-The function is marked with ``looks``, ``acts`` or ``lasts``, and takes a ``Here`` first. Its other
+The function is marked with ``looks``, ``acts`` or ``lasts``, and takes a ``NodeContext`` first. Its other
 arguments and its result travel as plain data, and are checked against their annotations on arrival.
 """
 
@@ -33,7 +33,7 @@ _ENTRIES: dict[Callable[..., Any], str] = {}  # the function of kvmha_job that m
 
 
 @dataclass(frozen=True)
-class Here:
+class NodeContext:
     """The node on which a function runs. ``tell`` shows a progress line on the master."""
 
     runner: Runner
@@ -88,7 +88,9 @@ def request(function: Callable[..., Any], *args: Any, **kwargs: Any) -> tuple[st
     return f"kvmha_job.{_ENTRIES[function]}", {"name": name, "arguments": arguments}
 
 
-def answer(here: Here, entry: str, name: str, arguments: Mapping[str, Any]) -> dict[str, Any]:
+def answer(
+    here: NodeContext, entry: str, name: str, arguments: Mapping[str, Any]
+) -> dict[str, Any]:
     """Perform a ``request`` that has arrived through the function ``entry`` of ``kvmha_job``."""
     function = _function(entry, name)
     hints = typing.get_type_hints(function)

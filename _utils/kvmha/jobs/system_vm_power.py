@@ -16,7 +16,7 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.pacemaker import consequences, retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
@@ -37,7 +37,7 @@ _LOCK_SECONDS = 5.0
 
 
 @looks
-def plan_stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
+def plan_stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Return the stop of ``vms``; raise Refused if others would stop too, or one would not."""
     todo = _propose_stop(here, vms, force, pacemaker.require_cib(here.runner)).plan
     ended = (cancellation(Path(folder).name, job) for folder, job in _giving_way(here, vms).items())
@@ -45,7 +45,7 @@ def plan_stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
 
 
 @acts
-def stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
+def stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Stop ``vms``, and wait for it. With ``force``, cut the power of those that run here."""
     seconds = sum(stop_time.of_vm(here.vm(vm)) for vm in vms) / 1000
     edit = partial(_propose_stop, here, vms, force)  # refuses to interrupt any other VM
@@ -56,20 +56,20 @@ def stop(here: Here, vms: tuple[str, ...], force: bool = False) -> Plan:
     return transition(here.runner, edit, allowing(), here.tell, meanwhile=cut)
 
 
-def _giving_way(here: Here, vms: Sequence[str]) -> dict[str, str]:
+def _giving_way(here: NodeContext, vms: Sequence[str]) -> dict[str, str]:
     """Return the backups and proofs by folder. A VM whose storage hangs must still stop."""
     folders = (here.cluster.folder_of(vm) for vm in here.cluster.vms if vm.name in vms)
     jobs, _ = at_once({folder: partial(lock.holder, folder) for folder in folders}, _LOCK_SECONDS)
     return {folder: job for folder, job in sorted(jobs.items()) if gives_way(job)}
 
 
-def folders_in(here: Here, todo: Plan) -> list[str]:
+def folders_in(here: NodeContext, todo: Plan) -> list[str]:
     """Return the folders of the VMs that ``todo`` starts or moves."""
     due = {change.address for change in todo.changes}
     return [here.cluster.folder_of(vm) for vm in here.cluster.vms if f"vm:{vm.name}" in due]
 
 
-def _propose_stop(here: Here, vms: tuple[str, ...], force: bool, base: str) -> Proposal:
+def _propose_stop(here: NodeContext, vms: tuple[str, ...], force: bool, base: str) -> Proposal:
     root = cib.parse(base)
     marked = [vm for vm in vms if settings.mark_stopped(primitive(root, vm))]
     proposal = simulation.preview(here.runner, base, xml_text.text_of(root), only=_ids(vms))
@@ -125,7 +125,7 @@ def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYS
 
 
 @looks
-def plan_start(here: Here, vms: tuple[str, ...]) -> Plan:
+def plan_start(here: NodeContext, vms: tuple[str, ...]) -> Plan:
     """Return the start of ``vms``; raise Refused where Pacemaker would not start one."""
     folders = {vm: here.cluster.folder_of(here.vm(vm)) for vm in vms}
     return plan_start_in(here.runner, folders)
@@ -145,7 +145,7 @@ def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
 
 
 @acts
-def start(here: Here, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
+def start(here: NodeContext, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
     """Let ``vms`` run, and wait until they do; raise KvmhaError for one that does not start.
 
     A caller that has locked the VMs itself passes no ``approved`` plan.

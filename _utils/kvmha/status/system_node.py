@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here, looks
+from kvmha.jobs.system_node_calls import NodeContext, looks
 from kvmha.notifications import system_outbox as outbox
 from kvmha.status.figures import Figures, Space
 from kvmha.storage import system_answers as answers
@@ -20,7 +20,7 @@ from kvmha.vms.tasks.system_child import in_child
 
 
 @looks
-def figures(here: Here) -> Figures:
+def figures(here: NodeContext) -> Figures:
     """Return this host's figures, without the storage that does not respond in time."""
     cluster, mounted = here.cluster, host.mounts()
     seconds = cluster.deadlines.check / 1000

@@ -10,7 +10,7 @@ from pathlib import Path
 from kvmha.core.errors import KvmhaError
 from kvmha.health.leader import leader
 from kvmha.health.system import of_crm_mon
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, Attempts, History
@@ -27,7 +27,7 @@ from kvmha.vms.tasks.system import latest
 _REST_SECONDS = {BACKUP: 900, PROOF: 6 * 3600}
 
 
-def runs(here: Here, busy: Collection[str]) -> list[Run]:
+def runs(here: NodeContext, busy: Collection[str]) -> list[Run]:
     """Clean up after killed backups, and return the due runs in their order; none of ``busy``."""
     found = []
     for vm in (vm for vm in _own_vms(here) if vm.name not in busy):
@@ -42,7 +42,7 @@ def runs(here: Here, busy: Collection[str]) -> list[Run]:
     return sorted(filter(None, found), key=lambda run: run.rank)
 
 
-def _own_vms(here: Here) -> list[Vm]:
+def _own_vms(here: NodeContext) -> list[Vm]:
     status = pacemaker.status(here.runner)
     if not (status["running"] and status["quorate"]):
         return []
@@ -53,7 +53,7 @@ def _own_vms(here: Here) -> list[Vm]:
     return [vm for vm in vms if Path(here.cluster.folder_of(vm)).is_dir()]
 
 
-def _run(here: Here, vm: Vm) -> Run | None:
+def _run(here: NodeContext, vm: Vm) -> Run | None:
     spec, folder, now = here.cluster, here.cluster.folder_of(vm), time.time()
     history = store.history(spec, vm)
     if _amended(here, vm, history) != history and not holder(folder):
@@ -69,7 +69,7 @@ def _run(here: Here, vm: Vm) -> Run | None:
     return run
 
 
-def _amended(here: Here, vm: Vm, history: History) -> History:
+def _amended(here: NodeContext, vm: Vm, history: History) -> History:
     """Note when a schedule begins, drop the failures of one that ends, and add a killed backup."""
     kinds = schedule.intervals(here.cluster, vm.name)
     for kind in (BACKUP, PROOF):

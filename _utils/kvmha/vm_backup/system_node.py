@@ -13,7 +13,7 @@ from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import is_file_name, rounded_size
-from kvmha.jobs.system_node_calls import Here, lasts, looks
+from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents.virtual_domain import STOCK
 from kvmha.storage import system_answers as answers
@@ -67,7 +67,7 @@ class Listing:
 
 
 @looks
-def plan(here: Here, hosts: Mapping[str, str], full: bool = False) -> Plan:
+def plan(here: NodeContext, hosts: Mapping[str, str], full: bool = False) -> Plan:
     """Return what ``back_up`` would do."""
     names = [vm for vm, node in hosts.items() if node == here.node]
     todo = Plan.joined(backup.plan(here, vm, full=full) for vm in names)
@@ -80,7 +80,9 @@ def plan(here: Here, hosts: Mapping[str, str], full: bool = False) -> Plan:
 
 
 @lasts
-def back_up(here: Here, hosts: Mapping[str, str], full: bool = False) -> Mapping[str, Outcome]:
+def back_up(
+    here: NodeContext, hosts: Mapping[str, str], full: bool = False
+) -> Mapping[str, Outcome]:
     """Back up the VMs that ``hosts`` (VM -> node) gives to this node; a failure ends only one."""
     outcomes = {}
     for vm in (vm for vm, node in hosts.items() if node == here.node):
@@ -92,7 +94,7 @@ def back_up(here: Here, hosts: Mapping[str, str], full: bool = False) -> Mapping
     return outcomes
 
 
-def clean_up(here: Here, name: str) -> None:
+def clean_up(here: NodeContext, name: str) -> None:
     """Remove what a killed backup has left of a VM that runs here or nowhere, unless it is busy."""
     vm = here.vm(name)
     if (running := Running(here, vm)).scratch.exists():
@@ -102,7 +104,7 @@ def clean_up(here: Here, name: str) -> None:
 
 
 @looks
-def listing(here: Here, vms: tuple[str, ...] = (), cluster: str = "") -> Listing:
+def listing(here: NodeContext, vms: tuple[str, ...] = (), cluster: str = "") -> Listing:
     """Return the backups of ``vms``, by default of all; they need not be in the pillar."""
     _require_names(*vms, *filter(None, [cluster]))
     top, names, others = _briefly(here, partial(_overview, here, cluster))
@@ -116,7 +118,7 @@ def listing(here: Here, vms: tuple[str, ...] = (), cluster: str = "") -> Listing
 
 
 @looks
-def plan_deletion(here: Here, vm: str, names: tuple[str, ...], cluster: str = "") -> Plan:
+def plan_deletion(here: NodeContext, vm: str, names: tuple[str, ...], cluster: str = "") -> Plan:
     """Return what ``delete`` would do; raise Refused while the backups are in use."""
     todo = _deletion(here, _shelf(here, vm, cluster), names)
     store.refuse_used(here.cluster, vm)
@@ -124,7 +126,7 @@ def plan_deletion(here: Here, vm: str, names: tuple[str, ...], cluster: str = ""
 
 
 @lasts
-def delete(here: Here, vm: str, names: tuple[str, ...], cluster: str, expect: str) -> Plan:
+def delete(here: NodeContext, vm: str, names: tuple[str, ...], cluster: str, expect: str) -> Plan:
     """Delete the backups ``names`` and those that build on them, if that is the plan ``expect``."""
     _require_names(vm)
     with store.unused(here.cluster, vm):
@@ -136,7 +138,7 @@ def delete(here: Here, vm: str, names: tuple[str, ...], cluster: str, expect: st
     return done.noted(*in_child(sweep, shelf.folder, STALL_SECONDS))
 
 
-def _deletion(here: Here, shelf: Shelf, names: tuple[str, ...]) -> Plan:
+def _deletion(here: NodeContext, shelf: Shelf, names: tuple[str, ...]) -> Plan:
     vm, doomed = shelf.folder.name, shelf.with_dependents(names)
     entries = {it.name: it for it in _entries(shelf, _identities(here, shelf.folder.parent))}
     changes = []
@@ -157,23 +159,25 @@ def _require_names(*names: str) -> None:
             raise KvmhaError(f"{name!r} is not the name of a VM or cluster")
 
 
-def _briefly(here: Here, work: Callable[[Advance], R]) -> R:
+def _briefly(here: NodeContext, work: Callable[[Advance], R]) -> R:
     return in_child(work, here.cluster.vm_backups.directory, directory.CONTACT_SECONDS)
 
 
-def _shelf(here: Here, vm: str, cluster: str) -> Shelf:
+def _shelf(here: NodeContext, vm: str, cluster: str) -> Shelf:
     _require_names(vm, *filter(None, [cluster]))
     return _briefly(here, lambda advance: directory.survey(_top(here, cluster) / vm, advance))
 
 
-def _top(here: Here, cluster: str) -> Path:
+def _top(here: NodeContext, cluster: str) -> Path:
     """Return the folder of ``cluster``, by default of this one."""
     own = directory.mounted_folder(here.cluster, "vm").parent
     is_own = not cluster or (cluster == here.cluster.cluster.name and own.exists())
     return own if is_own else own.with_name(cluster)
 
 
-def _overview(here: Here, cluster: str, _: Advance) -> tuple[Path, list[str], tuple[str, ...]]:
+def _overview(
+    here: NodeContext, cluster: str, _: Advance
+) -> tuple[Path, list[str], tuple[str, ...]]:
     """Return the folder of ``cluster``, the VMs that it may have, and the other clusters."""
     top = _top(here, cluster)
     vms = {it.name for it in store.entries(top)} | {vm.name for vm in here.cluster.vms}
@@ -182,7 +186,7 @@ def _overview(here: Here, cluster: str, _: Advance) -> tuple[Path, list[str], tu
     return top, sorted(vms), tuple(used)
 
 
-def _identities(here: Here, top: Path) -> dict[str, Identity]:
+def _identities(here: NodeContext, top: Path) -> dict[str, Identity]:
     """Return the identity of each VM whose backups go to ``top``, as far as this node knows."""
     if top.name != here.cluster.cluster.first_name:
         return {}

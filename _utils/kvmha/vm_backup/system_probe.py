@@ -9,7 +9,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
 from kvmha.vm_backup.store.system_directory import mounted_folder
 from kvmha.vms.tasks.system_child import in_child
@@ -19,7 +19,7 @@ _SECONDS = 60.0
 _HARMLESS = (errno.ENOSPC, errno.EDQUOT, errno.ENOENT)
 
 
-def fault(here: Here, seconds: float = 10.0) -> str:
+def fault(here: NodeContext, seconds: float = 10.0) -> str:
     """Return the fault of ``vm_backups.directory``, if it has one."""
     directory, own = here.cluster.vm_backups.directory, filesystem_with_backups(here.cluster)
     try:
@@ -30,7 +30,7 @@ def fault(here: Here, seconds: float = 10.0) -> str:
     return ""
 
 
-def probe(here: Here, root: Path) -> str:
+def probe(here: NodeContext, root: Path) -> str:
     """Record and return the ``fault``. This waits long enough for a busy NAS."""
     error, path = fault(here, _SECONDS), files.below(root, DIRECTORY_ERROR)
     with suppress(OSError):
@@ -41,7 +41,7 @@ def probe(here: Here, root: Path) -> str:
     return error
 
 
-def _write(here: Here) -> None:
+def _write(here: NodeContext) -> None:
     """Make a folder, not a file: no signal ends the wait for a file's data."""
     own = mounted_folder(here.cluster, "vm").parent
     path = (own if own.is_dir() else own.parent) / f".probe-{here.node}"

@@ -21,7 +21,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup import desired
 from kvmha.vm_backup import system_due as due
 from kvmha.vm_backup.desired import TICK_SECONDS, TIMER
@@ -36,7 +36,7 @@ _ROOT = Path("/")
 POLL_SECONDS = 2.0
 
 
-def plan(here: Here, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
+def plan(here: NodeContext, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
     """Return what sets the timer up, or removes it. Without backups it starts no program."""
     wanted = _files(here, document)
     todo = TIMER.plan(wanted, {path: files.read(files.below(root, path)) for path in TIMER.paths})
@@ -45,13 +45,13 @@ def plan(here: Here, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
     return Plan.joined([todo, timer.plan(here.runner, TIMER, wanted, root), advice])
 
 
-def apply(here: Here, document: Mapping[str, Any], todo: Plan, root: Path = _ROOT) -> None:
+def apply(here: NodeContext, document: Mapping[str, Any], todo: Plan, root: Path = _ROOT) -> None:
     """Do what ``plan`` has returned."""
     timer.apply(here.runner, TIMER, _files(here, document), todo, root)
     probe(here, root)  # the last result may be of another directory, and the timer gone
 
 
-def _files(here: Here, document: Mapping[str, Any]) -> dict[str, str]:
+def _files(here: NodeContext, document: Mapping[str, Any]) -> dict[str, str]:
     """Without a schedule, the timer still cleans up after a backup that was killed."""
     if not here.cluster.vm_backups.directory:
         return {}
@@ -61,7 +61,7 @@ def _files(here: Here, document: Mapping[str, Any]) -> dict[str, str]:
 class Dispatcher:
     """One run of the timer. ``settings`` reads the deployed ones, anew for each VM."""
 
-    def __init__(self, settings: Callable[[], Here], root: Path = _ROOT) -> None:
+    def __init__(self, settings: Callable[[], NodeContext], root: Path = _ROOT) -> None:
         self._settings, self._root, self._here = settings, root, settings()
         self._children: dict[Run, BaseProcess] = {}
         self._started: dict[tuple[str, str], float] = {}
@@ -124,7 +124,7 @@ class Dispatcher:
         )
 
 
-def start(here: Here, run: Run, slot: ExitStack) -> BaseProcess:
+def start(here: NodeContext, run: Run, slot: ExitStack) -> BaseProcess:
     """Begin ``run`` in a fork, which alone keeps ``slot``."""
     child = get_context("fork").Process(target=_work, args=(here, run))
     with slot:
@@ -132,7 +132,7 @@ def start(here: Here, run: Run, slot: ExitStack) -> BaseProcess:
     return child
 
 
-def _work(here: Here, run: Run) -> None:
+def _work(here: NodeContext, run: Run) -> None:
     here.tell(f"the {run.kind} of {run.vm} is due")
     try:
         if run.kind == BACKUP:
@@ -149,10 +149,10 @@ def main(argv: list[str]) -> int:
     def log(line: str) -> None:
         sys.stderr.write(f"{line}\n")
 
-    def settings() -> Here:
+    def settings() -> NodeContext:
         config = Path(argv[0] if argv else TIMER.config)
         cluster, saved = timer.saved(Settings, config, "kvmha_vm_backups.scheduled")
-        return Here(Runner(), cluster, saved.node, log)
+        return NodeContext(Runner(), cluster, saved.node, log)
 
     try:
         Dispatcher(settings).run()

@@ -15,7 +15,7 @@ from kvmha.pillar import load
 
 @pytest.fixture
 def here(example):
-    return node_calls.Here(Runner(), load(example("lab")), "ha-host1")
+    return node_calls.NodeContext(Runner(), load(example("lab")), "ha-host1")
 
 
 def test_a_request_names_its_entry_and_arrives(here):

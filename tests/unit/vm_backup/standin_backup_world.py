@@ -15,7 +15,7 @@ from types import SimpleNamespace
 
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup import schedule, system_due, system_slots, system_timer
 from kvmha.vm_backup.desired import TICK_SECONDS
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
@@ -83,7 +83,7 @@ class StandInWorld:
     def _step(self, node):
         if self.now >= self.ticks[node]:
             self.ticks[node] += TICK_SECONDS
-            dispatcher = system_timer.Dispatcher(lambda: Here(Runner(), self.spec, node))
+            dispatcher = system_timer.Dispatcher(lambda: NodeContext(Runner(), self.spec, node))
             self.dispatchers.setdefault(node, dispatcher)
         if node in self.dispatchers and not self.dispatchers[node].step():
             del self.dispatchers[node]

@@ -21,7 +21,7 @@ from kvmha.health.problems import problems
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.monitoring import metrics
 from kvmha.monitoring import system as monitoring
 from kvmha.pillar import load
@@ -192,7 +192,7 @@ def here(document, changed, tmp_path, monkeypatch):
     for name in (*places, "nas"):
         (tmp_path / name).mkdir()
     settings = {"directory": f"{tmp_path}/nas", "every": "1d"}
-    return Here(Runner(), load(changed(document, {"vm_backups": settings})), "ha-host1")
+    return NodeContext(Runner(), load(changed(document, {"vm_backups": settings})), "ha-host1")
 
 
 @pytest.mark.parametrize(
@@ -278,7 +278,7 @@ def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, 
 
 
 def test_without_backups_the_timer_costs_no_program_and_is_removed(example, tmp_path):
-    here = Here(Runner(), load(example("three_node")), "ha-host1")
+    here = NodeContext(Runner(), load(example("three_node")), "ha-host1")
     assert not system_timer.plan(here, {}, tmp_path)
     config = Path(f"{tmp_path}{system_timer.TIMER.config}")
     config.parent.mkdir(parents=True)

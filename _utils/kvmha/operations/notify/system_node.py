@@ -9,14 +9,14 @@ from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY
 from kvmha.core.wait import eventually
 from kvmha.host import system_services as services
-from kvmha.jobs.system_node_calls import Here, acts
+from kvmha.jobs.system_node_calls import NodeContext, acts
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.desired import UNIT, Settings
 from kvmha.notifications.system_delivery import TIMEOUT
 
 
 @acts
-def send_test(here: Here) -> dict[str, str]:
+def send_test(here: NodeContext) -> dict[str, str]:
     """Send a test to each recipient; return recipient -> error, empty where it was delivered."""
     wanted = here.cluster.notifications
     try:

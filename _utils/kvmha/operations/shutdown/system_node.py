@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import Here, acts
+from kvmha.jobs.system_node_calls import NodeContext, acts
 
 
 def cancel_wait_for_all(runner: Runner) -> None:
@@ -13,7 +13,7 @@ def cancel_wait_for_all(runner: Runner) -> None:
 
 
 @acts
-def stop_waiting(here: Here) -> Plan:
+def stop_waiting(here: NodeContext) -> Plan:
     """Do the same for the master."""
     cancel_wait_for_all(here.runner)
     return Plan()

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.jobs.system_node_calls import Here, looks
+from kvmha.jobs.system_node_calls import NodeContext, looks
 from kvmha.operations.vm_console.format_screenshot import as_png
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_virsh import Virsh
@@ -36,7 +36,7 @@ class Consoles:
 
 
 @looks
-def consoles(here: Here, vm: str, screenshot: bool = False) -> Consoles:
+def consoles(here: NodeContext, vm: str, screenshot: bool = False) -> Consoles:
     """Return the consoles of ``vm``, with a picture of its screen on request."""
     virsh = Virsh(here.runner, here.uri)
     root = domain.parse(virsh.run("dumpxml", here.vm(vm).name))

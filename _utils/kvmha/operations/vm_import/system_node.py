@@ -11,7 +11,7 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.host import system as host
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import Here, lasts, looks
+from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.operations.vm_import import desired, system_reader, system_v2v
 from kvmha.operations.vm_import.desired import Abilities, Drivers, Request, Survey
 from kvmha.operations.vm_import.machine import Machine
@@ -42,7 +42,7 @@ class Record:
 
 
 @looks
-def abilities(here: Here) -> Abilities:
+def abilities(here: NodeContext) -> Abilities:
     """Return what this node has for an import."""
     bridges = sorted(path.parent.name for path in Path("/sys/class/net").glob("*/bridge"))
     mounted = [fs.name for fs in here.cluster.storage.filesystems if _is_mounted(fs)]
@@ -50,7 +50,7 @@ def abilities(here: Here) -> Abilities:
 
 
 @looks
-def survey(here: Here, request: Request) -> Survey:
+def survey(here: NodeContext, request: Request) -> Survey:
     """Return the VM, all obstacles on this node, and what earlier runs have done."""
     seen = _survey(here, request, system_reader.preview(here, request.path))
     if not seen.imported:
@@ -59,7 +59,7 @@ def survey(here: Here, request: Request) -> Survey:
 
 
 @lasts
-def convert(here: Here, request: Request, stamp: str) -> Survey:
+def convert(here: NodeContext, request: Request, stamp: str) -> Survey:
     """Make the VM's folder from the files whose survey had ``stamp``; return a new survey."""
     folder = _folder(here, request.filesystem, _valid(request.name))
     with running(str(folder), IMPORT, here.node, here.tell, request.path) as task:
@@ -101,7 +101,7 @@ def _make(reader: Reader, seen: Survey, *, uses_v2v: bool) -> Drivers:
     return drivers
 
 
-def _survey(here: Here, request: Request, found: Findings) -> Survey:
+def _survey(here: NodeContext, request: Request, found: Findings) -> Survey:
     machine, stamp = found.machine, found.stamp
     name = _valid(request.name or desired.default_name(machine.name))
     folder = _folder(here, request.filesystem, name)
@@ -135,7 +135,7 @@ def _survey(here: Here, request: Request, found: Findings) -> Survey:
     return replace(seen, obstacles=tuple(obstacles), unverified=unverified, copied=copied)
 
 
-def _having(here: Here, uuid: str, own: Path) -> Iterator[str]:
+def _having(here: NodeContext, uuid: str, own: Path) -> Iterator[str]:
     """Yield the VMs that have ``uuid``, and the folders of other imports, finished or not."""
     for vm in here.cluster.vms:
         if vm.domain and (vm.domain.uuid or "").lower() == uuid:
@@ -181,7 +181,7 @@ def _valid(name: str) -> str:
     return name
 
 
-def _folder(here: Here, filesystem: str, name: str) -> Path:
+def _folder(here: NodeContext, filesystem: str, name: str) -> Path:
     """Return the folder of the VM ``name``; raise KvmhaError unless its filesystem is mounted."""
     homes = {item.name: item for item in here.cluster.storage.filesystems}
     if filesystem not in homes:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from kvmha.core.errors import StalePlan
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_import import system_package, system_source
 from kvmha.operations.vm_import.system_source import Findings, Source
 from kvmha.vm_backup.transfer import system_nbd as nbd
@@ -21,12 +21,12 @@ from kvmha.vms.tasks.system_child import Advance, in_child
 R = TypeVar("R")
 
 
-def preview(here: Here, path: str) -> Findings:
+def preview(here: NodeContext, path: str) -> Findings:
     """Examine the source ``path``; raise Hangs soon if it does not respond."""
     return in_child(partial(_examine, here, path), path)
 
 
-def _examine(here: Here, path: str, advance: Advance) -> Findings:
+def _examine(here: NodeContext, path: str, advance: Advance) -> Findings:
     with system_package.opened(here.cluster, path, advance) as package:
         return system_source.examine(here.runner, package)
 
@@ -35,7 +35,7 @@ def _examine(here: Here, path: str, advance: Advance) -> Findings:
 class Reader:
     """Reads the source ``path`` for ``task``; raises StalePlan unless its files have ``stamp``."""
 
-    here: Here
+    here: NodeContext
     task: Task
     path: str
     stamp: str

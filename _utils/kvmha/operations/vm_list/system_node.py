@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kvmha.core.in_parallel import at_once
 from kvmha.disks.sources import path_of
-from kvmha.jobs.system_node_calls import Here, looks
+from kvmha.jobs.system_node_calls import NodeContext, looks
 from kvmha.vms.libvirt import format_virsh
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.schema import Vm
@@ -28,7 +28,7 @@ class Details:
 
 
 @looks
-def details(here: Here, hosts: Mapping[str, str] | None = None) -> Mapping[str, Details]:
+def details(here: NodeContext, hosts: Mapping[str, str] | None = None) -> Mapping[str, Details]:
     """Return the details of the VMs for which ``hosts`` (VM -> node) names this node."""
     vms = [here.vm(vm) for vm, node in (hosts or {}).items() if node == here.node]
     names = [vm.name for vm in vms]
@@ -43,14 +43,14 @@ def details(here: Here, hosts: Mapping[str, str] | None = None) -> Mapping[str, 
     return {vm: Details(addresses.get(vm, ()), used.get(vm)) for vm in names}
 
 
-def _addresses(here: Here, vms: Sequence[str]) -> dict[str, tuple[str, ...]]:
+def _addresses(here: NodeContext, vms: Sequence[str]) -> dict[str, tuple[str, ...]]:
     """Ask the guest agents. virsh goes on after a failed command, and the last one cannot fail."""
     commands = (f"domifaddr {shlex.quote(vm)} --source agent; echo ==" for vm in vms)
     parts = Virsh(here.runner, here.uri).run("; ".join(commands)).split("==")
     return {vm: format_virsh.addresses(part) for vm, part in zip(vms, parts, strict=False)}
 
 
-def _used(here: Here, vm: Vm) -> int:
+def _used(here: NodeContext, vm: Vm) -> int:
     """Count all files in the VM's folders, so its snapshots too, and its block devices in full."""
     paths = {Path(path_of(here.cluster, vm, disk)) for disk in vm.disks if not disk.is_block}
     for filesystem in (here.cluster.filesystem_of(vm), *here.cluster.filesystems_of_disks(vm)):

@@ -10,7 +10,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.jobs.system_vm_power import folders_in
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import retries, steering, system_migrations
@@ -24,7 +24,7 @@ from kvmha.vms.system_lock import refuse_busy, vm_locks
 
 
 @looks
-def plan(here: Here, vms: tuple[str, ...], to: str) -> Plan:
+def plan(here: NodeContext, vms: tuple[str, ...], to: str) -> Plan:
     """Return the move of ``vms`` to the node ``to``, with all that moves or restarts with them.
 
     Raises Refused unless Pacemaker would take them there, and leave them there.
@@ -38,7 +38,7 @@ def plan(here: Here, vms: tuple[str, ...], to: str) -> Plan:
 
 
 @acts
-def move(here: Here, vms: tuple[str, ...], to: str, approved: Plan) -> Plan:
+def move(here: NodeContext, vms: tuple[str, ...], to: str, approved: Plan) -> Plan:
     """Move ``vms``; their locks keep a scheduled backup from beginning meanwhile."""
     edit = partial(_propose, here, vms, to)
     with vm_locks(folders_in(here, approved), f"a move to {to}"):
@@ -50,7 +50,7 @@ def move(here: Here, vms: tuple[str, ...], to: str, approved: Plan) -> Plan:
     return done
 
 
-def _propose(here: Here, vms: tuple[str, ...], to: str, base: str) -> Proposal:
+def _propose(here: NodeContext, vms: tuple[str, ...], to: str, base: str) -> Proposal:
     root, targets = cib.parse(base), {f"vm-{vm}": to for vm in vms}
     until = time.time() + steering.seconds(root, targets)
     proposal = simulation.propose(here.runner, base, lambda new: steering.send(new, targets, until))
@@ -72,7 +72,7 @@ def _propose(here: Here, vms: tuple[str, ...], to: str, base: str) -> Proposal:
     return proposal.priced(changes) if changes else replace(proposal, new=base, expected=())
 
 
-def _cause(here: Here, vm: str, to: str) -> str:
+def _cause(here: NodeContext, vm: str, to: str) -> str:
     if to in here.vm(vm).avoid:
         return ": its avoid in the pillar lists that node"
     node = pacemaker.status(here.runner)["nodes"].get(to, {})
@@ -81,7 +81,7 @@ def _cause(here: Here, vm: str, to: str) -> str:
     return "" if node.get("online") else ": that node is offline"
 
 
-def _refuse_return(here: Here, steered: str, vms: tuple[str, ...], to: str) -> None:
+def _refuse_return(here: NodeContext, steered: str, vms: tuple[str, ...], to: str) -> None:
     root = cib.parse(simulation.played(here.runner, steered))
     steering.forget(root)
     after = crm_simulate.expected(simulation.simulate(here.runner, xml_text.text_of(root)))
@@ -92,7 +92,7 @@ def _refuse_return(here: Here, steered: str, vms: tuple[str, ...], to: str) -> N
 
 
 @looks
-def plan_cancel(here: Here, vms: tuple[str, ...]) -> Plan:
+def plan_cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
     """Return the end of the migrations of ``vms``, with their progress."""
     root, changes, notes = cib.parse(pacemaker.require_cib(here.runner)), [], []
     migrations = _migrations(here, vms)
@@ -110,7 +110,7 @@ def plan_cancel(here: Here, vms: tuple[str, ...]) -> Plan:
 
 
 @acts
-def cancel(here: Here, vms: tuple[str, ...]) -> Plan:
+def cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
     """End the migrations of ``vms``, and return where they run; one may have arrived meanwhile."""
     todo, first = plan_cancel(here, vms), _migrations(here, vms)
 
@@ -133,6 +133,6 @@ def cancel(here: Here, vms: tuple[str, ...]) -> Plan:
     return Plan(todo.changes, notes=tuple(notes))
 
 
-def _migrations(here: Here, vms: tuple[str, ...]) -> dict[str, history.Activity]:
+def _migrations(here: NodeContext, vms: tuple[str, ...]) -> dict[str, history.Activity]:
     begun = history.under_way(cib.parse(pacemaker.require_cib(here.runner)), time.time())
     return {vm: it for vm in vms for it in begun if it.target and it.resource == f"vm-{vm}"}

@@ -6,7 +6,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import pause
 from kvmha.health.system_incidents import RECORDS
-from kvmha.jobs.system_node_calls import Here, acts, looks
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.vms import system_move as moves
 from kvmha.vms import system_stalls as stalls
 from kvmha.vms.snapshots import system_catalogue as catalogues
@@ -18,13 +18,13 @@ _RETRY_SECONDS = 2.0  # for QEMU to repeat the failed writes
 
 
 @looks
-def plan_resume(here: Here, vm: str) -> Plan:
+def plan_resume(here: NodeContext, vm: str) -> Plan:
     """Return the resumption of ``vm``; raise Refused if a job or libvirt needs it paused."""
     return _plan(here, vm, _verb(here, vm))
 
 
 @acts
-def resume(here: Here, vm: str) -> Plan:
+def resume(here: NodeContext, vm: str) -> Plan:
     """Let ``vm`` go on; raise KvmhaError if its storage pauses it again."""
     with stalls.no_new_hold(vm):
         if verb := _verb(here, vm):
@@ -39,11 +39,11 @@ def resume(here: Here, vm: str) -> Plan:
     return _plan(here, vm, verb).noted(f"{vm} runs on {here.node}")
 
 
-def _plan(here: Here, vm: str, verb: str) -> Plan:
+def _plan(here: NodeContext, vm: str, verb: str) -> Plan:
     return Plan((Change(Action.RUN, f"vm:{vm}", None, f"resume on {here.node}"),) if verb else ())
 
 
-def _verb(here: Here, vm: str) -> str:
+def _verb(here: NodeContext, vm: str) -> str:
     """Return virsh's command that lets ``vm`` go on; nothing if it runs."""
     state = _virsh(here, "domstate", vm, "--reason")
     if state.startswith("running"):
@@ -62,5 +62,5 @@ def _verb(here: Here, vm: str) -> str:
     return "resume"
 
 
-def _virsh(here: Here, verb: str, vm: str, *options: str) -> str:
+def _virsh(here: NodeContext, verb: str, vm: str, *options: str) -> str:
     return Guest(here.runner, here.uri, vm).run(verb, vm, *options).strip()

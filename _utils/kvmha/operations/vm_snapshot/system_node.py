@@ -11,7 +11,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import Here, acts, lasts, looks
+from kvmha.jobs.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.spec.rule_helpers import known
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_freeze as freezes
@@ -28,7 +28,7 @@ from kvmha.vms.tasks.record import MERGE
 
 
 @looks
-def listed(here: Here) -> Mapping[str, Usage]:
+def listed(here: NodeContext) -> Mapping[str, Usage]:
     """Return the VMs that have snapshots."""
     homes = [here.cluster.filesystem_of(vm) for vm in here.cluster.vms]
     for filesystem in (it for it in here.cluster.storage.filesystems if it in homes):
@@ -40,7 +40,7 @@ def listed(here: Here) -> Mapping[str, Usage]:
 
 
 @looks
-def plan_create(here: Here, vm: str, name: str) -> Plan:
+def plan_create(here: NodeContext, vm: str, name: str) -> Plan:
     """Return what ``create`` does."""
     machine, unfinished = _looked_at(here, vm)
     catalogue = machine.catalogue()
@@ -60,13 +60,13 @@ def plan_create(here: Here, vm: str, name: str) -> Plan:
 
 
 @acts
-def create(here: Here, vm: str, name: str, description: str = "") -> Plan:
+def create(here: NodeContext, vm: str, name: str, description: str = "") -> Plan:
     """Take the snapshot ``name``, unless there is one."""
     return _locked(here, vm, lambda machine: snapshots.create(machine, name, description))
 
 
 @looks
-def plan_delete(here: Here, vm: str, name: str) -> Plan:
+def plan_delete(here: NodeContext, vm: str, name: str) -> Plan:
     """Return what ``delete`` does."""
     machine, unfinished = _looked_at(here, vm, deleting=name)
     catalogue = machine.catalogue()
@@ -83,7 +83,7 @@ def plan_delete(here: Here, vm: str, name: str) -> Plan:
 
 
 @lasts
-def delete(here: Here, vm: str, name: str) -> Plan:
+def delete(here: NodeContext, vm: str, name: str) -> Plan:
     """Delete the snapshot ``name``, if there is one."""
     machine = _machine(here, vm)
     machine.stored()
@@ -94,7 +94,7 @@ def delete(here: Here, vm: str, name: str) -> Plan:
 
 
 @looks
-def plan_revert(here: Here, vm: str, name: str) -> Plan:
+def plan_revert(here: NodeContext, vm: str, name: str) -> Plan:
     """Return what ``revert`` does."""
     machine, unfinished = _looked_at(here, vm)
     catalogue, loss = machine.catalogue(), Disruption.DATA_LOSS
@@ -122,7 +122,7 @@ def plan_revert(here: Here, vm: str, name: str) -> Plan:
 
 
 @acts
-def revert(here: Here, vm: str, name: str) -> Plan:
+def revert(here: NodeContext, vm: str, name: str) -> Plan:
     """Power the VM off, take it back to the snapshot ``name``, and start it if it was running."""
     started: list[str] = []
 
@@ -138,13 +138,13 @@ def revert(here: Here, vm: str, name: str) -> Plan:
     return done.noted(*started)
 
 
-def _machine(here: Here, vm: str) -> Machine:
+def _machine(here: NodeContext, vm: str) -> Machine:
     found = here.vm(vm)
     guest = Guest(here.runner, here.uri, found.name)
     return Machine(here.runner, here.cluster, found, guest)
 
 
-def _looked_at(here: Here, vm: str, deleting: str = "") -> tuple[Machine, Plan]:
+def _looked_at(here: NodeContext, vm: str, deleting: str = "") -> tuple[Machine, Plan]:
     """Return the VM, and the end of a command that was interrupted: that comes first."""
     machine = _machine(here, vm)
     if filesystem := here.cluster.filesystem_of(machine.vm):
@@ -156,7 +156,7 @@ def _looked_at(here: Here, vm: str, deleting: str = "") -> tuple[Machine, Plan]:
     return machine, replace(snapshots.unfinished(here.cluster, machine.vm), impact=ended)
 
 
-def _locked(here: Here, vm: str, work: Callable[[Machine], list[str]]) -> Plan:
+def _locked(here: NodeContext, vm: str, work: Callable[[Machine], list[str]]) -> Plan:
     machine = _machine(here, vm)
     machine.stored()
     with vm_lock(str(machine.folder), f"a snapshot job on {here.node}"):

@@ -6,7 +6,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.values import is_file_name
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import Here, acts, lasts, looks
+from kvmha.jobs.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.storage import system_answers as answers
 from kvmha.vm_backup.system_node import clean_up
 from kvmha.vms import system_lock as lock
@@ -17,14 +17,14 @@ from kvmha.vms.tasks.record import DONE, Record, busy, is_blocking
 
 
 @looks
-def listed(here: Here, mount: str) -> tuple[Record, ...]:
+def listed(here: NodeContext, mount: str) -> tuple[Record, ...]:
     """Return the tasks on the filesystem at ``mount``."""
     _require(here, mount)
     return tuple(tasks.listed(mount))
 
 
 @lasts
-def cancel(here: Here, mount: str, task: Record) -> str:
+def cancel(here: NodeContext, mount: str, task: Record) -> str:
     """End ``task``, wait for that, and return a note; raise KvmhaError if it was too late."""
     _require(here, mount)
     if not is_file_name(task.vm):
@@ -37,14 +37,14 @@ def cancel(here: Here, mount: str, task: Record) -> str:
 
 
 @acts
-def make_way(here: Here, vm: str) -> Plan:
+def make_way(here: NodeContext, vm: str) -> Plan:
     """End the backup or proof of a VM that is about to migrate."""
     lock.make_way(here.cluster.folder_of(here.vm(vm)), "a migration")
     return Plan()
 
 
 @acts
-def vacate(here: Here, reason: str, force: bool = False) -> Plan:
+def vacate(here: NodeContext, reason: str, force: bool = False) -> Plan:
     """End the tasks of this node, and wait for its other jobs on VMs; raise TimedOut if not.
 
     Without ``force``, raise Refused for a task that does not give way.
@@ -66,7 +66,7 @@ def vacate(here: Here, reason: str, force: bool = False) -> Plan:
     return Plan()
 
 
-def _require(here: Here, mount: str) -> None:
+def _require(here: NodeContext, mount: str) -> None:
     for filesystem in here.cluster.storage.filesystems:
         if filesystem.mount == mount:
             return answers.before_reading(here.cluster, filesystem)

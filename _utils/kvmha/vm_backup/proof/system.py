@@ -15,7 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.values import MIB
 from kvmha.host import system as host
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import Here, lasts, looks
+from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.vm_backup.format_records import PROOF, Attempt
 from kvmha.vm_backup.proof import system_boot
 from kvmha.vm_backup.proof.system_boot import Boot, Silent, Unbootable, agent_answers
@@ -35,14 +35,14 @@ _MEMORY_SECONDS = 3.0
 
 
 @looks
-def provable(here: Here, vm: str, backup: str = "") -> str:
+def provable(here: NodeContext, vm: str, backup: str = "") -> str:
     """Return the backup that ``prove`` would boot; raise KvmhaError if it could not begin here."""
     refuse_busy(here.cluster.folder_of(here.vm(vm)), PROOF)
     return _fitting(here, here.vm(vm), find(here.cluster, vm, backup)).backup.name
 
 
 @lasts
-def prove(here: Here, vm: str, backup: str = "") -> Attempt:
+def prove(here: NodeContext, vm: str, backup: str = "") -> Attempt:
     """Boot ``backup`` of ``vm``, by default its newest; record the outcome, and return it.
 
     Raises Refused, and records neither success nor failure, if the proof could not be tried.
@@ -69,7 +69,7 @@ def prove(here: Here, vm: str, backup: str = "") -> Attempt:
     return attempt
 
 
-def _record(here: Here, vm: Vm, task: Task, error: KvmhaError | None) -> Attempt:
+def _record(here: NodeContext, vm: Vm, task: Task, error: KvmhaError | None) -> Attempt:
     history = store.history(here.cluster, vm)
     name = printable.line(task.record.subject or history.backups.good.backup)
     if isinstance(error, Damaged) and history.damaged < name <= history.backups.good.backup:
@@ -79,7 +79,7 @@ def _record(here: Here, vm: Vm, task: Task, error: KvmhaError | None) -> Attempt
     return attempt
 
 
-def _prove(here: Here, task: Task, vm: Vm, backup: Backup) -> None:
+def _prove(here: NodeContext, task: Task, vm: Vm, backup: Backup) -> None:
     """The boot comes first: it takes minutes, and it is the part that may be impossible."""
     task.write(replace(task.record, subject=backup.name))
     failure = _boot(here, task, vm, _fitting(here, vm, backup))
@@ -98,7 +98,7 @@ def _prove(here: Here, task: Task, vm: Vm, backup: Backup) -> None:
         raise failure
 
 
-def _boot(here: Here, task: Task, vm: Vm, boot: Boot) -> Unbootable | None:
+def _boot(here: NodeContext, task: Task, vm: Vm, boot: Boot) -> Unbootable | None:
     checked = time.monotonic()
 
     def keep_memory() -> None:
@@ -115,7 +115,7 @@ def _boot(here: Here, task: Task, vm: Vm, boot: Boot) -> Unbootable | None:
     return None
 
 
-def _can_answer(here: Here, vm: Vm) -> bool:
+def _can_answer(here: NodeContext, vm: Vm) -> bool:
     """Return True if the guest is known to answer once it has booted."""
     return bool(
         vm.heartbeat == "serial"
@@ -125,7 +125,7 @@ def _can_answer(here: Here, vm: Vm) -> bool:
     )
 
 
-def _fitting(here: Here, vm: Vm, backup: Backup) -> Boot:
+def _fitting(here: NodeContext, vm: Vm, backup: Backup) -> Boot:
     """Return the boot of ``backup``; raise Refused or NoRoom if it cannot be tried here."""
     if backup.manifest.identity not in ("", store.identity(here.cluster, vm.name).id):
         why = f"backup {backup.name} is of another VM of that name"
@@ -136,7 +136,7 @@ def _fitting(here: Here, vm: Vm, backup: Backup) -> Boot:
     return boot
 
 
-def _require_memory(here: Here, vm: Vm, boot: Boot, reserve: int) -> None:
+def _require_memory(here: NodeContext, vm: Vm, boot: Boot, reserve: int) -> None:
     """Raise Refused unless ``reserve`` is left when all guests here use all their memory."""
     sizes = {other.name: other.memory for other in here.cluster.vms}
     used = {name: _resident(process) for name, process in guest_processes()}

@@ -19,7 +19,7 @@ from pathlib import Path
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup.proof.domain import isolate
 from kvmha.vm_backup.restore import domain as restore_domain
 from kvmha.vm_backup.store.system_source import Backup
@@ -57,7 +57,7 @@ class Silent(Unbootable):
 class Boot:
     """The domain ``name``, with the hardware ``root``, in which ``backup`` of ``vm`` boots."""
 
-    def __init__(self, here: Here, vm: Vm, backup: Backup) -> None:
+    def __init__(self, here: NodeContext, vm: Vm, backup: Backup) -> None:
         self._here, self._vm, self.backup = here, vm, backup
         self._virsh, self.name = Virsh(here.runner, here.uri), f"{PROOF}{vm.name}"
         uuid = domain_uuid(here.cluster.cluster.first_name, self.name)
@@ -185,7 +185,7 @@ class _Over(Exception):
 
 
 def _while_running(
-    here: Here, xml: Path, name: str, watch: Callable[[], None], seconds: float
+    here: NodeContext, xml: Path, name: str, watch: Callable[[], None], seconds: float
 ) -> None:
     """Call ``watch`` while the domain runs. libvirt ends it with virsh, and virsh ends with us."""
 

@@ -17,7 +17,7 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system_room as room
 from kvmha.jobs import system_vm_power as vm_power
-from kvmha.jobs.system_node_calls import Here, lasts, looks
+from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.jobs.system_runner import command_line
 from kvmha.storage.lvm import system as lvm
 from kvmha.vm_backup.restore import system_stop as stop
@@ -55,7 +55,7 @@ class Preview:
 
 
 @looks
-def preview(here: Here, request: Request) -> Preview:
+def preview(here: NodeContext, request: Request) -> Preview:
     """Return what ``restore`` would do. It reads the manifests, and not yet the disks."""
     work = survey(here, request)
     notes = refuse_busy(str(work.folder))
@@ -64,7 +64,7 @@ def preview(here: Here, request: Request) -> Preview:
 
 
 @lasts
-def restore(here: Here, request: Request, expect: str) -> Plan:
+def restore(here: NodeContext, request: Request, expect: str) -> Plan:
     """Do what ``preview`` has returned with the digest ``expect``; return what is left to say."""
     work = survey(here, request)
     if work.is_done:
@@ -88,7 +88,7 @@ def restore(here: Here, request: Request, expect: str) -> Plan:
     return Plan(notes=(*_notes(work), *done.notes))
 
 
-def _replace(here: Here, task: Task, work: Restore, stopping: Plan | None) -> Plan:
+def _replace(here: NodeContext, task: Task, work: Restore, stopping: Plan | None) -> Plan:
     """Stop the VM, give it the data of the backup, and start it if it ran."""
     name, starts = work.vm.name, _starts(work, stopping)
     _write_record(work, replace(work.before, starts=starts))
@@ -109,7 +109,7 @@ def _replace(here: Here, task: Task, work: Restore, stopping: Plan | None) -> Pl
     return done
 
 
-def _start(here: Here, work: Restore, stopping: Plan | None) -> Plan:
+def _start(here: NodeContext, work: Restore, stopping: Plan | None) -> Plan:
     name = work.vm.name
     command = command_line("start_vm", name)
     if _starts(work, stopping):
@@ -184,7 +184,7 @@ def _notes(work: Restore) -> Iterator[str]:
         yield f"{work.encrypted} was encrypted: see docs/how-to/restore-vm.md#clone-a-vm"
 
 
-def _prepare(here: Here, task: Task, work: Restore) -> None:
+def _prepare(here: NodeContext, task: Task, work: Restore) -> None:
     """Read all of the backup while the VM runs: copy what has room, and verify the rest."""
     files.make_folder(work.folder)
     for disk in work.disks:
@@ -194,7 +194,7 @@ def _prepare(here: Here, task: Task, work: Restore) -> None:
             _copy(here, task, work, disk)
 
 
-def _copy(here: Here, task: Task, work: Restore, disk: Destination) -> None:
+def _copy(here: NodeContext, task: Task, work: Restore, disk: Destination) -> None:
     """Write a device, or the draft of a file. No bitmap comes along."""
     layers = work.backup.layers[disk.disk.target]
     if disk.is_device:
@@ -223,7 +223,7 @@ def _await_room(task: Task, path: Path, size: int) -> None:
         eventually(lacking, timeout=_FREEING_SECONDS)
 
 
-def _exchange(here: Here, task: Task, work: Restore) -> None:
+def _exchange(here: NodeContext, task: Task, work: Restore) -> None:
     """Replace disks and firmware state. From the first change on, the VM has no domain XML."""
     with lvm.active(here.runner, [disk.volume for disk in work.vm.disks if disk.volume]):
         for disk in work.disks:

@@ -19,7 +19,7 @@ from kvmha.core.values import MIB
 from kvmha.core.wait import eventually, pause
 from kvmha.host import system_processes as processes
 from kvmha.jobs import system_vm_power as vm_power
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pacemaker import retries, steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import lvm
@@ -35,14 +35,14 @@ _VOLUME_AGENTS = ("LVM-activate", "LVM")
 _WRITER_BYTE = 101  # which a QEMU that may write has locked: block/file-posix.c
 
 
-def plan(here: Here, work: Restore) -> Plan | None:
+def plan(here: NodeContext, work: Restore) -> Plan | None:
     """Return the stop of the VM, or None if it has no resource; raise Refused for an obstacle."""
     if work.entry or not _resources(status := pacemaker.status(here.runner), work):
         return None
     return _plan(here, work, status)
 
 
-def wait_until_possible(here: Here, task: Task, work: Restore) -> Plan:
+def wait_until_possible(here: NodeContext, task: Task, work: Restore) -> Plan:
     """Return the stop as it is now. Maintenance and the like only delay it, and keep the copy."""
     tell_once = lru_cache(maxsize=1)(here.tell)
     while True:
@@ -58,7 +58,7 @@ def wait_until_possible(here: Here, task: Task, work: Restore) -> Plan:
 
 
 @contextmanager
-def stopped(here: Here, task: Task, work: Restore) -> Iterator[None]:
+def stopped(here: NodeContext, task: Task, work: Restore) -> Iterator[None]:
     """Stop the VM for the block; raise TimedOut unless Pacemaker confirms that for all nodes."""
     name = work.vm.name
 
@@ -78,7 +78,7 @@ def stopped(here: Here, task: Task, work: Restore) -> Iterator[None]:
             yield
 
 
-def _refuse_deactivation(here: Here, volumes: Collection[str]) -> None:
+def _refuse_deactivation(here: NodeContext, volumes: Collection[str]) -> None:
     """Raise Refused as soon as the agent of one of ``volumes`` is stopping it, as for a standby.
 
     LVM waits 5 s for an open volume (``retry_deactivation``); then the node would be fenced.
@@ -100,7 +100,7 @@ def _stopped_by(agent: Path) -> str:
 
 
 @contextmanager
-def _volumes_kept(here: Here, work: Restore) -> Iterator[None]:
+def _volumes_kept(here: NodeContext, work: Restore) -> Iterator[None]:
     """Pacemaker may move the volumes of a stopped VM, and fences a node that has one open.
 
     The constraint is never renewed: that would wait for migrations, and hold up the task's guards.
@@ -122,17 +122,17 @@ def _volumes_kept(here: Here, work: Restore) -> Iterator[None]:
             change(lambda root: steering.let_move(root, volumes))
 
 
-def _own_volumes(here: Here, work: Restore) -> list[str]:
+def _own_volumes(here: NodeContext, work: Restore) -> list[str]:
     """Return the resources of the VM's exclusive volumes."""
     return [name for name in _volumes(here, work) if not name.endswith("-clone")]
 
 
-def _volumes(here: Here, work: Restore) -> list[str]:
+def _volumes(here: NodeContext, work: Restore) -> list[str]:
     found = {lvm.base(here.cluster, disk.volume) for disk in work.vm.disks if disk.volume}
     return sorted(filter(None, found))
 
 
-def refuse_running(here: Here, work: Restore) -> None:
+def refuse_running(here: NodeContext, work: Restore) -> None:
     """Raise Refused if the VM runs without Pacemaker's knowledge, on any node."""
     name = work.vm.name
 
@@ -148,13 +148,13 @@ def refuse_running(here: Here, work: Restore) -> None:
         raise Refused(error.message, hint=f"on its host: virsh shutdown {name}") from None
 
 
-def _plan(here: Here, work: Restore, status: Mapping[str, Any]) -> Plan:
+def _plan(here: NodeContext, work: Restore, status: Mapping[str, Any]) -> Plan:
     if reason := _doubt(here, work, status):
         raise Refused(reason, hint="salt-run kvmha.status")
     return vm_power.plan_stop(here, (work.vm.name,))
 
 
-def _doubt(here: Here, work: Restore, status: Mapping[str, Any]) -> str:
+def _doubt(here: NodeContext, work: Restore, status: Mapping[str, Any]) -> str:
     """Return why Pacemaker may not know where the VM runs, or would not stop it."""
     reasons = [] if status["quorate"] else [f"{here.node} has no quorum"]
     reasons += [
@@ -165,7 +165,7 @@ def _doubt(here: Here, work: Restore, status: Mapping[str, Any]) -> str:
     return "; ".join(reasons)
 
 
-def _refuse_gone(here: Here, work: Restore, status: Mapping[str, Any]) -> None:
+def _refuse_gone(here: NodeContext, work: Restore, status: Mapping[str, Any]) -> None:
     """Raise Refused if the VM has left the cluster, or this node is losing its storage."""
     name = work.vm.name
     if all(resource["orphaned"] for resource in _resources(status, work)):

@@ -14,7 +14,7 @@ from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system as host
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_runner import command_line
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.reader import read_part
@@ -158,7 +158,7 @@ class Restore:
         return bool(self.entry) and is_whole and read_record(self.folder).result == self.result()
 
 
-def survey(here: Here, request: Request) -> Restore:
+def survey(here: NodeContext, request: Request) -> Restore:
     """Return the restore; raise KvmhaError for a damaged backup, and Refused for an obstacle."""
     name, is_clone = request.name, request.name != request.vm
     require_name(name)
@@ -299,7 +299,7 @@ def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
         raise Refused("; ".join(lines), hint=hint)
 
 
-def _refuse_unfit(here: Here, restore: Restore) -> None:
+def _refuse_unfit(here: NodeContext, restore: Restore) -> None:
     cluster, vm = here.cluster, restore.vm
     if names := catalogue.names(cluster, vm):
         hint = f"delete them, see salt-run kvmha.snapshots {vm.name}; or restore with to=NAME"

@@ -16,7 +16,7 @@ from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age, rounded_size
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, Attempt, Manifest, SavedDisk
 from kvmha.vm_backup.store import system as store
@@ -47,14 +47,14 @@ _TPM_STATE = re.compile(r"tpm/tpm(2|1\.2)/tpm[\w.-]*", re.ASCII)  # not swtpm's 
 _DISCARD_SECONDS = 5.0
 
 
-def plan(here: Here, name: str, *, full: bool = False) -> Plan:
+def plan(here: NodeContext, name: str, *, full: bool = False) -> Plan:
     """Return what ``back_up`` would do; raise KvmhaError for what speaks against it."""
     vm = here.vm(name)
     refuse_busy(here.cluster.folder_of(vm), BACKUP)
     return _Backup(here, vm, full, lambda: None).preview()
 
 
-def back_up(here: Here, name: str, *, full: bool = False, has_slot: bool = False) -> Plan:
+def back_up(here: NodeContext, name: str, *, full: bool = False, has_slot: bool = False) -> Plan:
     """Back up the VM ``name``, expire its old backups, and return what was done.
 
     A failure is raised, and kept in the VM's history. Refused is none: it was not the time for it.
@@ -98,7 +98,7 @@ class _Base:
 class _Backup:
     """The next backup of ``vm``. ``check`` may raise to end a wait for the NAS."""
 
-    def __init__(self, here: Here, vm: Vm, full: bool, check: Callable[[], None]) -> None:
+    def __init__(self, here: NodeContext, vm: Vm, full: bool, check: Callable[[], None]) -> None:
         self.here, self.cluster, self.vm, self.check = here, here.cluster, vm, check
         self.home, self.running = Path(here.cluster.folder_of(vm)), _running(here, vm)
         self.root = self.running.xml() if self.running else stopped.xml(here.cluster, vm)
@@ -294,7 +294,7 @@ class _Backup:
         ), digest
 
 
-def _running(here: Here, vm: Vm) -> Running | None:
+def _running(here: NodeContext, vm: Vm) -> Running | None:
     is_expected, running = turn.require(here, vm), Running(here, vm)
     if running.is_active():
         return running

@@ -14,7 +14,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup.format_records import SCRATCH, Manifest
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.take import format_libvirt
@@ -38,7 +38,7 @@ _QCOW2_V3 = b"QFI\xfb\0\0\0\3"  # earlier versions cannot keep bitmaps
 class Running:
     """A VM that may run on this node. Except for ``abort``, the caller has its lock."""
 
-    def __init__(self, here: Here, vm: Vm) -> None:
+    def __init__(self, here: NodeContext, vm: Vm) -> None:
         self._here, self._vm, self._name = here, vm, vm.name
         self._virsh = Virsh(here.runner, here.uri).run
         self._freezer = freezes.Freezer(here.runner, here.uri, vm.name)

@@ -11,7 +11,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.disks.sources import key
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.cluster import ClusterSpec
@@ -45,7 +45,7 @@ def xml(cluster: ClusterSpec, vm: Vm) -> domain.Element:
 
 
 @contextmanager
-def opened(here: Here, vm: Vm, previous: Manifest | None) -> Iterator[Instant]:
+def opened(here: NodeContext, vm: Vm, previous: Manifest | None) -> Iterator[Instant]:
     """Yield the disks, with their changes since ``previous``; raise Refused if the VM ran."""
     root = xml(here.cluster, vm)
     disks = format_libvirt.disks(root)

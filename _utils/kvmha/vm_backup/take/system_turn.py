@@ -9,7 +9,7 @@ from typing import Any
 
 from kvmha.core.errors import Refused
 from kvmha.core.wait import pause
-from kvmha.jobs.system_node_calls import Here
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup.format_records import BACKUP
 from kvmha.vm_backup.system_slots import Slots
@@ -26,7 +26,7 @@ def hosts_of(status: Mapping[str, Any], vm: str) -> list[str] | None:
     return [node for it in found if it["active"] for node in it["nodes"]] if found else None
 
 
-def require(here: Here, vm: Vm) -> bool:
+def require(here: NodeContext, vm: Vm) -> bool:
     """Raise Refused unless it is this node's turn; return True if Pacemaker runs ``vm`` here."""
     status = pacemaker.status(here.runner)
     hosts, reason = hosts_of(status, vm.name) or [], ""
@@ -47,7 +47,7 @@ def require(here: Here, vm: Vm) -> bool:
 
 
 @contextmanager
-def slot(here: Here, vm: Vm, task: Task) -> Iterator[None]:
+def slot(here: NodeContext, vm: Vm, task: Task) -> Iterator[None]:
     """Wait for one of the cluster's ``at_once`` slots, ahead of the schedule, and hold it."""
     slots = Slots.of(here.cluster, f"{here.node}@{vm.name}")
     if not (held := slots.take(BACKUP, vm.name)):
