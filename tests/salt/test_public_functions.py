@@ -79,6 +79,8 @@ class Function:
     @property
     def words(self) -> list[str]:
         """The arguments of the first call that the docstring shows."""
+        if short := re.search(r"Example: ``(.+)``", self.doc):  # of an adapter
+            return shlex.split(short[1])[1:]
         for line in self.doc.partition("CLI Example:")[2].splitlines():
             words = shlex.split(line, comments=True)
             name = self.name.removeprefix(RUNNER)
@@ -100,16 +102,18 @@ class Function:
 
 @cache
 def functions() -> tuple[Function, ...]:
-    """Return all public functions of execution modules and runners."""
+    """Return all public functions of execution modules and runners, with the adapters."""
     listed = []
-    for path in sorted([*ROOT.glob("_modules/*.py"), *ROOT.glob("_runners/*.py")]):
+    adapters = [*ROOT.glob("_utils/kvmha/compat/system_kvmha_*.py")]
+    for path in sorted([*ROOT.glob("_modules/*.py"), *ROOT.glob("_runners/*.py"), *adapters]):
         is_runner = path.parent.name == "_runners"
-        module = f"{RUNNER}kvmha" if is_runner else path.stem
+        module = f"{RUNNER}kvmha" if is_runner else path.stem.removeprefix("system_")
         for node in ast.parse(path.read_text(encoding="utf-8")).body:
             if isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
                 arguments = tuple(a.arg for a in [*node.args.args, *node.args.kwonlyargs])
                 arguments += (f"*{node.args.vararg.arg}",) if node.args.vararg else ()
-                decorated = any("disruptive" in ast.unparse(d) for d in node.decorator_list)
+                arguments = arguments[1:] if path in adapters else arguments
+                decorated = any("disrupt" in ast.unparse(d) for d in node.decorator_list)
                 doc = ast.get_docstring(node) or ""
                 listed.append(Function(f"{module}.{node.name}", doc, arguments, decorated))
     return tuple(listed)

@@ -125,8 +125,7 @@ def user_errors(function: Callable[P, R]) -> Callable[P, R]:
     him whether it is the one in use. None of his words may be taken for an option of a program.
     """
     changes = function.__name__.endswith("apply")
-    # What Salt injects into the module; a decorator between has globals of its own.
-    salt = getattr(function, "module_globals", function.__globals__)
+    salt = _globals(function)
     return guard(_converging(function) if changes else function, salt, changes=changes)
 
 
@@ -245,7 +244,7 @@ def disruptive(
         def call(*args: Any, confirm: str = "", test: bool | None = None, **kwargs: Any) -> Any:
             given = signature.bind(*args, **kwargs)
             given.apply_defaults()
-            salt = function.__globals__
+            salt = _globals(function)
             name = str(given.arguments.get(hits) or _cluster_name(salt))
             text = act.format(**given.arguments)
             if is_test(salt["__opts__"], test):
@@ -320,7 +319,7 @@ def _converging(function: Callable[P, R]) -> Callable[P, R]:
 
     @functools.wraps(function)
     def call(*args: Any, test: bool | None = None, **kwargs: Any) -> Any:
-        salt = function.__globals__
+        salt = _globals(function)
         given = signature.bind(*args, **kwargs).arguments
         is_preview = is_test(salt["__opts__"], test)
         is_agreed = given.get("expect") or "allow" in given or "confirm" in signature.parameters
@@ -362,9 +361,14 @@ def _with_arguments(
         for it in listed
     ]
     function.__signature__ = signature.replace(parameters=listed)  # type: ignore[attr-defined]
-    function.module_globals = function.__wrapped__.__globals__  # type: ignore[attr-defined]
+    function.module_globals = _globals(function.__wrapped__)  # type: ignore[attr-defined]
     del function.__wrapped__  # type: ignore[attr-defined]  # Salt would look at that one
     return function
+
+
+def _globals(function: Callable[..., Any]) -> Mapping[str, Any]:
+    """Return the globals of its Salt module; those of a decorator or an adapter are others."""
+    return getattr(function, "module_globals", function.__globals__)
 
 
 def _cluster_name(salt: Mapping[str, Any]) -> str:

@@ -1,0 +1,64 @@
+"""Turn the adapters in ``system_MODULE.py`` into functions of the Salt module ``MODULE``.
+
+An adapter keeps a released function that only the master called. It takes the module's globals and
+the released arguments, calls a typed node function, and returns the released keys. Its docstring
+has the call that the tests of all public functions make. The manual does not list it.
+"""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Callable, Mapping
+from types import ModuleType
+from typing import Any, TypeVar
+
+from kvmha.core.runner import Runner
+from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.pillar import load_own
+from kvmha.salt_adapter.modules import disruptive, user_errors
+from kvmha.salt_adapter.progress_events import tell
+
+Salt = Mapping[str, Any]  # the globals of a Salt module: ``__salt__``, ``__opts__``, ``__pillar__``
+Spec = dict[str, Any] | None
+Answer = dict[str, Any]
+F = TypeVar("F", bound=Callable[..., Any])
+
+
+def disrupts(act: str, *, hits: str = "cluster") -> Callable[[F], F]:
+    """Give an adapter ``confirm`` and ``test``: see ``disruptive``."""
+
+    def mark(adapter: F) -> F:
+        vars(adapter)["consent"] = disruptive(act, hits=hits)
+        return adapter
+
+    return mark
+
+
+def context(salt: Salt, spec: Spec = None) -> NodeContext:
+    """Return the first argument of a node function; ``spec`` replaces the minion's document."""
+    cluster, opts = load_own(salt["__pillar__"], spec), salt["__opts__"]
+    on_progress = functools.partial(tell, salt["__salt__"], opts)
+    return NodeContext(Runner(), cluster, cluster.name_of_minion(opts["id"]), on_progress)
+
+
+def adapters(salt: Salt, module: ModuleType) -> dict[str, Callable[..., Any]]:
+    """Return the public functions of ``module``, bound to ``salt``, with ``user_errors``."""
+    return {
+        name: _bound(adapter, salt)
+        for name, adapter in inspect.getmembers(module, inspect.isfunction)
+        if adapter.__module__ == module.__name__ and not name.startswith("_")
+    }
+
+
+def _bound(adapter: Callable[..., Any], salt: Salt) -> Callable[..., Any]:
+    def call(*args: Any, **kwargs: Any) -> Any:
+        return adapter(salt, *args, **kwargs)
+
+    _, *parameters = inspect.signature(adapter, eval_str=True).parameters.values()
+    vars(call).update(__signature__=inspect.Signature(parameters), module_globals=salt)
+    call.__name__ = adapter.__name__
+    call.__doc__ = "Kept for programs that were written for an earlier release."
+    call.__module__ = salt["__name__"]  # Salt leaves out a module's imported functions
+    consent = vars(adapter).get("consent")
+    return user_errors(consent(call) if consent else call)
