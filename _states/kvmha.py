@@ -399,4 +399,4 @@ def _say(text: str) -> None:
 
 
 def _master() -> Master:
-    return Master(__opts__, __pillar__, __context__)
+    return Master.of_state(__opts__, __pillar__, __context__)

@@ -42,7 +42,7 @@ def adopted(
             - vm: web9
             - confirm: web9
     """
-    master = Master(__opts__, __pillar__, __context__)
+    master = Master.of_state(__opts__, __pillar__, __context__)
     options: dict[str, Any] = {"spec": spec, "node": node, "live": live, "confirm": confirm}
     result = as_state(master, vm or name, allow=allow, test=__opts__["test"], **options)
     return result | {"name": name}

@@ -30,7 +30,7 @@ def taken(name: str, deployed: bool = False) -> dict[str, Any]:
     result = {"name": name, "changes": {}, "result": True, "comment": ""}
     if __opts__["test"]:
         return result
-    master = Master(__opts__, __pillar__, __context__)
+    master = Master.of_state(__opts__, __pillar__, __context__)
     reason = f"{'after' if deployed else 'before'} a deployment"
     plan = master.call(system_backup.around_change, reason=reason)
     if deployed:

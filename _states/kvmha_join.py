@@ -27,6 +27,6 @@ def possible(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """
 
     def problems() -> list[str]:
-        return Master(__opts__, __pillar__, __context__).call(joining.check, spec=spec)
+        return Master.of_state(__opts__, __pillar__, __context__).call(joining.check, spec=spec)
 
     return checked(name, missing=problems, test=__opts__["test"])

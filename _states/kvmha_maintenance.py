@@ -30,7 +30,7 @@ def nodes_retired(
         Nodes that left the pillar have stopped:
           kvmha_maintenance.nodes_retired: []
     """
-    master = Master(__opts__, __pillar__, __context__)
+    master = Master.of_state(__opts__, __pillar__, __context__)
     return master.converged(name, removal.plan, removal.apply, spec=spec, allow=allow)
 
 
@@ -58,7 +58,7 @@ def qdevice_certified(
         All nodes have a qdevice certificate:
           kvmha_maintenance.qdevice_certified: []
     """
-    master = Master(__opts__, __pillar__, __context__)
+    master = Master.of_state(__opts__, __pillar__, __context__)
     return master.converged(name, qdevice.plan, qdevice.apply, spec=spec, allow=allow)
 
 
@@ -71,4 +71,4 @@ def changed_together(name: str, allow: str = "reload") -> dict[str, Any]:
         Cluster-wide settings are changed on all nodes at once:
           kvmha_maintenance.changed_together: []
     """
-    return cluster_wide.as_state(Master(__opts__, __pillar__, __context__), name, allow)
+    return cluster_wide.as_state(Master.of_state(__opts__, __pillar__, __context__), name, allow)

@@ -135,7 +135,9 @@ def master(count: int, new: int) -> dict[str, float]:
 
     with SignedClient(opts["conf_file"], list(NODES)) as client:
         began = time.process_time()
-        plan = system_plan.plan(Master(opts, opts["pillar"], {}, Recorded(opts["conf_file"])))
+        plan = system_plan.plan(
+            Master(opts, opts["pillar"], simulation=Recorded(opts["conf_file"]))
+        )
         seconds = time.process_time() - began
     named = {change["address"] for change in plan["plan"] if "guest" in change["address"]}
     expected = {f"{kind}guest{count - 1:04}" for kind in ("domain:", "cib:primitive/vm-")}

@@ -18,6 +18,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.health.migration import Move
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.jobs.run_record import Deployment, Run
 from kvmha.migration import system_master as master_migration
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
@@ -76,9 +77,10 @@ class Cluster:
         self.differs.get(name, lambda _: None)(facts)
         return facts
 
-    def master(self, **context):
+    def master(self, latest=None, moves=()):
         opts = {"__role": "master", "id": "master_master", "test": False, "quiet": True}
-        return Master(opts, {"kvmha": self.pillar}, {"kvmha_snapshot": Snapshot(0, ()), **context})
+        run = Run(latest=latest or Snapshot(0, ()), deployment=Deployment(moves=moves))
+        return Master(opts, {"kvmha": self.pillar}, run)
 
     def row(self):
         return master_migration.matrix(self.master())["table"][1].split()[1:]
@@ -144,7 +146,7 @@ def test_a_migration_is_judged_by_what_runs_and_a_restart_by_the_file(cluster):
     assert [name[:7] for name, is_there in seen["machines"].items() if is_there] == ["pc-q35-"]
     iso.unlink()
     assert f"disk {iso} is missing" in cluster.reasons()
-    assert master_migration.check_moves(cluster.master(kvmha_snapshot=STANDBY), [TO_SECOND]) == []
+    assert master_migration.check_moves(cluster.master(latest=STANDBY), [TO_SECOND]) == []
     restart = Move("web1", "vm-web1", "ha-host1", "ha-host2", is_live=False)
     assert cluster.reasons(restart).startswith("web1 on ha-host2: the host does not support CPU")
 
@@ -169,11 +171,11 @@ def test_only_a_move_in_its_plan_stops_a_deployment(cluster):
     cluster.pillar["libvirt"]["migration"] = {}
     assert cluster.row() == ["runs", "NO", "NO"]
     assert master_migration.check_deployment(cluster.master()) == []
-    moving = cluster.master(**{master_migration.MOVES: [TO_SECOND]})
+    moving = cluster.master(moves=[TO_SECOND])
     assert "disk.raw is not on shared storage" in master_migration.check_deployment(moving)[0]
-    held = cluster.master(**{master_migration.MOVES: [TO_SECOND]})
+    held = cluster.master(moves=[TO_SECOND])
     assert master_migration.hold_failing(held) == []
-    assert held.context[master_migration.TARGETS] == {"vm-web1": ""}
+    assert held.run.deployment.targets == {"vm-web1": ""}
     assert "disk.raw is not on shared storage" in master_migration.check_deployment(held)[0]
     cluster.pillar["vms"][0]["migrate"] = False
     assert master_migration.check_deployment(moving) == []

@@ -19,6 +19,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.health.migration import Move
 from kvmha.health.snapshot import Snapshot
+from kvmha.jobs.run_record import Run
 from kvmha.migration import system_master as system_migration
 from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
@@ -92,7 +93,7 @@ class Pair:
     def objections(self) -> str:
         """Return why the master would refuse to migrate the VM from the first host."""
         opts = options(self.site.folder, MASTER, {"kvmha": self.pillar}, test=False)
-        master = Master(opts, {"kvmha": self.pillar}, {"kvmha_snapshot": Snapshot(0, ())})
+        master = Master(opts, {"kvmha": self.pillar}, Run(latest=Snapshot(0, ())))
         move = Move(self.vm["name"], f"vm-{self.vm['name']}", *HOSTS, is_live=True)
         # The master asks only minions that have its pillar.
         with _minions(self.hosts, self.pillar) as minions, pytest.MonkeyPatch.context() as patch:

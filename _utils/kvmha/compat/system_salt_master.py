@@ -92,7 +92,7 @@ def preflight(master: Master) -> dict[str, list[str]]:
 
 def progress(salt: Mapping[str, Any], text: str, jid: str = "") -> None:
     """Print a progress line, timed from the first one of this run."""
-    Master(salt["__opts__"], {}, salt["__context__"]).progress(text, jid)
+    Master.of_state(salt["__opts__"], {}, salt["__context__"]).progress(text, jid)
 
 
 def former_states(salt: Mapping[str, Any]) -> dict[str, Any]:

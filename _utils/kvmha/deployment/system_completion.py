@@ -12,18 +12,14 @@ from kvmha.deployment import cluster_plan
 from kvmha.deployment import system_copies as copies
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.survey import Survey
-from kvmha.deployment.system_plan import EXPECTED
 from kvmha.health import gates, sickness
 from kvmha.health.answers import grouped
 from kvmha.host.desired_runtime import RESET
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_health import keep_as_latest, latest
-from kvmha.jobs.system_states import UNREPORTED
-from kvmha.salt_adapter.states import IDLE
 from kvmha.salt_adapter.system_salt_master import Master
 
-_IS_PARTIAL = "kvmha_partial"  # in the context: the second plan lacks a node or a step
 _MOST = 3  # addresses that a line names
 
 
@@ -37,9 +33,10 @@ def left(master: Master) -> list[str]:
     seen = preflight.observe_again(master, cluster, pillar)
     snapshot, names = excuses.applied(master, seen.snapshot), master.in_service(cluster)
     keep_as_latest(master, snapshot, is_unjudged=True)
-    if gates.gate("validated").problems_among(cluster, snapshot, names):
-        master.context.get(IDLE, {}).pop(VALIDATED, None)
-    master.context[_IS_PARTIAL] = seen.failures or any(cluster_plan.unplanned(listed, seen.answers))
+    decided = master.run.deployment
+    if decided.due and gates.gate("validated").problems_among(cluster, snapshot, names):
+        decided.due.idle.pop(VALIDATED, None)
+    decided.is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
     # A restart without permission is a note of its own step.
     parts = cluster_plan.parts([step for step in listed if step.function != RESTART], seen.answers)
     lines = [
@@ -62,8 +59,8 @@ def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
     A silent node is left to the validation.
     """
     errors = {it.place: it.message for it in seen.failures if seen.snapshot.node(it.place).answered}
-    leader, unreported = cluster_plan.chosen(seen.answers), master.context.get(UNREPORTED, ())
-    for step, planner, plan in master.context.get(EXPECTED, ()):
+    leader, unreported = cluster_plan.chosen(seen.answers), master.run.deployment.unreported
+    for step, planner, plan in master.run.deployment.expected:
         node = leader if step.is_once and leader else planner
         reason = errors.get(node)
         if node in seen.answers:
@@ -81,7 +78,7 @@ def sick_vms(master: Master) -> list[str]:
 
 def side_effects(master: Master) -> list[str]:
     """Return a note on the planned changes that no step has reported."""
-    named = printable.some(sorted(master.context.get(UNREPORTED, ())), _MOST)
-    if named and master.context.get(_IS_PARTIAL):
+    named = printable.some(sorted(master.run.deployment.unreported), _MOST)
+    if named and master.run.deployment.is_partial:
         return [f"planned, but not confirmed: {named} (hint: salt-run kvmha.plan)"]
     return [f"planned, and in effect through other changes: {named}"] if named else []

@@ -13,12 +13,9 @@ from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import NodeContext, lasts
-from kvmha.jobs.system_states import UNREPORTED
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms import system_running_disks as running_disks
 from kvmha.vms.libvirt.system_blocks import Blocks
-
-_HOSTS = "kvmha_copies"  # in the context: VM -> its node
 
 
 def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
@@ -27,16 +24,17 @@ def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
     for line in lines:
         if running_disks.is_copy(line.change):
             hosts[line.change.at.name] = line.who[0]
-            master.context.get(UNREPORTED, set()).discard(line.change.address)
+            master.run.deployment.unreported.discard(line.change.address)
         else:
             others.append(line)
-    master.context[_HOSTS] = hosts
+    master.run.deployment.copies = hosts
     return others
 
 
 def as_state(master: Master) -> dict[str, Any]:
     """Copy the disks of one VM after the other; return the result of a state."""
-    if not (hosts := master.context.pop(_HOSTS, None)) or master.opts["test"]:
+    hosts, master.run.deployment.copies = master.run.deployment.copies, {}
+    if not hosts or master.opts["test"]:
         return {"result": True, "changes": {}, "comment": "Nothing is due.", "is_idle": True}
     pillar, cluster = master.cluster(None)
     job, errors = Job(master, pillar, cluster, latest(master, None)), []

@@ -12,7 +12,6 @@ from kvmha.health import failover_result, guests, sickness
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.system_health import earlier, latest, validate
 from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_preflight import IN_USE
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.salt_adapter.call_minions import call_all_minions
@@ -112,8 +111,7 @@ def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tup
     doubts = tuple(texts(failover_result.doubts(cluster, results)))
     if known := failover_result.readable(results):
         return doubts or tuple(f"{vm}: proven: {result.text()}" for vm, result in known.items())
-    # Kept by the preflight of this run; a run without one knows nothing of its hosts.
-    used = master.context.get(IN_USE, ["they were not checked when this run began"])
+    used = master.run.in_use
     return (*doubts, f"these hosts are in use, so none is fenced: {used[0]}") if used else ()
 
 

@@ -12,8 +12,6 @@ from kvmha.health.snapshot import Snapshot
 from kvmha.migration.system_master import ask
 from kvmha.salt_adapter.system_salt_master import Master
 
-_AWAITED = "kvmha_joining"  # in the context: the members, and the new hosts that were still bare
-
 
 def plan(
     master: Master, spec: dict[str, Any] | None, snapshot: Snapshot, fresh: Collection[str]
@@ -23,11 +21,10 @@ def plan(
     ``fresh`` are the hosts, new or reinstalled, where Pacemaker has never run. One that lacks
     packages, or whose libvirt is off, is left to ``check`` for the most part.
     """
-    master.context.pop(_AWAITED, None)
     members = joining.members(snapshot)
     new = [node for node in fresh if members and not snapshot.is_member(node)]
     problems, bare = _judge(master, spec, members, new, start=False)
-    master.context[_AWAITED] = (members, bare)
+    master.run.deployment.joining = (members, bare)
     notes = [
         f"{node} is checked against the VMs once it has libvirt, before it joins" for node in bare
     ]
@@ -36,7 +33,7 @@ def plan(
 
 def check(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
     """Return why a host that was bare in the plan of this run may not join."""
-    members, bare = master.context.get(_AWAITED, ((), ()))
+    members, bare = master.run.deployment.joining
     return texts(_judge(master, spec, members, bare, start=True)[0])
 
 

@@ -33,8 +33,8 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs import system_silence as silence
+from kvmha.jobs.run_record import Deployment
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_states import DUE, LEADER, LIMIT, PLAN, UNREPORTED
 from kvmha.migration import system_master as migration
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
@@ -42,12 +42,9 @@ from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.salt_adapter.call_minions import doubtful
 from kvmha.salt_adapter.modules import allowance
-from kvmha.salt_adapter.states import IDLE
-from kvmha.salt_adapter.system_salt_master import OUT, Master
+from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
-# In the context: step, node and plan, wherever this run planned changes without an error.
-EXPECTED = "kvmha_expected"
 _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has no summary
 _MASTER = "master"  # who has what is done on the master
 
@@ -67,14 +64,14 @@ def plan(
     if allow:
         master = replace(master, pillar={**master.pillar, "kvmha_allow": allow})
     pillar, cluster = master.cluster(spec)
-    for key in (OUT, DUE, IDLE, UNREPORTED, EXPECTED):
-        master.context.pop(key, None)
+    decided = master.run.deployment = Deployment()
+    master.run.out = ()
     listed, seen = steps(cluster), preflight.observe(master, cluster, pillar)
     cluster_key.refuse_other_key(master, cluster, seen.answers)
     snapshot = seen.snapshot
     incidents.remember(master, snapshot)
     dead = [name for name in absence.dead(snapshot) if name not in snapshot.out_of_service]
-    out = master.context[OUT] = (*snapshot.out_of_service, *(dead if skip_dead else ()))
+    out = master.run.out = (*snapshot.out_of_service, *(dead if skip_dead else ()))
     seen, names = seen.without(out), master.in_service(cluster)
     unready = health_preflight.check(cluster, seen.answers, window=seen.window)
     failures = [
@@ -88,7 +85,7 @@ def plan(
     fresh = [node for node, answer in seen.answers.items() if not answer.was_node]
     unfit, awaited = joining.plan(master, spec, snapshot, fresh)
     planned, obstacles = _after_cluster_wide(job, listed, seen.answers)
-    leader = master.context[LEADER] = cluster_plan.chosen(planned)
+    leader = decided.leader = cluster_plan.chosen(planned)
     unknown = list(cluster_plan.unplanned(listed, planned))
     of_nodes = cluster_plan.parts(listed, planned)
     if not cluster.placement.counts and _ignores_memory(snapshot):
@@ -98,7 +95,7 @@ def plan(
     own = _MasterSteps(job, planned)
     parts = dict(own.between(cluster_plan.in_order(cluster, listed, of_nodes)))
     whole = cluster_plan.joined(parts.values(), allowance(master.pillar))
-    master.context[migration.MOVES] = moves(whole.whole, snapshot)
+    decided.moves = moves(whole.whole, snapshot)
     snapshot = _excusing(job, of_nodes)
     refused, later, broken = (
         by_node((problem for problem in unknown if problem.code == kind), names)
@@ -109,19 +106,18 @@ def plan(
     needed = [change for part in of_nodes.values() for change in part.disruptions]
     is_up = any(node.pacemaker for node in snapshot.nodes)
     if is_up:  # where not all can be planned, more changes are no surprise; more disruption is
-        master.context[PLAN] = None if later or own.later else whole
-        master.context[LIMIT] = allowance(master.pillar).limited_to(needed).to_dict()
-    master.context[UNREPORTED] = {it.address for part in of_nodes.values() for it in part.changes}
-    master.context[EXPECTED] = [
+        decided.plan = None if later or own.later else whole
+        decided.limit = allowance(master.pillar).limited_to(needed)
+    decided.unreported = {it.address for part in of_nodes.values() for it in part.changes}
+    decided.expected = [
         (step, node, answer.plans[step.id].plan)
         for step in listed
         for node, answer in planned.items()
         if step.function != RESTART and (node == leader or not step.is_once)
         if answer.plans[step.id].plan and answer.plans[step.id].error is None
     ]
-    is_known = is_up and leader and not (later or own.later or broken)
-    if is_known and (todo := due(cluster, parts, snapshot, leader)):
-        master.context.update({DUE: todo.steps, IDLE: todo.idle})
+    if is_up and leader and not (later or own.later or broken):
+        decided.due = due(cluster, parts, snapshot, leader)
     jobs = {vm: work for node in snapshot.nodes for vm, work in node.jobs.items()}
     waiting = running_vms.waiting(snapshot, whole.whole.changes)
     return preview.of_plan(
@@ -192,7 +188,7 @@ def _after_cluster_wide(
 ) -> tuple[Answers, list[Problem]]:
     """Plan what all nodes take together; return what is left for each, and the obstacles."""
     todo, reasons = cluster_wide_master.with_impact(job, cluster_wide.of_answers(planned))
-    job.master.context[cluster_wide_master.PENDING] = todo
+    job.master.run.deployment.cluster_wide = todo
     obstacles = [Problem("", reason, code="STOP_REFUSED") for reason in reasons]
     errors = (
         Problem(node, answer.cluster_wide.error, code=cluster_plan.REFUSED)
@@ -205,9 +201,7 @@ def _after_cluster_wide(
 def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str, Any]:
     """Return the plan for a cluster that a deployment has left stopped: little else can be seen."""
     allowed = allowance(job.master.pillar)
-    job.master.context.update(
-        {cluster_wide_master.PENDING: rest, LIMIT: allowed.limited_to(()).to_dict()}
-    )
+    job.master.run.deployment = Deployment(cluster_wide=rest, limit=allowed.limited_to(()))
     whole = cluster_plan.joined([Part({CLUSTER: rest})], allowed)
     later = ["all other changes; those that interrupt a VM need another run"]
     return preview.of_plan(whole, [], problems=problems, later=later, cluster=job.cluster)
@@ -236,11 +230,11 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
         master.progress(f"  {count} change{'s' * (count != 1)} to be made")
         listed = data["outline"]["changed"] if master.opts.get("fun") != "kvmha.deploy" else []
         more = [f"... and {len(listed) - _SHOWN} more"] if len(listed) > _SHOWN else []
-        for line in [*listed[:_SHOWN], *more, *_waiting(master.context[OUT]), *data["impact"]]:
+        for line in [*listed[:_SHOWN], *more, *_waiting(master.run.out), *data["impact"]]:
             master.progress(f"  {line}")
     summary = Plan(notes=tuple(data["notes"]), pending=tuple(data["pending"]))
     if changes:  # the later stages tell the rest
-        summary = Plan(notes=_waiting(master.context[OUT]))
+        summary = Plan(notes=_waiting(master.run.out))
     return {
         "result": None if result and changes and master.opts["test"] else result,
         "changes": changes if result else {},

@@ -3,38 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from kvmha.core import files
 from kvmha.core.errors import texts
 from kvmha.health import sickness
 from kvmha.health.snapshot import Snapshot
+from kvmha.jobs.run_record import Excused, Excuses
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
 RECORD = "excused.json"
-_RUN = "kvmha_excuses"  # in the context
 _CONTINUED_WITHIN = 24 * 3600  # seconds; after that, the same command is a new job
-
-
-@dataclass(frozen=True)
-class Record:
-    """The last ``job`` that has not ended well, and the resources that it does not wait for."""
-
-    job: str
-    pillar: str
-    began: float
-    excused: tuple[str, ...]
-
-
-@dataclass
-class _Run:
-    """``blamed`` are the resources that have become sick since an earlier run of the job began."""
-
-    cluster: ClusterSpec
-    record: Record
-    blamed: Collection[str]
-    is_kept: bool = False
 
 
 def begin(
@@ -52,7 +32,7 @@ def begin(
     resources that are ``changed``. Those that the job is to get ``started`` have no excuse.
     """
     (pillar, cluster), began = spec, master.world.now()
-    earlier, sick = master.cached(cluster, RECORD, Record), sickness.sick(cluster, snapshot)
+    earlier, sick = master.cached(cluster, RECORD, Excused), sickness.sick(cluster, snapshot)
     sick, blamed = sick - set(started), set[str]()
     if not sickness.is_visible(snapshot):
         sick = set(earlier.excused if earlier else ())
@@ -61,29 +41,29 @@ def begin(
         new = {name for name in new if not snapshot.is_excused(name)}
         blamed = new if earlier.pillar == pillar else new & set(changed)
         began = earlier.began
-    record = Record(job, pillar, began, tuple(sorted(sick - blamed)))
-    master.context[_RUN] = _Run(cluster, record, blamed)
+    record = Excused(job, pillar, began, tuple(sorted(sick - blamed)))
+    master.run.excuses = Excuses(cluster, record, blamed)
     return replace(snapshot, excused=record.excused)
 
 
 def keep(master: Master) -> None:
     """Write the record, before the job changes anything."""
-    run: _Run = master.context[_RUN]
-    run.is_kept = True
-    master.keep(run.cluster, RECORD, run.record)
+    if run := master.run.excuses:
+        run.is_kept = True
+        master.keep(run.cluster, RECORD, run.record)
 
 
 def end(master: Master) -> None:
     """Remove the record of this job, which has nothing left to do."""
-    if run := master.context.get(_RUN):
-        run.is_kept, kept = False, master.cached(run.cluster, RECORD, Record)
+    if run := master.run.excuses:
+        run.is_kept, kept = False, master.cached(run.cluster, RECORD, Excused)
         if kept and kept.job == run.record.job:
             files.remove(master.folder_of(run.cluster) / RECORD)
 
 
 def applied(master: Master, snapshot: Snapshot, *, is_light: bool = False) -> Snapshot:
     """Return a later ``snapshot`` with the excuses. A VM that has recovered loses its excuse."""
-    if not (run := master.context.get(_RUN)):
+    if not (run := master.run.excuses):
         return snapshot
     snapshot = replace(snapshot, excused=run.record.excused)
     if not is_light and (well := sickness.recovered(run.cluster, snapshot)):
@@ -95,7 +75,7 @@ def applied(master: Master, snapshot: Snapshot, *, is_light: bool = False) -> Sn
 
 def blamed(master: Master, snapshot: Snapshot) -> list[str]:
     """Return the problems that an earlier run of this job may have caused, and the way on."""
-    if not (run := master.context.get(_RUN)) or not run.blamed:
+    if not (run := master.run.excuses) or not run.blamed:
         return []
     listed = [it for it in sickness.of_vms(run.cluster, snapshot) if it.resource in run.blamed]
     vms = dict.fromkeys(filter(None, (snapshot.vm_of(it.resource) for it in listed)))

@@ -14,10 +14,6 @@ from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
-SYNCED = "kvmha_synced"  # in the context: the nodes have the master's code
-_LATEST = "kvmha_snapshot"  # in the context: what the nodes saw last
-_EARLIER = "kvmha_earlier"  # in the context: the look before that one
-_IS_UNJUDGED = "kvmha_unjudged"  # in the context: a validation may begin with the latest look
 _POLL = 10  # seconds until Salt asks which minions still run the job
 _SETTLE = 15  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
 
@@ -45,10 +41,10 @@ def check_gate(
     if gate.is_thorough and writing:
         observe(master, cluster, pillar)
         problems += _write_test_files(master, cluster, pillar)
-    if gate.is_thorough or not (writing and master.context.get(_IS_UNJUDGED)):
-        settle = _SETTLE if master.context.get(SYNCED) else 0  # older code lacks the argument
+    if gate.is_thorough or not (writing and master.run.is_unjudged):
+        settle = _SETTLE if master.run.is_synced else 0  # older code lacks the argument
         observe(master, cluster, pillar, thorough=gate.is_thorough, settle=settle)
-    master.context[_IS_UNJUDGED], snapshot = False, master.context[_LATEST]
+    master.run.is_unjudged, snapshot = False, latest(master, spec)
     problems += gate.problems(cluster, snapshot)
     if writing:
         problems += guests.standing(cluster, earlier(master, snapshot), snapshot)
@@ -104,13 +100,13 @@ def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list
 
 def earlier(master: Master, now: Snapshot) -> Snapshot:
     """Return the look before the latest; ``now`` if there was none."""
-    return master.context.get(_EARLIER) or now
+    return master.run.earlier or now
 
 
 def latest(master: Master, spec: dict[str, Any] | str | None) -> Snapshot:
     """Return the latest snapshot of this run, or take the first."""
     pillar, cluster = master.cluster(spec)
-    return master.context.get(_LATEST) or observe(master, cluster, pillar)
+    return master.run.latest or observe(master, cluster, pillar)
 
 
 def observe(
@@ -142,6 +138,6 @@ def observe(
 
 def keep_as_latest(master: Master, snapshot: Snapshot, *, is_unjudged: bool) -> None:
     """Make ``snapshot`` the latest look; if it ``is_unjudged``, a validation begins with it."""
-    context = master.context
-    context.update({_EARLIER: context.get(_LATEST), _LATEST: snapshot, _IS_UNJUDGED: is_unjudged})
+    run = master.run
+    run.earlier, run.latest, run.is_unjudged = run.latest, snapshot, is_unjudged
     incidents.remember(master, snapshot)

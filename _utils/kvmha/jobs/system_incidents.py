@@ -16,8 +16,6 @@ from kvmha.health import guests
 from kvmha.health.snapshot import POWER_CUTS, Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
 
-_SEEN = "kvmha_incidents"  # in the context: {node: (its first answer, all since)}
-
 
 def remember(master: Master, snapshot: Snapshot) -> None:
     """Record the incidents in ``snapshot``."""
@@ -37,14 +35,14 @@ def remember_answer(master: Master, node: str, answer: Any) -> bool:
 
 
 def _remember(master: Master, node: str, times: Mapping[str, int]) -> None:
-    nodes, now = master.context.setdefault(_SEEN, {}), set(times.items())
+    nodes, now = master.run.power_cuts, set(times.items())
     first, seen = nodes.get(node, (now, now))
     nodes[node] = (first, seen | now)
 
 
 def forget(master: Master) -> None:
     """Count incidents from the next look on."""
-    master.context.pop(_SEEN, None)
+    master.run.power_cuts.clear()
 
 
 def sentences(master: Master) -> list[str]:
@@ -68,5 +66,5 @@ def told_with_errors(master: Master) -> Iterator[None]:
 
 
 def _new(master: Master) -> Iterator[tuple[str, str, int]]:
-    for host, (first, seen) in master.context.get(_SEEN, {}).items():
+    for host, (first, seen) in master.run.power_cuts.items():
         yield from ((vm, host, when) for vm, when in sorted(seen - first))

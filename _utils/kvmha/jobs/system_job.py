@@ -21,7 +21,7 @@ from kvmha.jobs.system_health import observe
 from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
-from kvmha.salt_adapter.system_salt_master import OUT, Master
+from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 
@@ -118,7 +118,7 @@ class Job:
 
     def leave_out(self, nodes: Collection[str]) -> None:
         """From now on, neither ask ``nodes`` nor wait for them."""
-        self.master.context[OUT] = tuple(nodes)
+        self.master.run.out = tuple(nodes)
 
     def leader(self, *, without: Collection[str] = (), preferring: Collection[str] = ()) -> str:
         """Return the leader among the nodes that can change the CIB; Refused without quorum."""

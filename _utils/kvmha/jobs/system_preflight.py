@@ -13,7 +13,6 @@ from kvmha.deployment.survey import Survey
 from kvmha.health import system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.absence import is_fenced
-from kvmha.jobs.system_health import SYNCED
 from kvmha.jobs.system_lock import wait_until_idle
 from kvmha.jobs.system_silence import still_silent
 from kvmha.pillar import load_own
@@ -23,9 +22,6 @@ from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_pillar import refuse_outdated
 from kvmha.salt_adapter.system_salt_world import Replies
 from kvmha.spec.cluster import ClusterSpec
-
-IN_USE = "kvmha_in_use"  # in the context: why hosts are taken for used ones
-IS_NEW = "kvmha_new"  # in the context: Pacemaker has never run on any of the hosts
 
 
 def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
@@ -65,8 +61,8 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
     seen = _parsed(master, cluster, observed, window)
     if is_new and any(answer.in_use for answer in seen.answers.values()):
         seen = _parsed(master, cluster, *_idle(master, cluster, facts))
-    master.context.update({SYNCED: True, IN_USE: seen.in_use})
-    master.context[IS_NEW] = not (seen.failures or any(it.was_node for it in seen.answers.values()))
+    master.run.is_synced, master.run.in_use = True, seen.in_use
+    master.run.is_new = not (seen.failures or any(it.was_node for it in seen.answers.values()))
     return seen
 
 

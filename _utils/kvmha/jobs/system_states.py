@@ -8,22 +8,13 @@ from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.deployment import report
-from kvmha.deployment.cluster_plan import ClusterPlan
 from kvmha.health.leader import seen_by
 from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_preflight import IS_NEW
 from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import node_states
 from kvmha.salt_adapter.call_minions import patient
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
-
-LEADER = "kvmha_leader"  # in the context: the node that does what is done once for the cluster
-DUE = "kvmha_due"  # in the context, unless all steps run: ``Due.steps``
-PLAN = "kvmha_plan"  # in the context: the ClusterPlan of this run, where all could be planned
-UNREPORTED = "kvmha_unreported"  # in the context: planned addresses that no node has changed yet
-TARGETS = "kvmha_targets"  # in the context, if a planned move would fail: see ``staying``
-LIMIT = "kvmha_limit"  # in the context, beside PLAN: the disruption that nodes may cause
 
 
 def run_states(
@@ -40,7 +31,8 @@ def run_states(
     disruption beyond the plan.
     """
     digest, cluster = master.cluster(None)
-    leader, due = master.context.get(LEADER), master.context.get(DUE, {}).get(sls)
+    decided = master.run.deployment
+    due = decided.due.steps.get(sls) if decided.due else None
     names = master.in_service(cluster)
     if due is not None:
         names = [name for name in names if any(name in nodes for nodes in due.values())]
@@ -48,15 +40,21 @@ def run_states(
         chosen = leader_of_run(master, digest, cluster)
         minions = [node.minion_id for node in cluster.nodes if node.name == chosen]
     minions = [item for item in minions if cluster.name_of_minion(item) in names]
-    planned = {"pillar": digest, "allow": master.context.get(LIMIT), "leader": leader, "due": due}
-    planned |= {"moves": master.context[TARGETS]} if TARGETS in master.context else {}
-    planned |= {"new": True} if master.context.get(IS_NEW) else {}
+    limit = None if decided.limit is None else decided.limit.to_dict()
+    planned: dict[str, Any] = {
+        "pillar": digest,
+        "allow": limit,
+        "leader": decided.leader,
+        "due": due,
+    }
+    planned |= {"moves": decided.targets} if decided.targets else {}
+    planned |= {"new": True} if master.run.is_new else {}
     kwargs = {"mods": sls, "pillar": {**(pillar or {}), PLANNED: planned}}
     cmd = patient(master.cmd, cluster)
     answers = cmd(minions, "state.sls", kwarg=kwargs, timeout=120) if minions else {}
     joined = node_states.joined(minions, sls, printable.data(answers))
     made = Plan.joined(node_states.plans(joined).values()).changes
-    master.context.get(UNREPORTED, set()).difference_update(change.address for change in made)
+    decided.unreported.difference_update(change.address for change in made)
     notes = [
         f"the cluster changed after planning; also applied: {line}"
         for minion, plans in node_states.plans(joined).items()
@@ -69,8 +67,8 @@ def run_states(
 
 def leader_of_run(master: Master, pillar: str, cluster: ClusterSpec) -> str:
     """Return the leader in the plan of this run; where none was chosen, as the nodes see it."""
-    if chosen := master.context.get(LEADER):
-        return str(chosen)
+    if chosen := master.run.deployment.leader:
+        return chosen
     trusted = latest(master, pillar).trusted
     return seen_by(cluster, trusted[0]) if trusted else cluster.nodes[0].name
 
@@ -86,5 +84,5 @@ def require_states(
 
 
 def _unplanned(master: Master, node: str, done: Plan) -> list[str]:
-    plan: ClusterPlan | None = master.context.get(PLAN)
+    plan = master.run.deployment.plan
     return plan.unplanned(node, done) if plan else []

@@ -16,16 +16,12 @@ from kvmha.deployment import survey
 from kvmha.health import answers, migration
 from kvmha.health.migration import Move
 from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_states import TARGETS
 from kvmha.salt_adapter.call_minions import Answers, call_minions, patient
-from kvmha.salt_adapter.system_salt_master import OUT, Master
+from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.needs import Needs
 from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt import format_openssh as openssh
-
-MOVES = "kvmha_moves"  # in the context: the moves of VMs in the plan of this run
-_HELD = "kvmha_held"  # in the context: why some of these moves are left out
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -94,14 +90,14 @@ def _failures(
 
 def check_deployment(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
     """Return why a live migration that the plan of this run has announced would fail."""
-    if _HELD in master.context:
-        return list(master.context[_HELD])
+    if (held := master.run.deployment.held) is not None:
+        return list(held)
     return texts(_planned_failures(master, spec))
 
 
 def _planned_failures(master: Master, spec: dict[str, Any] | None) -> list[Problem]:
     stay = {vm.name for vm in master.cluster(spec)[1].vms if not vm.migrate}
-    moves = [move for move in master.context.get(MOVES, ()) if move.is_live and move.vm not in stay]
+    moves = [move for move in master.run.deployment.moves if move.is_live and move.vm not in stay]
     return _failures(master, moves, spec)
 
 
@@ -110,18 +106,18 @@ def hold_failing(master: Master, spec: dict[str, Any] | None = None) -> list[str
 
     Returns the problems, unless each belongs to one VM.
     """
-    failures, planned = _planned_failures(master, spec), master.context.get(MOVES, ())
+    failures, planned = _planned_failures(master, spec), master.run.deployment.moves
     places = {f"{move.vm} on {move.target}": move for move in planned}
     failing, problems = {places.get(failure.place) for failure in failures}, texts(failures)
     if None in failing:
         return problems
     if failing:
         targets = {move.resource: "" if move in failing else move.target for move in planned}
-        master.context[TARGETS] = targets
+        master.run.deployment.targets = targets
         for problem in problems:
             master.progress(f"  {problem}")
         problems.append("These VMs keep their hosts and their location rules.")
-    master.context[_HELD] = problems
+    master.run.deployment.held = problems
     return []
 
 
@@ -186,7 +182,7 @@ def _compare(
     path = _path(master, cluster)
     text = files.read(path)
     known = records.parse_cache(dict[str, dict[str, Any]], text, path) or {}
-    identities |= {node: known[node] for node in master.context.get(OUT, ()) if node in known}
+    identities |= {node: known[node] for node in master.run.out if node in known}
     changes = []
     for node in dict.fromkeys([*known, *identities]):
         old, new = known.get(node), identities.get(node)

@@ -9,10 +9,10 @@ from typing import Any, ParamSpec
 from kvmha.core.converge import converge, is_for_the_user
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.jobs.run_record import run_of
 
 P = ParamSpec("P")
 State = Callable[P, dict[str, Any]]
-IDLE = "kvmha_idle"  # in the context of an orchestration: ``Due.idle``
 
 
 def user_errors(state: State[P]) -> State[P]:
@@ -41,7 +41,8 @@ def when_due(state: State[P]) -> State[P]:
     @functools.wraps(state)
     def call(*args: P.args, **kwargs: P.kwargs) -> dict[str, Any]:
         name = args[0] if args else kwargs["name"]
-        notes = state.__globals__["__context__"].get(IDLE, {}).get(name)
+        due = run_of(state.__globals__["__context__"]).deployment.due
+        notes = due.idle.get(name) if due else None
         if notes is None:
             return guarded(*args, **kwargs)
         result = {"name": name, "changes": {}, "result": True, "comment": "Nothing is due."}

@@ -16,6 +16,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
 from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import progress
+from kvmha.jobs.run_record import Run, run_of
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
@@ -27,21 +28,18 @@ from kvmha.salt_adapter.system_salt_world import SaltWorld, World
 from kvmha.spec.cluster import ClusterSpec
 
 R = TypeVar("R")
-_BEGAN = "kvmha_began"
-OUT = "kvmha_out"  # in the context: the nodes that this deployment leaves out, for maintenance
 
 
 @dataclass(frozen=True)
 class Master:
     """Salt's ``opts`` of the master, and its own ``pillar``, with the document of this run.
 
-    ``context`` keeps data for the later steps of a run: it is the states' ``__context__``.
     ``simulation`` takes the place of the real nodes and clock.
     """
 
     opts: Mapping[str, Any]
     pillar: Mapping[str, Any]
-    context: MutableMapping[str, Any] = field(default_factory=dict)
+    run: Run = field(default_factory=Run)
     simulation: World | None = None
 
     def __post_init__(self) -> None:
@@ -50,6 +48,13 @@ class Master:
             raise KvmhaError("this runs only on the master", hint="salt-run kvmha.deploy")
         if document := self.pillar.get(DOCUMENT):
             object.__setattr__(self, "pillar", {**self.pillar, "kvmha": document})
+
+    @classmethod
+    def of_state(
+        cls, opts: Mapping[str, Any], pillar: Mapping[str, Any], context: MutableMapping[str, Any]
+    ) -> Master:
+        """Return the master for a state, which shares its run by Salt's ``context``."""
+        return cls(opts, pillar, run_of(context))
 
     @classmethod
     def load(cls, opts: Mapping[str, Any], minion: str = "", *, is_given: bool = False) -> Master:
@@ -67,7 +72,7 @@ class Master:
             folder = Path(own["conf_file"]).parent
             document = document_of_node(compile_pillar, folder, pillar, minion)
             pillar |= {DOCUMENT: document} if document else {}
-        return cls(own, pillar, {_BEGAN: time.monotonic()})
+        return cls(own, pillar, Run(began=time.monotonic()))
 
     @property
     def world(self) -> World:
@@ -114,7 +119,7 @@ class Master:
 
     def in_service(self, cluster: ClusterSpec) -> list[str]:
         """Return the names of the nodes that take part in this run."""
-        return [node.name for node in cluster.nodes if node.name not in self.context.get(OUT, ())]
+        return [node.name for node in cluster.nodes if node.name not in self.run.out]
 
     def document(self, spec: Mapping[str, Any] | str | None) -> Mapping[str, Any]:
         """Return ``spec``, by default the document in the master's pillar."""
@@ -181,9 +186,10 @@ class Master:
 
     def progress(self, text: str, jid: str = "") -> None:
         """Print a progress line to standard error. With a job's ``jid``, also fire an event."""
-        began = self.context.setdefault(_BEGAN, self.world.clock())
+        if self.run.began is None:
+            self.run.began = self.world.clock()
         if not self.opts.get("quiet"):
-            progress.say(text, self.world.clock() - began)
+            progress.say(text, self.world.clock() - self.run.began)
         if jid:
             self.send_event(f"salt/run/{jid}/progress", {"message": text})
 

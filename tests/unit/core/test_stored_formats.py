@@ -122,7 +122,7 @@ FORMATS = {
     "stop.json": of_master("stop.json", lambda s: cluster_wide._record(s.job)),
     "retired_ids.json": of_master("retired_ids.json", lambda s: retired_ids(s.job)),
     "deleted_vms.json": of_master("deleted_vms.json", lambda s: deletion._deleted(s.job)),
-    "excused.json": of_master("excused.json", lambda s: s.cached(excuses.RECORD, excuses.Record)),
+    "excused.json": of_master("excused.json", lambda s: s.cached(excuses.RECORD, excuses.Excused)),
     ABSENT: of_master(ABSENT, lambda s: s.cached(ABSENT, Absent)),
     "outages.json": of_master("outages.json", lambda s: cluster_wide._times(s.job)),
     "deployed.json": of_master(

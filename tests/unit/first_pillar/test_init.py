@@ -31,10 +31,11 @@ HOSTILE = "{{ salt.cmd.run('id') }}\x1b[2J\nevil: 1"
 
 
 class RecordedMaster(Master):
-    """A master whose minions return the reports in its context."""
+    """A master whose minions return the reports in its options."""
 
     def cmd(self, minions, _function, **_options):
-        return {name: {"ret": self.context[name]} for name in minions if name in self.context}
+        reports = self.opts["reports"]
+        return {name: {"ret": reports[name]} for name in minions if name in reports}
 
     def sync_minions(self, _minions):
         pass
@@ -62,7 +63,7 @@ def init(tmp_path, reports, monkeypatch):
         for minion in reports:
             (tmp_path / "minions" / minion).touch()
         monkeypatch.setattr("sys.stdin", io.StringIO() if typed is None else Terminal(typed))
-        master = RecordedMaster(opts | {"__cli": cli}, pillar or {}, reports)
+        master = RecordedMaster(opts | {"__cli": cli, "reports": reports}, pillar or {})
         return system_init.create(master, (REQUIRED if typed is None else {}) | arguments)
 
     return run

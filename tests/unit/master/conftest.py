@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from kvmha.jobs.run_record import Run
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.unit.health.conftest import facts, healthy, spec  # noqa: F401 - fixtures
 
@@ -15,10 +16,10 @@ from tests.unit.health.conftest import facts, healthy, spec  # noqa: F401 - fixt
 def make_master(monkeypatch, tmp_path) -> Callable[..., Master]:
     """Return a function that makes a master with a pillar, whose minions are ``nodes``.
 
-    ``nodes.cmd`` is called as ``Master.cmd`` is; ``context`` is what the run has found before.
+    ``nodes.cmd`` is called as ``Master.cmd`` is; ``run`` has fields of its ``Run``.
     """
 
-    def make(nodes: Any, pillar: dict[str, Any], **context: Any) -> Master:
+    def make(nodes: Any, pillar: dict[str, Any], **run: Any) -> Master:
         monkeypatch.setattr(Master, "cmd", lambda _master, *args, **more: nodes.cmd(*args, **more))
         opts = {
             "__role": "master",
@@ -29,6 +30,6 @@ def make_master(monkeypatch, tmp_path) -> Callable[..., Master]:
         }
         opts |= {"conf_file": str(tmp_path / "master"), "cachedir": str(tmp_path)}
         opts |= {"pki_dir": str(tmp_path / "pki")}
-        return Master(opts, pillar, context)
+        return Master(opts, pillar, Run(**run))
 
     return make

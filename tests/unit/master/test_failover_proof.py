@@ -51,7 +51,7 @@ def deploy(nodes, make_master, example, changed, monkeypatch):
 
     def call(in_use=(), pillar=None, function=failover.apply, **asked):
         document = changed(example("lab"), pillar or {})
-        master = make_master(nodes, {"kvmha": document}, kvmha_in_use=list(in_use))
+        master = make_master(nodes, {"kvmha": document}, in_use=list(in_use))
         return function(master, **asked)
 
     return call

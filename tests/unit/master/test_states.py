@@ -82,7 +82,7 @@ def states(nodes, make_master, example, changed, monkeypatch):
     source = importlib.util.spec_from_file_location("states_of_kvmha", ROOT / "_states/kvmha.py")
     module = importlib.util.module_from_spec(source)
     source.loader.exec_module(module)
-    salt = {"__opts__": master.opts, "__pillar__": master.pillar, "__context__": master.context}
+    salt = {"__opts__": master.opts, "__pillar__": master.pillar, "__context__": {}}
     vars(module).update(salt, __salt__={})
     return module
 
@@ -157,7 +157,7 @@ def test_the_last_stage_knows_what_the_first_one_found(states, nodes, used):
 def deployed(nodes, states):
     """Have the cluster be as the pillar says; its failover was proven."""
     states.__opts__["test"] = False
-    states.__context__["kvmha_in_use"] = ["yes"]
+    states._master().run.in_use = ["yes"]
     folder = Path(states.__opts__["conf_file"]).parent / "kvmha/alpha"
     folder.mkdir(parents=True)
     (folder / "members.json").write_text(json.dumps([f"ha-host{n}" for n in (1, 2, 3)]))

@@ -140,7 +140,7 @@ def test_the_state_shows_the_steps_and_takes_them(master, nodes):
     module = importlib.util.module_from_spec(source)
     source.loader.exec_module(module)
     vars(module).update(__opts__=master.opts | {"test": True}, __pillar__=master.pillar)
-    module.__context__ = master.context
+    module.__context__ = {"kvmha_run": master.run}
     preview = module.adopted("old1", live=True)
     assert preview["result"] is None and len(preview["changes"]) == 4
     module.__opts__ = master.opts

@@ -13,7 +13,6 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.deployment.cluster_plan import KEY
 from kvmha.deployment.survey import Answers
 from kvmha.health import answers
-from kvmha.jobs.system_preflight import IN_USE
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
@@ -102,5 +101,5 @@ def proofs(master: Master, pillar: str, cluster: ClusterSpec, challenge: str) ->
 
 
 def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
-    ask, unused = partial(proofs, master, pillar, cluster), master.context.get(IN_USE) == []
+    ask, unused = partial(proofs, master, pillar, cluster), not master.run.in_use
     return members.plan(master.config_folder, cluster, master.pillar, ask, are_hosts_unused=unused)

@@ -23,7 +23,6 @@ from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.salt_adapter.system_salt_master import Master
 
-PENDING = "kvmha_cluster_wide"  # in the context: what the plan of this run has found, and permitted
 _TIMES = "outages.json"
 # Seconds as measured in the lab, until a cluster has its own figure.
 _USUAL = {"resources": 60, "services": 150}
@@ -147,12 +146,12 @@ def as_state(master: Master, name: str, allow: str) -> dict[str, Any]:
 
 def plan(master: Master) -> dict[str, Any]:
     """Return what is left of such changes in this deployment."""
-    return dict(master.context.get(PENDING, Plan()).to_dict())
+    return master.run.deployment.cluster_wide.to_dict()
 
 
 def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
     """Make them; return them with the outages as notes, and what else each minion has changed."""
-    job, todo = Job.of(master), master.context[PENDING]
+    job, todo = Job.of(master), master.run.deployment.cluster_wide
     todo.refuse_stale(expect)
     try:
         _add_journals(job, todo)
@@ -162,7 +161,7 @@ def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
         raise KvmhaError(
             f"{error}\nThe change is half done. Fix the cause, then: {command}"
         ) from None
-    del master.context[PENDING]
+    master.run.deployment.cluster_wide = Plan()
     return Plan(todo.changes, notes=outages), of_nodes
 
 

@@ -32,7 +32,6 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.tasks.record import RUNNING, busy, is_blocking
 
 _RETIRED = "retired_ids.json"
-_SILENT = "kvmha_silent"  # in the context: former minions that this run has waited for in vain
 
 
 @dataclass
@@ -82,7 +81,7 @@ def _removal(job: Job) -> _Removal:
             for change in job.plan(job.leader(), "forget").changes
             if change.address.startswith(NODE)
         }
-    silent = job.master.context.setdefault(_SILENT, set())
+    silent = job.master.run.silent
     fenced = {name for name in removal.ids if is_fenced(job.snapshot, name)}
     if fenced:  # only the minion of a host that answers can tell its node's name
         dead = {*minions} if fenced == {*removal.ids} else {*minions} & fenced

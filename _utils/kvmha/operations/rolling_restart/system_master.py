@@ -22,7 +22,7 @@ from kvmha.jobs.system_states import leader_of_run
 from kvmha.migration.system_master import check_moves
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
-from kvmha.salt_adapter.system_salt_master import OUT, Master
+from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
 
@@ -73,7 +73,7 @@ def _plans(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dic
 
 def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[str, Plan]) -> Plan:
     """Return the plan of the cluster by those of its nodes, ``kvmha.restart_plan``."""
-    if out := master.context.get(OUT):
+    if out := master.run.out:
         text = f"the restart of its cluster services waits until {', '.join(out)} is back"
         return Plan(notes=tuple(f"{node}: {text}" for node, plan in nodes.items() if plan))
     plan = restarts.of_cluster(cluster, nodes, allowance(master.pillar))
