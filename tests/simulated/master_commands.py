@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import functools
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from types import SimpleNamespace
 from typing import Any
 from unittest.mock import patch
 
@@ -60,7 +60,9 @@ def _deploy(
         "__opts__": opts | {"test": test},
         "__pillar__": {"kvmha": world.document, "kvmha_allow": allow},
         "__context__": {},
-        "Master": functools.partial(Master, simulation=world),
+        "Master": SimpleNamespace(
+            of_state=lambda *salt: replace(Master.of_state(*salt), simulation=world)
+        ),
     }
     table, results = sls.orchestration(load(world.document), allow), {}
     for name, high in {"planned": {"kvmha.planned": []}, **table}.items():
