@@ -125,7 +125,7 @@ def _with_generation(name: str, text: str, current: str | None, *, renews: bool 
     if renews:
         generation.renew(root)
     with suppress(KvmhaError):
-        generation.keep(root, domain.parse(current or ""), is_preview=not renews)
+        generation.carry_over(root, domain.parse(current or ""))
     return domain.render(root)
 
 

@@ -7,6 +7,7 @@ import yaml
 
 from kvmha.core.errors import InvalidInput, Refused
 from kvmha.pillar import load
+from kvmha.vm_backup.restore import domain as restore_domain
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import generation
@@ -196,6 +197,26 @@ def test_a_deployment_keeps_the_generation_id_of_a_rollback(stored, planned, key
     assert genid(text := domain.render(root)) != genid(first)
     assert planned(keys, text) == ""
     assert genid(stored(keys | {"vms[0].vcpus": 3}, text)) == genid(text)
+
+
+@pytest.mark.parametrize("rollbacks", [0, 1, 2])
+def test_an_edit_of_the_generation_id_is_deployed_once(stored, planned, rollbacks):
+    text = stored({})
+    for value in (FIRST_ID, f"A{FIRST_ID[1:]}", FIRST_ID):
+        text = stored(keys := {"vms[0].domain.genid": value}, text)
+        assert genid(text) == value
+        for _ in range(rollbacks):
+            generation.renew(root := domain.parse(text))
+            text = domain.render(root)
+        assert planned(keys, text) == ""
+
+
+def test_a_vm_that_is_rebuilt_from_a_backup_keeps_its_new_generation_id(stored):
+    generation.renew(saved := domain.parse(stored(keys := {"vms[0].domain.genid": FIRST_ID})))
+    text = restore_domain.with_new_generation(
+        domain.render(restore_domain.hardware(saved, "web1", [])[0])
+    )
+    assert genid(stored(keys, text)) == genid(text) not in (FIRST_ID, saved.findtext("genid"))
 
 
 def test_an_older_windows_gets_socket_and_generation_id_only_on_request(changed):

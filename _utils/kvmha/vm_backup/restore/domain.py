@@ -71,8 +71,8 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     for store in root.xpath("os/nvram"):
         store.text = None
         store.attrib.pop("type", None)
-    generation.renew(root)
     left_out = _prune(root, kept, anew)
+    generation.renew(root, saved)
     etree.cleanup_namespaces(root)
     root.attrib.clear()
     root.set("type", "qemu" if saved.get("type") == "qemu" else "kvm")

@@ -50,7 +50,7 @@ class Domain:
         "c7a5fdbd-cdaf-9455-926a-d65c16db1809",
     )
     genid: str | None = xml_value(
-        "First VM generation ID. Each restore or revert replaces it; a deployment does not.",
+        "VM generation ID. A restore or revert replaces it, until this value changes.",
         "genid#",
         "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e",
     )
