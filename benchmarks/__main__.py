@@ -134,7 +134,7 @@ def _parse_arguments() -> argparse.Namespace:
     backup_parser.add_argument("--sizes", type=_numbers, default=(512, 4096), help="MiB of data")
     backup_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
     nas_parser = names.add_parser("nas", help="backup and restore on NFS, beside qemu-img")
-    nas_parser.add_argument("--sizes", type=_numbers, default=(128, 1024), help="MiB of data")
+    nas_parser.add_argument("--sizes", type=_numbers, default=(96, 384), help="MiB of data, to 384")
     nas_parser.add_argument("--megabits", type=int, default=200, help="speed of the NAS's link")
     snapshot_parser = names.add_parser("snapshot", help="the guest's pauses for a snapshot")
     snapshot_parser.add_argument("--data", type=int, default=1024, help="MiB on the large disk")

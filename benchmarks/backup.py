@@ -9,8 +9,6 @@ import os
 import random
 import shutil
 import statistics
-import sys
-import time
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -19,8 +17,8 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.figures import Target, ratio, table
+from benchmarks.forked import forked
 from kvmha.core import files
-from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
 from tests.backup_site import Site, run, site
 
@@ -105,18 +103,8 @@ def _ways(vm: Site, image: Path) -> dict[str, Callable[[], object]]:
 
 
 def _timed(vm: Site, way: str, act: Callable[[], object]) -> Figures:
-    read, busy, began = _read_by_qemu(vm), _cpu_of_qemu(vm), time.monotonic()
-    if (child := os.fork()) == 0:
-        try:
-            act()
-        except BaseException as error:
-            print(error, file=sys.stderr)
-            os._exit(1)
-        os._exit(0)
-    _, status, usage = os.wait4(child, 0)
-    seconds = time.monotonic() - began
-    if status:
-        raise KvmhaError(f"{way} failed, see above")
+    read, busy = _read_by_qemu(vm), _cpu_of_qemu(vm)
+    seconds, usage = forked(way, act)
     cpu = usage.ru_utime + usage.ru_stime + _cpu_of_qemu(vm) - busy
     return Figures(seconds, cpu, usage.ru_maxrss / 1024, (_read_by_qemu(vm) - read) / MIB)
 

@@ -18,7 +18,7 @@ from lab.api import Lab
 from lab.model import CHECKOUT
 from lab.nas import MOUNT, NFS, Nas
 
-_CODE = ("_utils/kvmha", "benchmarks/nas_node.py", "pillar/examples/lab.sls")
+_CODE = ("_utils/kvmha", "benchmarks", "pillar/examples/lab.sls")
 
 
 @dataclass

@@ -7,14 +7,13 @@ import os
 import random
 import subprocess
 import sys
-import time
-import traceback
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
 import yaml
 
+from benchmarks.forked import forked
 from kvmha.core import files
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
@@ -42,19 +41,22 @@ def main(directory: str, size: int) -> None:
         (RESTORE, OURS): partial(_clone, here),
     }
     for (job, tool), act in ways.items():
+        _shell(f"rm -f {_STORE}/plain.qcow2")
         _shell("sync; echo 1 >/proc/sys/vm/drop_caches; virsh version; qemu-img --version")
-        print(json.dumps({"size": size, "job": job, "tool": tool} | _timed(act)), flush=True)
+        print(json.dumps({"size": size, "job": job, "tool": tool} | _timed(job, act)), flush=True)
     _shell(f"virsh destroy {_VM}; qemu-img compare {_DISK} {_STORE}/clone/*.qcow2")
     _shell(f"rm -r {directory}/* {_STORE}/*; umount {_STORE}")
 
 
 def _paused_vm(directory: str, size: int) -> NodeContext:
-    """The node's own disk stands in for the cluster filesystem."""
+    """The VM is on an OCFS2 for one node, which needs no cluster."""
     document = yaml.safe_load(Path("pillar/examples/lab.sls").read_bytes())["kvmha"]
     disk = {"file": Path(_DISK).name, "size": f"{2 * size}MiB", "format": "qcow2"}
     document["vms"][0] |= {"name": _VM, "disks": [disk]}
     cluster = load(document | {"vm_backups": {"directory": directory}})
-    _shell(f"mkdir -p {_STORE}/{_VM}; mount --bind {_STORE} {_STORE}")
+    device = cluster.storage.filesystems[0].device
+    _shell(f"wipefs -a {device}; mkfs.ocfs2 -M local -C 1M -b 4k -J size=32M {device}")
+    _shell(f"mount --mkdir {device} {_STORE}; mkdir {_STORE}/{_VM}")
     (vm,) = cluster.vms
     files.write(xml := xml_path(cluster, vm), desired_xml(cluster, vm, Observed()))
     files.write(data := f"{_STORE}/data", random.randbytes(MIB))
@@ -73,20 +75,10 @@ def _clone(here: NodeContext) -> None:
     restore(here, request, Plan.from_dict(preview(here, request).plan).digest)
 
 
-def _timed(act: Callable[[], object]) -> dict[str, float]:
+def _timed(job: str, act: Callable[[], object]) -> dict[str, float]:
     """``peak`` is the memory of the largest process, ``traffic`` that of the link, both in MiB."""
-    before, began = _traffic(), time.monotonic()
-    if (child := os.fork()) == 0:
-        try:
-            act()
-        except BaseException:
-            traceback.print_exc()
-            os._exit(1)
-        os._exit(0)
-    _, status, usage = os.wait4(child, 0)
-    if status:
-        sys.exit(1)
-    seconds = time.monotonic() - began
+    before = _traffic()
+    seconds, usage = forked(job, act)
     return {"seconds": seconds, "peak": usage.ru_maxrss / 1024, "traffic": _traffic() - before}
 
 
