@@ -21,7 +21,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.deployment import system_waiting
 from kvmha.host.system_processes import handles, link, processes
-from kvmha.vm_backup.restore import system_node, system_stop
+from kvmha.vm_backup.restore import system_node, system_stop, system_volumes
 from kvmha.vm_backup.transfer import system_load
 from kvmha.vms.domain import format as domain
 from kvmha.vms.tasks.record import RESTORE
@@ -84,7 +84,7 @@ def test_the_stop_of_its_volume_makes_a_restore_close_it(site, changed, tmp_path
     agent = tmp_path / "LVM-activate"
     agent.write_text("#!/bin/sh\nread line\n")
     agent.chmod(0o700)
-    monkeypatch.setattr(system_stop, "_volumes", lambda *_: ["lv-vg-a-clone"])
+    monkeypatch.setattr(system_volumes, "_volumes", lambda *_: ["lv-vg-a-clone"])
     with disks.loop(disks.sparse(tmp_path / "lun", disks.MIB)) as device, ExitStack() as stack:
         rebuild(site, changed(WEB1, {"disks[0]": {"device": device, "size": "1MiB"}}))
         site.deploy("web1")
@@ -103,7 +103,7 @@ def test_a_restore_waits_for_no_change_of_the_cib_while_it_writes(site, monkeypa
     events, hours = [], itertools.count(step=3600)
     monkeypatch.setattr(system_stop, "time", SimpleNamespace(time=lambda: next(hours)))
     monkeypatch.setattr("kvmha.vms.tasks.system._CHECK_SECONDS", 0)
-    monkeypatch.setattr(system_stop, "_volumes", lambda *_: ["lv-vg-a"])
+    monkeypatch.setattr(system_volumes, "_volumes", lambda *_: ["lv-vg-a"])
     monkeypatch.setattr(system_stop, "transition", lambda *_: events.append("change"))
     after_each(monkeypatch, system_node, "load", lambda: events.append("write"))
     site.restore("web1", delete_first=True)

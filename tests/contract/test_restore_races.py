@@ -30,7 +30,7 @@ def test_the_stop_waits_out_maintenance_finds_the_vm_and_keeps_its_volume(site, 
         assert "on ha-host2" in waiting.result().text()
         assert task.record.stage == "waiting: Pacemaker does not manage db1 now"
 
-        monkeypatch.setattr(stop, "_own_volumes", lambda *_: ["vm-ap1"])  # a stand-in
+        monkeypatch.setattr(stop.volumes, "exclusive", lambda *_: ["vm-ap1"])  # a stand-in
         site.start_ap1()
         with pytest.raises(Refused, match="has moved to ha-host1"):
             stop.wait_until_possible(here, task, work)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import time
 from contextlib import contextmanager
 
@@ -122,6 +123,43 @@ def test_two_restores_outlive_their_commands_beside_a_maintenance(story, nas):
         assert before[vm].acknowledged <= found <= after[vm].acknowledged + 1
         assert not story.guest(vm).losses(before[vm])
     assert "has succeeded already" in run(story, "restore_vm web1 test=True")
+
+
+@pytest.mark.parametrize("role", ["Started", "Stopped"])
+def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas, role):
+    """A ban of lvmlockd is a standby that leaves the filesystem, and so does not kill the job."""
+    first, volume = story.nodes[0], "/dev/vg/vol1"
+    restore = ("restore_vm", "vol1", "confirm=vol1", "allow='{data_loss: [vol1]}'")
+
+    def holders():
+        return [node for node in story.nodes if story.succeeds(node.name, f"test -b {volume}")]
+
+    def set_role(role):
+        first.run(f"crm_resource -r lv-vg-vol1 --meta -p target-role -v {role}")
+        story.until(lambda: bool(holders()) == (role == "Started"))
+
+    def write():
+        fill = f"dd if=/dev/urandom of={volume} bs=1M seek=1 count=8 oflag=direct"
+        return holders()[0].run(f"{fill} && sha256sum {volume}").stdout
+
+    saved = write()
+    run(story, "backup_vm vol1")
+    write()
+    set_role(role)
+    words = shlex.split(f"kvmha.{' '.join(restore)}")
+    with nas.throttled(4), background(story.start(*words)) as it:
+        story.until(lambda: stage(first, "vol1", "restore") == "restoring", it)
+        with nas.silent():
+            (host,) = holders()
+            host.run(f"crm_resource --ban -r lvmlockd-clone -N {host.name}")
+            story.until(lambda: not story.succeeds(host.name, "pgrep -x lvmlockd"))
+        assert it.wait(PATIENCE) == 1
+    print(log(story))
+    first.run("crm_resource --clear -r lvmlockd-clone; crm_resource --wait")
+    run(story, " ".join(restore))
+    set_role("Started")
+    first.run("crm_resource -r lv-vg-vol1 --meta -d target-role")
+    assert holders()[0].run(f"sha256sum {volume}").stdout == saved
 
 
 def test_a_nas_that_fills_up(story, nas, night):

@@ -195,13 +195,19 @@ def unattended() -> Pillar:
 
 
 def on_a_nas() -> Pillar:
-    """Return a webhook, and two Linux guests with daily backups. Only web2's disk is raw."""
+    """Return a webhook, and two Linux guests with daily backups. Only web2's disk is raw.
+
+    vol1 is stopped, and has an exclusive volume.
+    """
     vms = [_linux("web1", 1, {"file": "disk0.qcow2"}), _linux("web2", 2)]
     far_hour = (time.gmtime().tm_hour + 12) % 24  # no new day begins during a test
+    group = {"name": "vg", "devices": [f"{DISK}lvm"], "access": "exclusive"}
+    groups = [group | {"volumes": [{"name": "vol1", "size": "32MiB"}]}]
+    vol1 = _boot_sector("vol1", {"volume": "vg/vol1", "size": "32MiB"}) | {"stopped": True}
     pillar = cluster(
-        storage={"filesystems": [_STORE]},
+        storage={"filesystems": [_STORE], "lvm": _LVM, "volume_groups": groups},
         libvirt=_LIBVIRT,
-        vms=[vm | {"migrate": True, "monitor_interval": "60s"} for vm in vms],
+        vms=[*(vm | {"migrate": True, "monitor_interval": "60s"} for vm in vms), vol1],
         vm_backups={"directory": BACKUPS, "every": "1d", "hour": far_hour, "at_once": 2},
         notifications={"webhook": "secret:hook"},
     )

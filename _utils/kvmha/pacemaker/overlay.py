@@ -6,7 +6,7 @@ import dataclasses
 from collections.abc import Iterable, Iterator
 
 from kvmha.core.values import canonical_name
-from kvmha.pacemaker.agents import filesystem, virtual_domain
+from kvmha.pacemaker.agents import filesystem, lvmlockd, virtual_domain
 from kvmha.pacemaker.schema import Cib, CibNode, FencingLevel
 from kvmha.pacemaker.schema_parts import NvSet, Op
 from kvmha.pacemaker.schema_resources import Resource
@@ -93,7 +93,7 @@ def _merge_resource(own: Resource, overrides: dict[str, Resource]) -> Resource:
         for field in dataclasses.fields(Resource)
         if getattr(override, field.name) != getattr(blank, field.name)
     }
-    wrapped = ((virtual_domain.AGENT, virtual_domain.STOCK), (filesystem.AGENT, filesystem.STOCK))
+    wrapped = [(it.AGENT, it.STOCK) for it in (virtual_domain, filesystem, lvmlockd)]
     if (own.agent, override.agent) in wrapped:  # ours runs that one
         del chosen["agent"]
     chosen |= {

@@ -9,7 +9,14 @@ from kvmha.core import typed_values
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Change
 from kvmha.pacemaker import options as pacemaker_options
-from kvmha.pacemaker.agents import filesystem, retry, storage_watch, uplink_watch, virtual_domain
+from kvmha.pacemaker.agents import (
+    filesystem,
+    lvmlockd,
+    retry,
+    storage_watch,
+    uplink_watch,
+    virtual_domain,
+)
 from kvmha.pacemaker.cib.types import Judgement
 from kvmha.pacemaker.options import FENCING_DEVICE, META_ATTRIBUTES, PROPERTIES, Vocabulary
 from kvmha.pacemaker.system_agents import AgentUse, Catalogue
@@ -20,6 +27,7 @@ _DESCRIBED_BY = {
     retry.AGENT: "",
     virtual_domain.AGENT: virtual_domain.STOCK,
     filesystem.AGENT: filesystem.STOCK,
+    lvmlockd.AGENT: lvmlockd.STOCK,
     storage_watch.AGENT: "",
     uplink_watch.AGENT: "",
 }

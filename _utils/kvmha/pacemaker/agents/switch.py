@@ -28,6 +28,7 @@ _CHECK = f"{PREFIX}check-"
 _GAINS = {
     "VirtualDomain": "a VM never runs twice, and leaves a host that loses its storage",
     "Filesystem": "a disk that is renamed, or gone on one host, stops no healthy VM",
+    "lvmlockd": "a volume that a job has left active fences no host",
 }
 _HELD = "change the {} without a restart; Pacemaker manages no resource for some seconds"
 _MEMBERS = "/cib/status/node_state[@join='member']"
@@ -73,7 +74,7 @@ def edit(text: str, desired: DesiredCib) -> Edited:
         changes = (*changes, Change(Action.RUN, "cib:agent", None, f"use kvmha's agent: {gains}"))
     if due and not unfinished:
         has_vms = any(before[name].get("type") == "VirtualDomain" for name in due)
-        step = _HELD.format("VMs" if has_vms else "mounts")
+        step = _HELD.format("VMs" if has_vms else "storage")
         changes = (*changes, Change(Action.RUN, "cib:switch", None, step))
     switched = tuple(dict.fromkeys(map(str, (*due, *unfinished))))
     return Edited(new, xml_text.text_of(simulated), changes, notes, switched)
@@ -219,7 +220,7 @@ def _upgrade_vm(primitive: Any, model: Any) -> None:
 
 
 def _wrapped(configuration: Any, provider: str) -> dict[str, Any]:
-    """Return the VMs and the mounts whose agent is from ``provider``."""
+    """Return the VMs and the storage whose agent is from ``provider``."""
     found = configuration.xpath("resources//primitive[@provider=$provider]", provider=provider)
     return {item.get("id"): item for item in found if item.get("type") in _GAINS}
 

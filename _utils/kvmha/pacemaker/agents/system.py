@@ -10,6 +10,7 @@ from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.agents import (
     filesystem,
+    lvmlockd,
     retry,
     storage_watch,
     switch,
@@ -26,6 +27,7 @@ _SCRIPTS = {
     "VirtualDomain": virtual_domain.SCRIPT,
     "StorageWatch": storage_watch.SCRIPT,
     "Filesystem": filesystem.SCRIPT,
+    "lvmlockd": lvmlockd.SCRIPT,
     "UplinkWatch": uplink_watch.SCRIPT,
 }
 

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kvmha.pacemaker.agents import lvmlockd
 from kvmha.pacemaker.resources.parts import after, clone, op, values
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
@@ -135,7 +136,7 @@ def _daemon(spec: ClusterSpec) -> Resource:
     old = spec.storage.lvm.backend == CLVMD
     return Resource(
         id="clvmd" if old else "lvmlockd",
-        agent="ocf:lvm2:clvmd" if old else "ocf:heartbeat:lvmlockd",
+        agent="ocf:lvm2:clvmd" if old else lvmlockd.AGENT,
         ops=(
             op("start", "90s"),
             op("stop", "100s" if old else "90s"),

@@ -4,34 +4,27 @@ from __future__ import annotations
 
 import fcntl
 import os
-import re
 import struct
-import time
-from collections.abc import Callable, Collection, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
+from kvmha.core.errors import CommandFailed, Refused, TimedOut
 from kvmha.core.plan import Plan
-from kvmha.core.values import MIB
 from kvmha.core.wait import eventually, pause
-from kvmha.host import system_processes as processes
 from kvmha.jobs import system_vm_power as vm_power
 from kvmha.jobs.system_node_calls import NodeContext
-from kvmha.pacemaker import retries, steering
+from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import lvm
-from kvmha.pacemaker.system_transition import plain, transition
+from kvmha.vm_backup.restore import system_volumes as volumes
 from kvmha.vm_backup.restore.system_survey import Restore
 from kvmha.vms.system_processes import guests
 from kvmha.vms.tasks.system import Task
 
-_POLL_SECONDS, _UNLOCK_SECONDS, _STAY_SECONDS = 5.0, 15.0, 7200.0
-_SLOWEST_RATE = 5 * MIB  # per second
+_POLL_SECONDS, _UNLOCK_SECONDS = 5.0, 15.0
 _F_OFD_GETLK, _FLOCK = 36, struct.Struct("hhqqi4x")
-_VOLUME_AGENTS = ("LVM-activate", "LVM")
 _WRITER_BYTE = 101  # which a QEMU that may write has locked: block/file-posix.c
 
 
@@ -67,69 +60,15 @@ def stopped(here: NodeContext, task: Task, work: Restore) -> Iterator[None]:
         is_active = any(resource["active"] for resource in _resources(status, work))
         return f"{name} has not stopped" if is_active else _doubt(here, work, status)
 
-    with _volumes_kept(here, work):
+    with volumes.kept_here(here, work):
         here.tell(f"stopping {name}")
         task.report(f"stopping {name}")
         vm_power.stop(here, (name,))
         eventually(doubt, timeout=here.cluster.deadlines.resources / 1000)
         if work.late_disks:  # a guest may take minutes to shut down
             _refuse_gone(here, work, pacemaker.status(here.runner))
-        with task.guarded(partial(_refuse_deactivation, here, _volumes(here, work))):
+        with task.guarded(partial(volumes.refuse_deactivation, here, work)):
             yield
-
-
-def _refuse_deactivation(here: NodeContext, volumes: Collection[str]) -> None:
-    """Raise Refused as soon as the agent of one of ``volumes`` is stopping it, as for a standby.
-
-    LVM waits 5 s for an open volume (``retry_deactivation``); then the node would be fenced.
-    The CIB is too slow for that.
-    """
-    names = {volume.removesuffix("-clone") for volume in volumes}
-    for process in processes.processes() if names else ():
-        if processes.name(process) in _VOLUME_AGENTS and (name := _stopped_by(process)) in names:
-            raise Refused(f"Pacemaker is stopping {name} on {here.node}", hint="repeat the restore")
-
-
-def _stopped_by(agent: Path) -> str:
-    """Return the resource that the process ``agent`` is stopping, if any."""
-    with suppress(OSError):
-        found = re.search(rb"OCF_RESOURCE_INSTANCE=([^:\0]+)", (agent / "environ").read_bytes())
-        if found and (agent / "cmdline").read_bytes().endswith(b"\0stop\0"):
-            return found[1].decode(errors="replace")
-    return ""
-
-
-@contextmanager
-def _volumes_kept(here: NodeContext, work: Restore) -> Iterator[None]:
-    """Pacemaker may move the volumes of a stopped VM, and fences a node that has one open.
-
-    The constraint is never renewed: that would wait for migrations, and hold up the task's guards.
-    """
-    volumes = _own_volumes(here, work)
-    seconds = _STAY_SECONDS + sum(disk.size for disk in work.late_disks) / _SLOWEST_RATE
-
-    def change(edit: Callable[[Any], None]) -> None:
-        if volumes:
-            transition(
-                here.runner, plain(here.runner, "place volumes", edit, *volumes, is_task=True)
-            )
-
-    try:
-        change(lambda root: steering.keep_on(root, volumes, here.node, time.time() + seconds))
-        yield
-    finally:
-        with suppress(KvmhaError):  # it expires
-            change(lambda root: steering.let_move(root, volumes))
-
-
-def _own_volumes(here: NodeContext, work: Restore) -> list[str]:
-    """Return the resources of the VM's exclusive volumes."""
-    return [name for name in _volumes(here, work) if not name.endswith("-clone")]
-
-
-def _volumes(here: NodeContext, work: Restore) -> list[str]:
-    found = {lvm.base(here.cluster, disk.volume) for disk in work.vm.disks if disk.volume}
-    return sorted(filter(None, found))
 
 
 def refuse_running(here: NodeContext, work: Restore) -> None:
@@ -173,7 +112,7 @@ def _refuse_gone(here: NodeContext, work: Restore, status: Mapping[str, Any]) ->
     if status["nodes"].get(here.node, {}).get("standby") or here.node in status.get("leaving", ()):
         text = f"{here.node} is leaving service; {name} still has its data"
         raise Refused(text, hint="repeat the restore")
-    for volume in _own_volumes(here, work):
+    for volume in volumes.exclusive(here, work):
         hosts = retries.hosts(status, volume)
         if hosts and here.node not in hosts:
             text = f"{volume} has moved to {hosts[0]}; {name} still has its data"

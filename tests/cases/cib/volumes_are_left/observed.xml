@@ -42,7 +42,7 @@
         <meta_attributes id="lvmlockd-clone-meta_attributes">
           <nvpair id="lvmlockd-clone-meta_attributes-interleave" name="interleave" value="true"/>
         </meta_attributes>
-        <primitive id="lvmlockd" class="ocf" provider="heartbeat" type="lvmlockd">
+        <primitive id="lvmlockd" class="ocf" provider="kvmha" type="lvmlockd">
           <operations>
             <op id="lvmlockd-start-0s" name="start" interval="0s" timeout="90s"/>
             <op id="lvmlockd-stop-0s" name="stop" interval="0s" timeout="90s"/>
