@@ -10,15 +10,23 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.health.system_incidents import incidents
 from kvmha.jobs import system_node_calls as node_calls
-from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import disruptive, user_errors
+from kvmha.salt_adapter.modules import (
+    cluster_name,
+    guard,
+    is_test,
+    refuse_options,
+    refuse_unconfirmed,
+    user_errors,
+)
 from kvmha.salt_adapter.progress_events import tell
 
+__grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
+_changing = partial(guard, salt=globals(), changes=True)
 
 
 @user_errors
@@ -31,12 +39,17 @@ def look(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
 
         salt ha-host1 kvmha_job.look operations.vm_list.system_node.details
     """
-    return node_calls.answer(_here(spec), "look", name, arguments or {})
+    return _answer("look", name, arguments or {}, spec)
 
 
-@user_errors
-@disruptive("performs the step {name}")
-def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> dict[str, Any]:
+@_changing
+def act(
+    name: str,
+    arguments: dict[str, Any] | None = None,
+    spec: str = "",
+    confirm: str = "",
+    test: bool | None = None,
+) -> dict[str, Any]:
     """Perform the step ``name``, and return its ``result``.
 
     ``power_cuts`` and ``failed_migrations`` have the epoch time of each VM's last one on this host.
@@ -47,13 +60,17 @@ def act(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> d
 
         salt ha-host1 kvmha_job.act jobs.system_vm_power.start confirm=alpha
     """
-    answer = node_calls.answer(_here(spec), "act", name, arguments or {})
-    return answer | incidents()
+    return _perform("act", name, arguments or {}, spec, confirm, test)
 
 
-@user_errors
-@disruptive("performs the step {name}")
-def task(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> dict[str, Any]:
+@_changing
+def task(
+    name: str,
+    arguments: dict[str, Any] | None = None,
+    spec: str = "",
+    confirm: str = "",
+    test: bool | None = None,
+) -> dict[str, Any]:
     """Do the same as ``act`` for a step that may take hours. Other jobs do not wait for it.
 
     CLI Example:
@@ -62,11 +79,26 @@ def task(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
 
         salt ha-host1 kvmha_job.task operations.vm_snapshot.system_node.delete confirm=alpha
     """
-    return node_calls.answer(_here(spec), "task", name, arguments or {}) | incidents()
+    return _perform("task", name, arguments or {}, spec, confirm, test)
 
 
-def _here(spec: str) -> node_calls.NodeContext:
-    """Steps work with the minion's own pillar: a caller's document could name any file."""
-    cluster = load_own(__pillar__, str(spec) if spec else None)
-    node = cluster.name_of_minion(__opts__["id"])
-    return node_calls.NodeContext(Runner(), cluster, node, partial(tell, __salt__, __opts__))
+def _perform(
+    entry: str, name: str, arguments: dict[str, Any], spec: str, confirm: str, test: bool | None
+) -> dict[str, Any]:
+    """A minion that is no node has no cluster's name, so the step's name confirms its steps."""
+    is_of_any_minion = confirm == name and not node_calls.needs_node(node_calls.marked(entry, name))
+    hit = name if is_of_any_minion else cluster_name(globals())
+    effect = f"performs the step {name}"
+    if is_test(__opts__, test):
+        return {"would": effect, "confirm": hit}
+    refuse_unconfirmed(confirm, hit, effect)
+    return _answer(entry, name, arguments, spec) | incidents()
+
+
+def _answer(entry: str, name: str, arguments: dict[str, Any], spec: str) -> dict[str, Any]:
+    refuse_options(arguments)
+    digest, progress = str(spec or ""), partial(tell, __salt__, __opts__)
+    minion = node_calls.Minion(
+        Runner(), __opts__, __pillar__, __grains__, __salt__, digest, progress
+    )
+    return node_calls.answer(minion, entry, name, arguments)

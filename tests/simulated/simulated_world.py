@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import inspect
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import count
 from pathlib import Path
@@ -26,6 +27,7 @@ from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_world import Replies
+from kvmha.salt_adapter.waiting import WORKING
 from kvmha.vms import system_lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
@@ -65,6 +67,26 @@ class Killed(BaseException):
 
 
 @dataclass
+class SimulatedJob:
+    """A stand-in for a Salt job. ``due`` are the replies on their way: time, minion, reply."""
+
+    world: SimulatedWorld
+    minions: list[str]
+    due: list[tuple[float, str, dict[str, Any]]]
+
+    def poll(self) -> Replies:
+        arrived = [item for item in self.due if item[0] <= self.world.clock()]
+        self.due = [item for item in self.due if item[0] > self.world.clock()]
+        if not arrived:
+            self.world.pause(1)
+        return {name: reply for _, name, reply in reversed(arrived)}
+
+    def inquire(self, minions: list[str]) -> None:
+        for name in {name for _, name, _ in self.due} & set(minions):
+            self.due.append((self.world.clock() + self.world.lag.get(name, 0), name, WORKING))
+
+
+@dataclass
 class SimulatedWorld:
     """``document`` is the pillar on the master, ``folder`` has its key and records.
 
@@ -79,6 +101,7 @@ class SimulatedWorld:
     keys: Keys
     kill_after: int | None = None
     steps: list[str] = field(default_factory=list)
+    lag: dict[str, float] = field(default_factory=dict)  # seconds by which a minion replies late
 
     def __post_init__(self) -> None:
         self._records = self.records()
@@ -99,6 +122,15 @@ class SimulatedWorld:
         """Return what the master would give a node now."""
         key = base64.b64encode((self.folder / "authkey").read_bytes()).decode()
         return {"kvmha": self.document, "kvmha_authkey": key}
+
+    @contextmanager
+    def start(
+        self, minions: list[str], function: str, kwargs: dict[str, Any], _tell: object
+    ) -> Iterator[SimulatedJob]:
+        """Publish a job."""
+        replies = self.cmd(minions, function, kwargs)
+        due = [(self.clock() + self.lag.get(name, 0), name, it) for name, it in replies.items()]
+        yield SimulatedJob(self, minions, due)
 
     def cmd(
         self, minions: list[str], function: str, kwargs: dict[str, Any], **timeouts: int
@@ -186,12 +218,11 @@ def _answer(node: Node, function: str, kwargs: dict[str, Any]) -> dict[str, Any]
         return {"ret": f"ERROR: {error}", "retcode": 1}
 
 
-def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any]) -> Any:
+def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], digest: str) -> Any:
     """Run the library's own code, unless the node has a method ``FOLDER__FUNCTION`` for it."""
     *_, folder, _, function = name.split(".")
     if entry == "task" and jobs_lock._held:
         raise Violation(f"the master keeps the cluster locked during {name}")
-    here = node_calls.NodeContext(Runner(), node.spec, node.host.name)
     if stand_in := getattr(node, f"{folder}__{function}", None):
         result = stand_in(**arguments)
         return {"result": result.to_dict() if isinstance(result, Plan) else to_dict(result)}
@@ -199,7 +230,10 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any]) -
         TemporaryDirectory() as locks,
         patch.object(system_lock, "_path", lambda vm: Path(locks, Path(vm).name)),
     ):
-        return node_calls.answer(here, entry, name, arguments)
+        opts, grains = {"id": node.host.name}, {"os": "Debian", "os_family": "Debian"}
+        salt = {"saltutil.is_running": lambda _: []}
+        minion = node_calls.Minion(Runner(), opts, node.pillar, grains, salt, digest)
+        return node_calls.answer(minion, entry, name, arguments)
 
 
 def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
@@ -212,12 +246,14 @@ def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
     real = getattr(real_modules.salt_module(f"_modules/{module_name}"), name)
     signature = inspect.signature(real)
     signature.bind(**kwargs)
-    own_document(node.pillar, kwargs.get("spec"))
-    if "confirm" in signature.parameters:
+    own_document(node.pillar, kwargs.get("spec") or None)
+    if module_name == "kvmha_job" and kwargs.get("confirm") == kwargs["name"]:
+        assert not node_calls.needs_node(node_calls.marked(name, kwargs["name"]))
+    elif "confirm" in signature.parameters:
         hit = kwargs["vm"] if module_name == "kvmha_adopt" else node.spec.cluster.name
         refuse_unconfirmed(kwargs.get("confirm", ""), hit, function)
     if module_name == "kvmha_job":
-        answer = _step_of_job(node, name, kwargs["name"], kwargs["arguments"])
+        answer = _step_of_job(node, name, kwargs["name"], kwargs["arguments"], kwargs["spec"])
         return answer | node.incidents() if name != "look" else answer
     if stand_in := getattr(node, f"{module_name}__{name}", None):
         return stand_in(**kwargs)

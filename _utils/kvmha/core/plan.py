@@ -147,6 +147,8 @@ class Plan:
     ``advice`` are notes that the plan of a whole cluster and its report repeat.
     """
 
+    has_single_lines = True  # when a node has sent it: see ``serialize.load``
+
     changes: tuple[Change, ...] = ()
     base: str = ""
     notes: tuple[str, ...] = field(default=(), compare=False)

@@ -6,8 +6,12 @@ import dataclasses
 import functools
 import types
 import typing
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from enum import Enum, EnumMeta
 from typing import Any, TypeVar
+
+from kvmha.core import printable
+from kvmha.core.unknown import Unknown
 
 T = TypeVar("T")
 _SCALARS: dict[Any, tuple[type, ...]] = {
@@ -16,19 +20,32 @@ _SCALARS: dict[Any, tuple[type, ...]] = {
     float: (int, float),
     bool: (bool,),
 }
+_LISTS: dict[Any, type] = {
+    Sequence: list,
+    Collection: list,
+    list: list,
+    set: set,
+    frozenset: frozenset,
+}
+_UNKNOWN = "?"  # the only key of an ``Unknown``: no field, VM or node has this name
 
 
 def to_dict(value: Any) -> Any:
     """Return ``value`` as dicts, lists and scalars: what JSON can hold."""
+    if value is None or type(value) in _SCALARS:
+        return value
+    if isinstance(value, Unknown):
+        return {_UNKNOWN: value.reason}
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return {
             field.name: to_dict(getattr(value, field.name)) for field in dataclasses.fields(value)
         }
     if isinstance(value, Mapping):
-        return {key: to_dict(item) for key, item in value.items()}
-    if isinstance(value, (list, tuple)):
-        return [to_dict(item) for item in value]
-    return value
+        return {to_dict(key): to_dict(item) for key, item in value.items()}
+    if isinstance(value, (list, tuple, set, frozenset)):
+        items = [to_dict(item) for item in value]
+        return items if isinstance(value, (list, tuple)) else sorted(items, key=str)
+    return value.value if isinstance(value, Enum) else value
 
 
 def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
@@ -61,20 +78,44 @@ def _hints(cls: Any) -> dict[str, Any]:
 
 
 def load(hint: Any, value: Any) -> Any:
-    """Return plain data as the type ``hint``; raise TypeError if it has another."""
+    """Return plain data as the type ``hint``; raise TypeError if it has another.
+
+    All texts in a dataclass with the attribute ``has_single_lines`` lose their line breaks.
+    """
+    if hint in _SCALARS:
+        if not isinstance(value, _SCALARS[hint]):
+            raise TypeError(f"{value!r} is not of type {hint.__name__}")
+        return value
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if origin in (typing.Union, types.UnionType):
-        return None if value is None else load(args[0], value)
-    if origin in (tuple, Sequence) and isinstance(value, (str, Mapping)):
-        raise TypeError(f"{value!r} is not a list")
-    if origin is Sequence or (origin is tuple and args[-1] is Ellipsis):
-        return (tuple if origin is tuple else list)(load(args[0], item) for item in value)
-    if origin is tuple:
-        return tuple(load(item_hint, item) for item_hint, item in zip(args, value, strict=True))
+        return _one_of(args, value)
+    if origin is tuple or origin in _LISTS:
+        return _items(origin, args, value)
     if origin is Mapping or origin is dict or hint is Mapping:
-        return {key: load(args[1], item) for key, item in value.items()} if args else dict(value)
+        keys, items = args or (Any, Any)
+        return {
+            keys(key) if isinstance(keys, EnumMeta) else key: load(items, item)
+            for key, item in value.items()
+        }
     if isinstance(hint, type) and dataclasses.is_dataclass(hint):
-        return from_dict(hint, value)
-    if hint in _SCALARS and not isinstance(value, _SCALARS[hint]):
-        raise TypeError(f"{value!r} is not of type {hint.__name__}")
-    return value
+        is_cleaned = hasattr(hint, "has_single_lines")
+        return from_dict(hint, printable.data(value, printable.line) if is_cleaned else value)
+    return hint(value) if isinstance(hint, EnumMeta) else value
+
+
+def _one_of(hints: tuple[Any, ...], value: Any) -> Any:
+    """Read None, an ``Unknown``, or else the first of the other types."""
+    if value is None and types.NoneType in hints:
+        return None
+    if Unknown in hints and isinstance(value, Mapping) and value.keys() == {_UNKNOWN}:
+        return Unknown(printable.line(load(str, value[_UNKNOWN])))
+    others = (hint for hint in hints if hint not in (types.NoneType, Unknown))
+    return load(next(others, Unknown), value)
+
+
+def _items(origin: Any, hints: tuple[Any, ...], value: Any) -> Any:
+    if isinstance(value, (str, Mapping)):
+        raise TypeError(f"{value!r} is not a list")
+    if origin is tuple and hints[-1] is not Ellipsis:
+        return tuple(load(hint, item) for hint, item in zip(hints, value, strict=True))
+    return _LISTS.get(origin, tuple)(load(hints[0], item) for item in value)

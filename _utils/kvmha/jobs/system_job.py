@@ -18,7 +18,7 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_health import observe
-from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.jobs.system_nodes import C, Nodes
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
@@ -80,6 +80,11 @@ class Job:
                 job.look()
         job._refuse_blind()
         return job
+
+    @property
+    def nodes(self) -> Nodes:
+        """The nodes of the cluster, to call them."""
+        return Nodes.of(self.master, self.pillar, self.cluster)
 
     def _refuse_blind(self) -> None:
         """Without Pacemaker's word, each VM would seem to run outside the cluster."""
@@ -155,7 +160,7 @@ class Job:
     def ask(
         self,
         node: str,
-        function: Callable[Concatenate[NodeContext, P], R],
+        function: Callable[Concatenate[C, P], R],
         /,
         *args: P.args,
         **kwargs: P.kwargs,
@@ -166,7 +171,7 @@ class Job:
     def task(
         self,
         node: str,
-        function: Callable[Concatenate[NodeContext, P], R],
+        function: Callable[Concatenate[C, P], R],
         /,
         *args: P.args,
         **kwargs: P.kwargs,
@@ -178,26 +183,15 @@ class Job:
     def ask_each(
         self,
         nodes: Collection[str],
-        function: Callable[Concatenate[NodeContext, P], R],
+        function: Callable[Concatenate[C, P], R],
         /,
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> dict[str, R]:
-        """Run ``function`` on all ``nodes`` at once; return node -> result.
-
-        One that ``lasts`` unlocks the cluster for good.
-        """
-        if not nodes:
-            return {}
-        entry, request = node_calls.request(function, *args, **kwargs)
-        if entry == "kvmha_job.task":
-            lock.release()
-        if entry == "kvmha_job.look":
-            answers = self.call(nodes, entry, **request)
-        else:
-            with self.master.showing_progress():
-                answers = self.order(nodes, entry, **request)
-        return {node: node_calls.result(function, node, item) for node, item in answers.items()}
+        """Run ``function`` on all ``nodes`` at once; return node -> result."""
+        results = self.nodes.ask_each(nodes, function, *args, **kwargs)
+        self._told_cuts = set() if node_calls.is_look(function) else set(results)
+        return results
 
     def plan(self, node: str, noun: str, **kwargs: Any) -> Plan:
         """Return what ``NOUN_plan`` answers on ``node``."""

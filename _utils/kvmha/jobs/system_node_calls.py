@@ -1,7 +1,8 @@
-"""How a job calls a function of this library on a node. See ADR 51.
+"""The functions of this library that the master can call on a node. See ADR 51.
 
-The function is marked with ``looks``, ``acts`` or ``lasts``, and takes a ``NodeContext`` first. Its other
-arguments and its result travel as plain data, and are checked against their annotations on arrival.
+Such a function is marked with ``looks``, ``acts`` or ``lasts``, and takes a ``NodeContext`` or a
+``Minion`` first. Its other arguments and its result travel as plain data, and are checked against
+their annotations on arrival. Every call imports this file, so it imports little.
 """
 
 from __future__ import annotations
@@ -12,24 +13,62 @@ import re
 import typing
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
-from kvmha.core import serialize
+from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.notifications import system_outbox as outbox
+from kvmha.core.secrets import without_values
+from kvmha.core.unknown import Unknown
+from kvmha.pillar import load_own
+from kvmha.pillar.document import PillarDiffers, own_document, secrets_of
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
-from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.schema import Vm
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import GIVING_WAY, Record
+
+if typing.TYPE_CHECKING:
+    from kvmha.host.platforms import Platform
 
 F = TypeVar("F", bound=Callable[..., Any])
-_SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
+SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
+OTHER_PILLAR = "other_pillar"  # a key beside the result of a look that can do with any pillar
 _ENTRIES: dict[Callable[..., Any], str] = {}  # the function of kvmha_job that may call each
+
+
+@dataclass(frozen=True)
+class Minion:
+    """A Salt minion, which need not be a node: its options, pillar, grains and functions.
+
+    ``digest`` is that of the master's document, if the master has sent one.
+    """
+
+    runner: Runner = field(default_factory=Runner)
+    opts: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    pillar: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    grains: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    salt: Mapping[str, Callable[..., Any]] = field(default_factory=dict, repr=False)
+    digest: str = ""
+    tell: Callable[[str], None] = lambda _line: None
+
+    @property
+    def platform(self) -> Platform:
+        """The minion's distribution."""
+        from kvmha.host import platforms  # noqa: PLC0415
+
+        return platforms.for_grains(self.grains)
+
+    @property
+    def document(self) -> Mapping[str, Any]:
+        """The document in the minion's pillar; PillarDiffers unless it is the master's."""
+        return own_document(self.pillar, self.digest or None)
+
+    def as_node(self) -> NodeContext:
+        """Return the node in the minion's own pillar: a caller's document could name any file."""
+        cluster = load_own(self.pillar, self.digest or None)
+        node = cluster.name_of_minion(self.opts["id"])
+        return NodeContext(self.runner, cluster, node, self.tell, minion=self)
 
 
 @dataclass(frozen=True)
@@ -40,7 +79,8 @@ class NodeContext:
     cluster: ClusterSpec
     node: str
     tell: Callable[[str], None] = lambda _line: None
-    uri: str = SYSTEM
+    uri: str = "qemu:///system"
+    minion: Minion = field(default_factory=Minion)
 
     def vm(self, name: str) -> Vm:
         """Return the VM ``name``; raise KvmhaError unless the pillar has it."""
@@ -88,43 +128,81 @@ def request(function: Callable[..., Any], *args: Any, **kwargs: Any) -> tuple[st
     return f"kvmha_job.{_ENTRIES[function]}", {"name": name, "arguments": arguments}
 
 
+def is_look(function: Callable[..., Any]) -> bool:
+    """Return True if ``function`` changes nothing."""
+    return _ENTRIES[function] == "look"
+
+
+def needs_node(function: Callable[..., Any]) -> bool:
+    """Return True unless ``function`` takes a ``Minion``."""
+    return next(iter(typing.get_type_hints(function).values())) is not Minion
+
+
 def answer(
-    here: NodeContext, entry: str, name: str, arguments: Mapping[str, Any]
+    here: NodeContext | Minion, entry: str, name: str, arguments: Mapping[str, Any]
 ) -> dict[str, Any]:
     """Perform a ``request`` that has arrived through the function ``entry`` of ``kvmha_job``."""
-    function = _function(entry, name)
-    hints = typing.get_type_hints(function)
+    function = marked(entry, name)
+    hints, minion = (
+        typing.get_type_hints(function),
+        here if isinstance(here, Minion) else here.minion,
+    )
+    if needs_node(function) and here is minion:
+        here = minion.as_node()
     try:
         inspect.signature(function).bind(here, **arguments)
         given = {key: _typed(hints[key], value) for key, value in arguments.items()}
     except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"{name}: invalid arguments: {error}", hint=_SYNC) from None
-    with tasks.watched(_notify):
-        return {"result": _plain(function(here, **given))}
+        raise KvmhaError(f"{name}: invalid arguments: {error}", hint=SYNC) from None
+    if entry != "look":
+        return {"result": _plain(_act(minion, lambda: function(here, **given)))}
+    response = {"result": _plain(function(here, **given))}
+    if here is minion and minion.digest:
+        try:
+            own_document(minion.pillar, minion.digest)
+        except PillarDiffers:
+            response[OTHER_PILLAR] = True
+    return response
 
 
-def _notify(task: Record) -> None:
-    """The command may be gone by now. Backups and proofs have messages of their own."""
-    if task.kind not in GIVING_WAY:
-        outbox.post("task_failed", f"The {task.kind} of {task.vm} has failed: {task.outcome}")
+def _act(minion: Minion, action: Callable[[], object]) -> object:
+    """Run ``action``. Notify of a failed task, since the command may be gone by then."""
+    from kvmha.vms.tasks import record, system  # noqa: PLC0415
+
+    def notify(task: record.Record) -> None:
+        from kvmha.notifications.system_outbox import post  # noqa: PLC0415
+
+        if task.kind not in record.GIVING_WAY:  # backups and proofs have messages of their own
+            post("task_failed", f"The {task.kind} of {task.vm} has failed: {task.outcome}")
+
+    with system.watched(notify):
+        done = action()
+    if not isinstance(done, Plan):
+        return done
+    hidden = frozenset(secrets_of(minion.pillar).values())
+    return replace(done, notes=tuple(without_values(note, hidden) for note in done.notes))
 
 
-def result(function: Callable[..., Any], node: str, response: Mapping[str, Any]) -> Any:
-    """Return what ``function`` has returned on ``node``; raise KvmhaError for another type."""
+def result(function: Callable[..., Any], response: Any) -> Any:
+    """Return the result of ``function`` in a node's ``response``; Unknown for another type."""
+    hint = typing.get_type_hints(function)["return"]
     try:
-        return _typed(typing.get_type_hints(function)["return"], response["result"])
-    except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"{node}: invalid response: {error}") from None
+        if "would" in response:
+            return Unknown("its minion is in test mode (hint: remove test from its configuration)")
+        return _typed(hint, response["result"])
+    except (AttributeError, LookupError, TypeError, ValueError, KvmhaError) as error:
+        return Unknown(printable.line(f"invalid response: {error} (hint: {SYNC})"))
 
 
-def _function(entry: str, name: str) -> Callable[..., Any]:
+def marked(entry: str, name: str) -> Callable[..., Any]:
+    """Return the function ``name``; raise KvmhaError unless it is marked for ``entry``."""
     module, _, attribute = name.rpartition(".")
     if re.fullmatch(r"(\w+\.)+system\w*", module):
         with suppress(ModuleNotFoundError, AttributeError):
             function = getattr(importlib.import_module(f"kvmha.{module}"), attribute)
             if inspect.isfunction(function) and _ENTRIES.get(function) == entry:
                 return function
-    raise KvmhaError(f"kvmha_job.{entry} has no step {name!r}", hint=_SYNC)
+    raise KvmhaError(f"kvmha_job.{entry} has no step {name!r}", hint=SYNC)
 
 
 def _plain(value: Any) -> Any:
@@ -132,4 +210,8 @@ def _plain(value: Any) -> Any:
 
 
 def _typed(hint: Any, value: Any) -> Any:
-    return Plan.from_dict(value) if hint is Plan else serialize.load(hint, value)
+    return (
+        Plan.from_dict(printable.data(value, printable.line))
+        if hint is Plan
+        else serialize.load(hint, value)
+    )

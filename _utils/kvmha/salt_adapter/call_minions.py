@@ -12,7 +12,7 @@ from kvmha.health import answers
 from kvmha.pillar import doubts, load
 from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar.document import DIFFERS, digest, own_document
-from kvmha.salt_adapter import former_names
+from kvmha.salt_adapter.waiting import UNSIGNED, Silent
 from kvmha.schema.fields import fields_of
 from kvmha.spec.cluster import ClusterSpec
 
@@ -20,12 +20,6 @@ Answers = dict[str, dict[str, Any] | None]
 Awaited = Callable[[Sequence[Mapping[str, Any]]], Iterable[str]]  # answers so far -> nodes
 _Call = Callable[[list[str], str, dict[str, Any]], Mapping[str, Any]]
 
-# In the place of an answer that the minion has not signed: see ``signed_client``.
-UNSIGNED = {
-    "ret": "its response has no valid signature (hint: salt-run kvmha.deploy test=True syncs "
-    "kvmha's modules to it; if the error persists, another minion is responding in its name)",
-    "retcode": 1,
-}
 # Has a minion read its pillar anew; ``wait``: until it has.
 _REFRESH = ("saltutil.refresh_pillar", {"wait": True})
 
@@ -91,10 +85,6 @@ def call_by_ids(
         return dict(returned)
 
     return _with_one_pillar(call, minions, function, kwargs)
-
-
-class Silent(KvmhaError):
-    """A minion has not answered."""
 
 
 def call_all_minions(
@@ -184,37 +174,12 @@ def _with_one_pillar(
     kwargs: dict[str, Any],
 ) -> Answers:
     """Return node -> answer; have those read their pillar anew that have not the master's."""
-    call = _with_former_names(call)
     returned = dict(call(list(minions), function, kwargs))
     outdated = [minion for minion in minions if _differs(_parse_return(returned.get(minion)))]
     if outdated:
         call(outdated, *_REFRESH)
         returned |= call(outdated, function, kwargs)
     return {name: _parse_return(returned.get(minion)) for minion, name in minions.items()}
-
-
-def _with_former_names(call: _Call) -> _Call:
-    """Return ``call`` so that nodes of the previous release are asked by that one's names."""
-
-    def lacking(returned: Mapping[str, Any], function: str) -> set[str]:
-        missing = f"'{function}' is not available"
-        return {
-            minion
-            for minion, answer in returned.items()
-            if missing in str((_parse_return(answer) or {}).get("error", ""))
-        }
-
-    def call_both(minions: list[str], function: str, kwargs: dict[str, Any]) -> Mapping[str, Any]:
-        returned = call(minions, function, kwargs)
-        former = former_names.FORMER.get(function)
-        older = lacking(returned, function) if former else set()
-        if not former or not older:
-            return returned
-        answers = call(sorted(older), former, kwargs)
-        known = answers.keys() - lacking(answers, former)
-        return {**returned, **{minion: answers[minion] for minion in known}}
-
-    return call_both
 
 
 def _differs(answer: dict[str, Any] | None) -> bool:

@@ -143,7 +143,7 @@ def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Cal
         try:
             given = by_name(signature, args, kwargs)
             hidden = hidden if changes or not given else frozenset()
-            _refuse_options(given)
+            refuse_options(given)
             spec = given.get("spec")
             if isinstance(spec, Mapping) and not isinstance(spec, OwnDocument):
                 named = _refuse_foreign(spec, pillar, salt.get("__opts__", {}))
@@ -196,7 +196,7 @@ def _refuse_foreign(
     return named
 
 
-def _refuse_options(given: Mapping[str, Any]) -> None:
+def refuse_options(given: Mapping[str, Any]) -> None:
     """Raise KvmhaError for a text that a program would take for an option of its own."""
     for key, value in given.items():
         if key.startswith("__") or key == "seconds":  # Salt's own; and a time, such as -90s
@@ -245,7 +245,7 @@ def disruptive(
             given = signature.bind(*args, **kwargs)
             given.apply_defaults()
             salt = _globals(function)
-            name = str(given.arguments.get(hits) or _cluster_name(salt))
+            name = str(given.arguments.get(hits) or cluster_name(salt))
             text = act.format(**given.arguments)
             if is_test(salt["__opts__"], test):
                 return {"would": text, "confirm": name}
@@ -371,7 +371,7 @@ def _globals(function: Callable[..., Any]) -> Mapping[str, Any]:
     return getattr(function, "module_globals", function.__globals__)
 
 
-def _cluster_name(salt: Mapping[str, Any]) -> str:
+def cluster_name(salt: Mapping[str, Any]) -> str:
     """Return the cluster's name, though the rest of the minion's pillar may have mistakes."""
     document = salt.get("__pillar__", {}).get("kvmha") or {}
     name = (document.get("cluster") or {}).get("name")

@@ -6,15 +6,16 @@ master keep it in the job cache. For the master's side only.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import closing
 from typing import Any
 
 from salt.client import LocalClient
 from salt.config import client_config
 
-from kvmha.salt_adapter.call_minions import UNSIGNED
+from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.signatures import EXECUTOR, checker, unpacked
+from kvmha.salt_adapter.waiting import UNSIGNED, WORKING, Replies
 
 # Where a minion uses sudo, Salt puts that in the place of the last one.
 _SIGNED = {"tgt_type": "list", "module_executors": [EXECUTOR, "direct_call"]}
@@ -30,7 +31,7 @@ class SignedClient(LocalClient):  # type: ignore[misc]
     def __init__(self, conf_file: str, minions: list[str]) -> None:
         super().__init__(mopts=client_config(conf_file))
         self.unsigned: set[str] = set()
-        self._is_signed, self._minions = checker(self.opts), frozenset(minions)
+        self.is_signed, self._minions = checker(self.opts), frozenset(minions)
         self._inquiries: set[str] = set()
 
     def gather_job_info(self, *args: Any, **kwargs: Any) -> Any:
@@ -60,7 +61,7 @@ class SignedClient(LocalClient):  # type: ignore[misc]
             signed = {}
         answer, success = signed.get("answer"), signed.get("success")
         packed = ["packed"] if "packed" in signed else []
-        if not self._is_signed(minion, signed.get("signature"), job, answer, success, *packed):
+        if not self.is_signed(minion, signed.get("signature"), job, answer, success, *packed):
             self.unsigned.add(minion)
             return None
         if packed:
@@ -70,6 +71,45 @@ class SignedClient(LocalClient):  # type: ignore[misc]
             answer, success = {"jid": ""} if is_running else {}, True
         data = {"id": minion, "jid": job, "return": answer, "retcode": int(not success)}
         return {"tag": event["tag"], "data": data}
+
+
+class SignedJob:
+    """The real ``SaltJob``. ``tell`` gets the progress lines of its minions."""
+
+    def __init__(
+        self,
+        client: SignedClient,
+        minions: list[str],
+        function: str,
+        kwargs: dict[str, Any],
+        tell: Callable[[str], None],
+    ) -> None:
+        job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED)
+        self.minions: Collection[str] = [it for it in minions if it in job.get("minions", ())]
+        self._client, self._tell, self._jid = client, tell, job.get("jid")
+        self._tags: tuple[str, ...] = (f"salt/job/{self._jid}/ret/",)
+
+    def inquire(self, minions: list[str]) -> None:
+        """Publish ``saltutil.find_job``."""
+        inquiry = self._client.gather_job_info(self._jid, minions, **_SIGNED)
+        self._tags += (f"salt/job/{inquiry.get('jid')}/ret/",)
+
+    def poll(self) -> Replies:
+        """Return the reply in the next event of the master's bus, if it has one."""
+        event = self._client.event.get_event(wait=0.25, full=True, auto_reconnect=True)
+        if not event:
+            return {}
+        if event["tag"] == progress_events.TAG and event["data"].get("id") in self.minions:
+            if progress_events._is_own(event["data"], self._client.is_signed):
+                self._tell(progress_events._format_event(event["data"]))
+        if not event["tag"].startswith(self._tags):
+            return {}
+        if not (answer := self._client.answer(event)):
+            return dict.fromkeys(self._client.unsigned, UNSIGNED)
+        data = answer["data"]
+        if data["jid"] != self._jid:
+            return {data["id"]: WORKING} if data["return"] else {}
+        return {data["id"]: {"ret": data["return"], "retcode": data["retcode"]}}
 
 
 def cmd(

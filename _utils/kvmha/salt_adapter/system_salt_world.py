@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from typing import Any, Protocol
 
 from kvmha.core.wait import pause
 from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_pillar import forget
+from kvmha.salt_adapter.waiting import SaltJob
 
 Replies = dict[str, dict[str, Any]]  # minion -> its answer under "ret", and "retcode"
 # These ask the master for the pillar, which may have a new document or new keys.
@@ -18,6 +20,11 @@ _READ_PILLAR = ("kvmha_observe.plan", "state.sls")
 
 class World(Protocol):
     """All that a job knows of nodes and time. Tests put a simulated cluster here."""
+
+    def start(
+        self, minions: list[str], function: str, kwargs: dict[str, Any], tell: Callable[[str], None]
+    ) -> AbstractContextManager[SaltJob]:
+        """Publish ``function``. ``tell`` gets the progress lines of ``minions``."""
 
     def cmd(
         self, minions: list[str], function: str, kwargs: dict[str, Any], **options: Any
@@ -50,6 +57,16 @@ class SaltWorld:
     """The real ``World``: the minions of the Salt master with ``opts``, and its clock."""
 
     opts: Mapping[str, Any]
+
+    @contextmanager
+    def start(
+        self, minions: list[str], function: str, kwargs: dict[str, Any], tell: Callable[[str], None]
+    ) -> Iterator[SaltJob]:
+        """Publish a job whose replies are signed."""
+        if function in _READ_PILLAR:
+            forget(self.opts, minions)
+        with signed_client.SignedClient(self.opts["conf_file"], minions) as client:
+            yield signed_client.SignedJob(client, minions, function, kwargs, tell)
 
     def cmd(
         self, minions: list[str], function: str, kwargs: dict[str, Any], **options: Any

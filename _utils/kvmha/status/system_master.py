@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
 from kvmha.core import serialize
@@ -12,8 +11,8 @@ from kvmha.health import explain_text, system_fencing_history, system_gather
 from kvmha.health import support as health_support
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import status as status_of
-from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs import system_silence as silence
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter.call_minions import Answers, Awaited, call_minions_fast, doubtful
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -105,14 +104,9 @@ def support(
 
 def host_figures(master: Master) -> dict[str, Figures]:
     """Return the figures of the nodes that respond; the status reports those that do not."""
-    pillar, cluster = master.cluster(None)
-    entry, request = node_calls.request(figures)
-    answers = _ask(master, cluster, entry, system_gather.SILENT, {"spec": pillar, **request})
-    found = {}
-    for node, answer in answers.items():
-        with suppress(KvmhaError):
-            found[node] = node_calls.result(figures, node, answer or {})
-    return found
+    nodes = Nodes.of(master, *master.cluster(None))
+    answers = nodes.try_each(nodes.minions, figures)
+    return {node: it for node, it in answers.items() if isinstance(it, Figures)}
 
 
 def _ask(

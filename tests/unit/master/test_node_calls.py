@@ -53,6 +53,5 @@ def test_arguments_of_another_shape_are_refused(here, arguments):
 
 
 @pytest.mark.parametrize("response", [{}, {"result": []}, {"result": {"output": "text"}}])
-def test_a_response_of_another_shape_names_its_node(response):
-    with pytest.raises(KvmhaError, match="ha-host2: invalid response"):
-        node_calls.result(consoles, "ha-host2", response)
+def test_a_response_of_another_shape_is_unknown(response):
+    assert "invalid response" in node_calls.result(consoles, response).reason

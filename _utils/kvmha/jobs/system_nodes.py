@@ -1,0 +1,227 @@
+"""The master's side of a call to nodes. See ADR 51, and ADR 77 for the wait."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+from typing import Any, Concatenate, ParamSpec, TypeVar
+
+from kvmha.core import printable
+from kvmha.core.errors import KvmhaError
+from kvmha.core.unknown import Unknown
+from kvmha.jobs import system_incidents as incidents
+from kvmha.jobs import system_lock as lock
+from kvmha.jobs import system_node_calls as node_calls
+from kvmha.jobs.system_node_calls import Minion, NodeContext
+from kvmha.pillar.document import DIFFERS
+from kvmha.salt_adapter import waiting
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.waiting import Replies, Silent
+from kvmha.spec.cluster import ClusterSpec, Deadlines
+
+C = TypeVar("C", bound=NodeContext | Minion)
+P = ParamSpec("P")
+R = TypeVar("R")
+
+SILENT = Unknown(
+    "its minion does not respond (hint: check that the host is up and salt-minion is running)"
+)
+UNSIGNED = Unknown(str(waiting.UNSIGNED["ret"]))
+
+
+class Wait(Enum):
+    """The wait for a node whose answer the caller can do without."""
+
+    NO = auto()
+    BRIEFLY = auto()
+
+
+Waits = Callable[[Mapping[str, R | Unknown]], Mapping[str, Wait]]  # given the answers so far
+
+
+def is_silent(answer: object) -> bool:
+    """Return True if ``answer`` does not even show that its minion is alive."""
+    return answer in (SILENT, UNSIGNED)
+
+
+def required(answers: Mapping[str, R | Unknown]) -> dict[str, R]:
+    """Return ``answers``; raise KvmhaError, or Silent, with the reason of each unknown one."""
+    if lines := [f"{node}: {it.reason}" for node, it in answers.items() if isinstance(it, Unknown)]:
+        raise (Silent if SILENT in answers.values() else KvmhaError)("\n".join(lines))
+    return {node: it for node, it in answers.items() if not isinstance(it, Unknown)}
+
+
+@dataclass(frozen=True)
+class Nodes:
+    """The ``minions`` that the master can call: name -> id.
+
+    ``pillar`` is the digest of the master's document, ``cluster`` the name that confirms an action.
+    ``deadline`` is the seconds for a check, ``patience`` those for a needed minion's sign of life.
+    """
+
+    master: Master
+    minions: Mapping[str, str]
+    pillar: str = ""
+    cluster: str = ""
+    deadline: float = Deadlines().check / 1000
+    patience: float = Deadlines().answer / 1000
+    limit: float = float("inf")
+
+    @classmethod
+    def of(cls, master: Master, pillar: str, cluster: ClusterSpec, silent: float = 0) -> Nodes:
+        """Return the nodes of ``cluster``. ``silent`` replaces the pillar's deadline."""
+        minions = {node.name: node.minion_id for node in cluster.nodes}
+        deadline = float(silent) or cluster.deadlines.check / 1000
+        usual = cluster.deadlines.answer / 1000, master.opts.get("gather_job_timeout", 0)
+        patience = float(silent) or max(deadline, *usual)
+        return cls(master, minions, pillar, cluster.cluster.name, deadline, patience)
+
+    @classmethod
+    def by_id(cls, master: Master, ids: Collection[str]) -> Nodes:
+        """Return minions that need not be nodes, for functions that take a ``Minion``."""
+        return cls(master, {minion: minion for minion in ids})
+
+    def within(self, seconds: float) -> Nodes:
+        """Return these nodes for a poll: a call ends after ``seconds``, whoever is still at work."""
+        return replace(self, limit=seconds)
+
+    def ask(
+        self,
+        node: str,
+        function: Callable[Concatenate[C, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R:
+        """Run ``function`` on ``node``, and return its result; raise as ``required`` does."""
+        return self.ask_each([node], function, *args, **kwargs)[node]
+
+    def ask_each(
+        self,
+        nodes: Collection[str],
+        function: Callable[Concatenate[C, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> dict[str, R]:
+        """Do the same on all ``nodes`` at once; return node -> result."""
+        return required(self.try_until(lambda _: {}, nodes, function, *args, **kwargs))
+
+    def try_each(
+        self,
+        nodes: Collection[str],
+        function: Callable[Concatenate[C, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> dict[str, R | Unknown]:
+        """Return node -> result, or the reason why there is none.
+
+        Hosts that this command has found absent are waited for only if no other is asked.
+        """
+        absent = self.master.absent
+        waits = {} if absent.issuperset(nodes) else dict.fromkeys(absent, Wait.NO)
+        return self.try_until(lambda _: waits, nodes, function, *args, **kwargs)
+
+    def try_until(
+        self,
+        waits: Waits[R],
+        nodes: Collection[str],
+        function: Callable[Concatenate[C, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> dict[str, R | Unknown]:
+        """Like ``try_each``; after each answer, ``waits`` names the nodes that are not needed.
+
+        A function that ``lasts`` unlocks the cluster for good.
+        """
+        entry, request = node_calls.request(function, *args, **kwargs)
+        request["spec"] = self.pillar
+        if not node_calls.is_look(function):
+            request["confirm"] = (
+                self.cluster if node_calls.needs_node(function) else request["name"]
+            )
+        if entry == "kvmha_job.task" and nodes:
+            lock.release()
+
+        def parse(node: str, response: Any) -> R | Unknown:
+            incidents.remember_answer(self.master, node, response)
+            result: R | Unknown = node_calls.result(function, response)
+            return result
+
+        return self.salt(nodes, entry, request, parse, waits)
+
+    def salt(
+        self,
+        nodes: Collection[str],
+        function: str,
+        kwargs: dict[str, Any],
+        parse: Callable[[str, Any], R | Unknown],
+        waits: Waits[R] = lambda _: {},
+    ) -> dict[str, R | Unknown]:
+        """Call a Salt function by its name: one of Salt's own, or the check of the versions.
+
+        ``parse`` gets a node and its response. Nodes with another pillar than the master's read
+        theirs anew, and are asked again.
+        """
+        answers: dict[str, R | Unknown] = {}
+        outdated: list[str] = []
+
+        def read(replies: Replies) -> Mapping[str, Wait]:
+            for node in replies.keys() - answers.keys():
+                response = printable.data(replies[node]["ret"])
+                has_failed = replies[node].get("retcode")
+                answers[node] = (
+                    _failure(function, response) if has_failed else parse(node, response)
+                )
+                if _has_other_pillar(response):
+                    outdated.append(node)
+            return waits(answers)
+
+        read(self.replies(nodes, function, kwargs, read))
+        if again := sorted(outdated):
+            self.replies(again, "saltutil.refresh_pillar", {"wait": True})
+            first = {node: answers.pop(node) for node in again}
+            read(self.replies(again, function, kwargs, read))
+            answers = first | answers
+        self.master.absent.difference_update(n for n in answers if not is_silent(answers[n]))
+        return {node: answers.get(node, SILENT) for node in self.minions if node in nodes}
+
+    def replies(
+        self,
+        nodes: Collection[str],
+        function: str,
+        kwargs: dict[str, Any],
+        waits: Callable[[Replies], Mapping[str, Wait]] = lambda _: {},
+    ) -> Replies:
+        """Publish one Salt job; return node -> its reply, unread. Silent nodes are missing."""
+        names = {minion: node for node, minion in self.minions.items() if node in nodes}
+        if not names:
+            return {}
+        world = self.master.world
+        seconds = {Wait.NO: 0.0, Wait.BRIEFLY: self.deadline, None: self.patience}
+
+        def by_name(replies: Replies) -> Replies:
+            return {names[minion]: reply for minion, reply in replies.items()}
+
+        def deadlines(replies: Replies) -> dict[str, float]:
+            shorter = waits(by_name(replies))
+            return {minion: seconds[shorter.get(node)] for minion, node in names.items()}
+
+        with world.start(list(names), function, kwargs, self.master.progress) as job:
+            return by_name(waiting.collect(job, world.clock, deadlines, self.limit))
+
+
+def _failure(function: str, response: object) -> Unknown:
+    reason = str(response).removeprefix("ERROR: ")
+    is_old = reason.startswith(f"'{function}' is not available")
+    return Unknown(f"{reason} (hint: {node_calls.SYNC})" if is_old else reason)
+
+
+def _has_other_pillar(response: object) -> bool:
+    """A node says so as its error, or beside a result."""
+    if isinstance(response, Mapping):
+        return node_calls.OTHER_PILLAR in response
+    return DIFFERS in str(response)

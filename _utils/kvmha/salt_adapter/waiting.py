@@ -1,0 +1,72 @@
+"""The one rule by which the master waits for minions. See ADR 77."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping
+from typing import Any, Protocol
+
+from kvmha.core.errors import KvmhaError
+
+Replies = dict[str, dict[str, Any]]  # minion -> its answer under "ret", and "retcode"
+
+# Two replies that are no answer yet: a sign of life, and one that anybody may have sent.
+WORKING = {"working": True}
+UNSIGNED = {
+    "ret": "its response has no valid signature (hint: salt-run kvmha.deploy test=True syncs "
+    "kvmha's modules to it; if the error persists, another minion is responding in its name)",
+    "retcode": 1,
+}
+_INQUIRIES = 3  # at most within one deadline: each costs the minion as much as a ping
+
+
+class Silent(KvmhaError):
+    """A minion has not answered."""
+
+
+class SaltJob(Protocol):
+    """A job that was published to ``minions``, which are those with an accepted key."""
+
+    minions: Collection[str]
+
+    def poll(self) -> Replies:
+        """Return the next replies; none if nothing arrives within a moment."""
+
+    def inquire(self, minions: list[str]) -> None:
+        """Have those of ``minions`` that still run the job reply ``WORKING``."""
+
+
+def collect(
+    job: SaltJob,
+    clock: Callable[[], float],
+    deadlines: Callable[[Replies], Mapping[str, float]],
+    limit: float = float("inf"),
+) -> Replies:
+    """Return the replies to ``job``; silent minions are missing.
+
+    A minion is waited for as long as it works on the job. It is silent once it has left an inquiry
+    unanswered for its deadline. ``deadlines`` returns those seconds, given the replies so far;
+    nobody waits for a minion with 0. After ``limit`` seconds the wait ends in any case.
+    """
+    replies: Replies = {}
+    unsigned: Replies = {}
+    asked: dict[str, float] = {}  # minion -> the time of its first unanswered inquiry
+    began = quiet_since = clock()
+    seconds = deadlines(replies)
+    while (now := clock()) - began < limit:
+        missing = (minion for minion in job.minions if minion not in replies)
+        awaited = [minion for minion in missing if now - asked.get(minion, now) < seconds[minion]]
+        if not awaited:
+            break
+        if now - quiet_since >= min(seconds[minion] for minion in awaited) / _INQUIRIES:
+            job.inquire(awaited)
+            quiet_since = clock()
+            asked = dict.fromkeys(awaited, quiet_since) | asked
+        for minion, reply in job.poll().items():
+            if reply == WORKING:
+                asked.pop(minion, None)
+            elif reply == UNSIGNED:
+                unsigned[minion] = reply
+            elif minion not in replies:
+                replies[minion] = reply
+                seconds, quiet_since = deadlines(replies), clock()
+    return unsigned | replies
