@@ -7,12 +7,10 @@ import re
 import shlex
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from kvmha.core.change import Change
 from kvmha.core.disruption import Disruption
-
-if TYPE_CHECKING:
-    from kvmha.core.plan import Change
 
 DEPLOY = "salt-run kvmha.deploy"
 
@@ -67,7 +65,7 @@ class Allowance:
         }
 
     def limited_to(self, changes: Iterable[Change]) -> Allowance:
-        """Return this without what ``level`` allows beyond ``changes``; what is named stays."""
+        """Narrow the blanket permission to ``changes``; keep the permissions by name."""
         return Allowance(min(self.level, Disruption.RELOAD), self.objects) | Allowance.from_pillar(
             _needed(change for change in changes if self.covers(change))
         )
