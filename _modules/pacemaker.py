@@ -22,6 +22,8 @@ from kvmha.fencing import system_fencer as fencers
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.agents import system_switch
+from kvmha.pacemaker.resources import system as resources
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
 from kvmha.salt_adapter import progress_events
@@ -71,13 +73,13 @@ def plan(
     desired = desired_cib.of_document(__pillar__, __grains__, document, part)
     desired = replace(desired, shorten_wait=True) if shorten_wait else desired
     losses = losses and part == "vms" and _counts(document)
-    changes = pacemaker.plan(runner, desired, cib_file, losses=losses)
+    changes = resources.plan(runner, desired, cib_file, losses=losses)
     if changes and part == "vms" and not cib_file and not is_part(document):
         cluster = load_own(__pillar__, document)
         busy = system_waiting.new_and_busy(cluster, changes)
         if busy:
             rest = desired_cib.without(__pillar__, __grains__, cluster, busy)
-            changes = pacemaker.plan(
+            changes = resources.plan(
                 runner, replace(rest, shorten_wait=shorten_wait), losses=losses
             )
     has_timeouts = part == "fencing" and not is_part(document)
@@ -99,7 +101,7 @@ def unmanaged(spec: dict[str, Any] | None = None) -> list[str]:
         salt ha-host1 pacemaker.unmanaged
     """
     desired = desired_cib.of_document(__pillar__, __grains__, spec, "vms")
-    return list(pacemaker.unmanaged(Runner(), desired))
+    return list(resources_system.unmanaged(Runner(), desired))
 
 
 @user_errors
@@ -115,7 +117,7 @@ def capacity(cib_file: str | None = None) -> dict[str, list[str]]:
 
         salt ha-host1 pacemaker.capacity
     """
-    return pacemaker.losses(Runner(), own_path(__opts__, cib_file))
+    return resources.losses(Runner(), own_path(__opts__, cib_file))
 
 
 @user_errors
@@ -171,7 +173,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
         if todo and part == "vms" and not cib_file and not is_part(document):
             system_waiting.spare_busy(load_own(__pillar__, document), todo)
 
-    done, left = pacemaker.apply(
+    done, left = resources.apply(
         runner,
         desired,
         expect,
@@ -252,7 +254,7 @@ def export(cib_file: str | None = None, text: str = "") -> dict[str, Any]:
         salt-call --local pacemaker.export cib_file=/root/cib.xml --out=yaml
     """
     known = {} if text else secrets_of(__pillar__)  # the keys would tell who guesses values
-    configuration = pacemaker.export(Runner(), known, own_path(__opts__, cib_file), text)
+    configuration = resources_system.export(Runner(), known, own_path(__opts__, cib_file), text)
     return {"cib": configuration, "agents": "report"}
 
 
@@ -295,7 +297,7 @@ def marks(spec: dict[str, Any] | None = None, cib_file: str | None = None) -> li
     document = own_document(__pillar__, spec)
     runner, cib_file = Runner(), own_path(__opts__, cib_file)
     desired = desired_cib.of_document(__pillar__, __grains__, document, "vms") if document else None
-    return pacemaker.marks(runner, desired, cib_file)
+    return resources_system.marks(runner, desired, cib_file)
 
 
 @user_errors

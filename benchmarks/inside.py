@@ -21,9 +21,9 @@ from kvmha.core import files  # noqa: E402
 from kvmha.core.runner import Result, Runner  # noqa: E402
 from kvmha.pacemaker import desired as pacemaker_desired  # noqa: E402 - the seconds of importing are measured
 from kvmha.pacemaker import desired_xml  # noqa: E402
-from kvmha.pacemaker import system as pacemaker  # noqa: E402
 from kvmha.pacemaker.cib import document as cib  # noqa: E402
 from kvmha.pacemaker.cib import merge as cib_merge  # noqa: E402
+from kvmha.pacemaker.resources import system as resources  # noqa: E402
 from kvmha.pacemaker.system_agent_types import Typed  # noqa: E402
 from kvmha.pacemaker.system_agents import Catalogue  # noqa: E402
 from kvmha.pillar import load_part  # noqa: E402
@@ -49,7 +49,7 @@ def apply(document: dict[str, Any]) -> dict[str, Any]:
     """Bring the node's CIB to ``document``."""
     runner = Timed()
     began = time.monotonic()
-    changed, _ = pacemaker.apply(runner, desired_cib(document, runner))
+    changed, _ = resources.apply(runner, desired_cib(document, runner))
     seconds = time.monotonic() - began
     return {
         "seconds": seconds,
@@ -95,7 +95,7 @@ def existing(path: Path, runs: int) -> dict[str, Any]:
         for _ in range(runs):
             began = time.monotonic()
             runner = Runner()
-            plan = pacemaker.plan(runner, desired_cib(document, runner), str(file))
+            plan = resources.plan(runner, desired_cib(document, runner), str(file))
             times.append(time.monotonic() - began)
             assert len(plan.changes) == changes, plan.text()
         seconds[phase] = statistics.median(times)

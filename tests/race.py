@@ -13,7 +13,7 @@ from lxml import etree
 
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
 
 WRITER = "race-written"
@@ -64,7 +64,7 @@ def apply(runner, who, rounds):
     for number in range(rounds):
         wishes = load_part(part(who, number))
         before = runner.patches
-        pacemaker.apply(runner, build.of_words(wishes.cib, unmanaged=wishes.unmanaged))
+        resources.apply(runner, build.of_words(wishes.cib, unmanaged=wishes.unmanaged))
         again.append(runner.patches - before - 1)
     return {"began": began, "ended": time.time(), "again": again}
 

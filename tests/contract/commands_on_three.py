@@ -15,6 +15,7 @@ from kvmha.pacemaker import desired, retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_three import VERSIONS, started, until
 
@@ -71,7 +72,7 @@ class Site:
 
     def deploy(self, allow="reload", **words):
         wanted = desired.of_words(load_part({"cib": words}).cib, unmanaged="keep")
-        return pacemaker.apply(self.runner, wanted, allow=allow, on_progress=self.here.tell)[0]
+        return resources.apply(self.runner, wanted, allow=allow, on_progress=self.here.tell)[0]
 
     def start_ap1(self):
         self.three.set_role("ap1", "Started")

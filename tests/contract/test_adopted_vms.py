@@ -24,6 +24,7 @@ from kvmha.operations.patch import system_master as patch
 from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pacemaker.system_domains import adopted
 from kvmha.pillar import load
 from tests import round_trip
@@ -133,7 +134,7 @@ def test_a_domain_gets_no_second_resource(nodes):
     def plan(name):
         pillar = copy.deepcopy(nodes.pillar)
         pillar["vms"].append(pillar["vms"][0] | {"name": name})
-        return pacemaker.plan(nodes.runner, desired.build(load(pillar), "external/sbd"))
+        return resources.plan(nodes.runner, desired.build(load(pillar), "external/sbd"))
 
     assert plan("intranet")
     with pytest.raises(Refused, match="vm-wiki and guest_wiki would both run wiki"):

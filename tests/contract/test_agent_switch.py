@@ -24,6 +24,8 @@ from kvmha.pacemaker.agents.system import install
 from kvmha.pacemaker.agents.virtual_domain import AGENT, STOCK
 from kvmha.pacemaker.cib.document import parse
 from kvmha.pacemaker.desired import of_words
+from kvmha.pacemaker.resources import system as resources
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load_part
 from tests.conftest import ROOT
 from tests.contract.cluster_of_one import Inside, inside, started
@@ -53,7 +55,7 @@ def desired(agent, **params):
 
 def deploy(node, wanted):
     agents = partial(system_switch.apply, node, wanted, print)
-    done, left = pacemaker.apply(node, wanted, allow="reload", switch_agents=agents)
+    done, left = resources.apply(node, wanted, allow="reload", switch_agents=agents)
     pacemaker.settle(node, 120)
     assert not left
     return done
@@ -91,25 +93,25 @@ def agents_in_use(node):
 @pytest.mark.slow
 def test_agent_and_settings_change_without_a_restart(node):
     wanted = desired(AGENT, shutdown_timeout=180, migration_transport="ssh")
-    plan = pacemaker.plan(node, wanted)
+    plan = resources.plan(node, wanted)
     assert (plan.disruption, plan.impact) == (Disruption.NONE, ())
     assert "without a restart" in plan.text()
     assert deploy(node, wanted).changes == plan.changes
     assert agents_in_use(node) == ["kvmha"]
     assert switch.PREFIX not in node.run(["cibadmin", "--query", "--scope=resources"]).stdout
-    assert not pacemaker.plan(node, wanted)
+    assert not resources.plan(node, wanted)
 
     wanted = desired(AGENT, migration_transport="tcp", monitor_scripts="/bin/true")
     assert deploy(node, wanted).disruption is Disruption.NONE
     assert_never_stopped(node)
 
     elsewhere = desired(AGENT, hypervisor="qemu:///session")
-    assert pacemaker.plan(node, elsewhere).disruption is Disruption.RESOURCE_RESTART
+    assert resources.plan(node, elsewhere).disruption is Disruption.RESOURCE_RESTART
 
 
 @pytest.mark.slow
 def test_a_switch_does_not_hide_a_change_that_needs_a_restart(node):
-    plan = pacemaker.plan(node, desired(AGENT, hypervisor="qemu:///session"))
+    plan = resources.plan(node, desired(AGENT, hypervisor="qemu:///session"))
     assert plan.disruption is Disruption.RESOURCE_RESTART
 
 
@@ -118,7 +120,7 @@ def test_nothing_is_switched_while_a_node_lacks_the_agent(node):
     node.run(["rm", "-r", f"{AGENTS}/kvmha"])
     with pytest.raises(KvmhaError, match="agent is missing on ha-host1"):
         deploy(node, desired(AGENT))
-    assert not pacemaker.plan(node, desired(STOCK))
+    assert not resources.plan(node, desired(STOCK))
     assert_never_stopped(node)
 
 
@@ -132,13 +134,13 @@ def test_a_switch_ends_by_itself_when_its_job_is_killed(node):
     node.run(["touch", "/run/slow"])
     library = f"PYTHONPATH={ROOT}:{ROOT}/_utils"
     with subprocess.Popen([*inside(node.pid), "env", library, sys.executable, "-c", job]):
-        held = lambda: "" if pacemaker.marks(node, None) else "not held yet"  # noqa: E731
+        held = lambda: "" if resources_system.marks(node, None) else "not held yet"  # noqa: E731
         eventually(held, timeout=120, interval=0.2)
         node.run(["pkill", "-KILL", "-f", "system_switch.run"])
-    (mark,) = pacemaker.marks(node, None)
+    (mark,) = resources_system.marks(node, None)
     assert "set unmanaged by a deployment" in mark["text"]
     node.run(["rm", "/run/slow"])
-    eventually(lambda: str(pacemaker.marks(node, None) or ""), timeout=120)
+    eventually(lambda: str(resources_system.marks(node, None) or ""), timeout=120)
     pacemaker.settle(node, 120)
     assert agents_in_use(node) == ["kvmha"]
     assert_never_stopped(node)
@@ -153,10 +155,10 @@ def begin(node, edited, until):
 def test_the_next_run_continues_a_switch_whose_host_died(node):
     edited = switch.edit(pacemaker.query(node), desired(AGENT))
     begin(node, edited, 2**31)
-    plan = pacemaker.plan(node, desired(AGENT))
+    plan = resources.plan(node, desired(AGENT))
     assert "finish the interrupted change" in plan.text()
     deploy(node, desired(AGENT))
-    assert (agents_in_use(node), pacemaker.marks(node, None)) == (["kvmha"], [])
+    assert (agents_in_use(node), resources_system.marks(node, None)) == (["kvmha"], [])
     assert_never_stopped(node)
 
 

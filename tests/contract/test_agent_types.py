@@ -7,8 +7,8 @@ import pytest
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pacemaker.system_agent_types import Typed
 from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load, load_part
@@ -22,7 +22,7 @@ def plan(tmp_path):
     path = tmp_path / "cib.xml"
     path.write_text(cib.EMPTY)
 
-    def call(words, runner=None, act=pacemaker.plan, **document):
+    def call(words, runner=None, act=resources_system.plan, **document):
         runner = runner or Runner()
         part = load_part({"cib": words, **document})
         types = Typed(Catalogue(runner, tmp_path / "cache"), refuse=part.agents == "refuse")
@@ -82,8 +82,8 @@ def test_what_an_agent_refuses_may_be_a_note(plan):
 
 def test_a_value_in_other_words_is_the_same(plan):
     first = {"resources": [filesystem(fast_stop="no")]}
-    plan(first, act=pacemaker.apply)
-    second, _ = plan({"resources": [filesystem(fast_stop="false")]}, act=pacemaker.apply)
+    plan(first, act=resources_system.apply)
+    second, _ = plan({"resources": [filesystem(fast_stop="false")]}, act=resources_system.apply)
     assert not second
     third = plan({"resources": [filesystem(options="noatime")]})
     assert [change.text() for change in third.changes] == [
@@ -97,7 +97,7 @@ def test_an_agent_is_asked_once_and_a_second_run_asks_none(plan):
     plan(pillar, first)
     plan(pillar, second)
     assert first.started == second.started + 1
-    plan(pillar, act=pacemaker.apply)
+    plan(pillar, act=resources_system.apply)
     plan(pillar, third)
     assert third.started == 0  # a file is read by no program
 
@@ -109,7 +109,9 @@ def test_parameters_of_a_vm_are_held_against_the_metadata_of_its_agent(example, 
     path = tmp_path / "cib.xml"
     path.write_text(cib.EMPTY)
     with pytest.raises(InvalidInput) as caught:
-        pacemaker.plan(Runner(), build.build(spec, "fence_sbd", types=types), cib_file=str(path))
+        resources_system.plan(
+            Runner(), build.build(spec, "fence_sbd", types=types), cib_file=str(path)
+        )
     assert {problem.place: problem.code for problem in caught.value.problems} == {
         "cib:primitive/vm-web1/param.migration_downtim": "UNKNOWN_OPTION",
         "cib:primitive/vm-web1/param.migration_speed": "WRONG_KIND",

@@ -14,7 +14,7 @@ import yaml
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 from tests.contract.simulated import Simulated
 
@@ -31,7 +31,7 @@ def test_case(path, example, changed, tmp_path):
     cluster.happens()
     (tmp_path / "cib.xml").write_text(cluster.text)
     desired = build.build(after, "external/sbd")
-    plan = pacemaker.plan(Runner(), desired, str(tmp_path / "cib.xml"))
+    plan = resources.plan(Runner(), desired, str(tmp_path / "cib.xml"))
     plan.refuse_above(permission(case["hits"]))
     for name in case["hits"]:
         with pytest.raises(Refused):

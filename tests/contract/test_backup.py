@@ -21,6 +21,7 @@ from kvmha.host import system as host
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_archive as archive
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import CONF, Inside, started
 
@@ -130,7 +131,7 @@ def cluster(example):
     cib["constraints"] = [{"id": "b-last", "kind": "order", "first": "vm-a", "then": "vm-b"}]
     with started() as pid:
         node, here = Inside(pid), Here(load(example("lab")), "ha-host1", "/none", {"fake"})
-        pacemaker.apply(node, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        resources_system.apply(node, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(node, 120)
         yield node, here, {"cib": collect(node, here)["objects"]["cib"]}
 

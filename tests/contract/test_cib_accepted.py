@@ -10,6 +10,7 @@ from lxml import etree
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources
 from tests import round_trip
 from tests.fuzz import cibs, report
 
@@ -101,7 +102,7 @@ def test_a_cib_of_a_newer_release_is_planned_without_its_consequences(tmp_path):
     text = (CASES / "cib_corpus" / "pacemaker_3_0.xml").read_text()
     path = tmp_path / "cib.xml"
     path.write_text(text.replace('crm_feature_set="3.20.1"', 'crm_feature_set="3.99.0"'))
-    plan = pacemaker.plan(Runner(), round_trip.wanted(pillar), str(path))
+    plan = resources.plan(Runner(), round_trip.wanted(pillar), str(path))
     (change,) = plan.changes
     assert change.text() == "+ cib:primitive/ip/meta/priority = 1"
     assert "cannot predict the cluster's actions" in plan.notes[-1]

@@ -13,6 +13,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources
 from tests import round_trip, taken_out
 from tests.contract.test_cib_accepted import VALID, names
 from tests.unit.pacemaker.test_cib_properties import LONG, examples
@@ -41,7 +42,7 @@ def test_a_value_that_left_the_pillar_leaves_the_cib_or_is_named(data):
         file = Path(folder, "cib.xml")
         file.write_text(text)
         try:
-            plan, left = pacemaker.apply(Runner(), desired, cib_file=str(file))
+            plan, left = resources.apply(Runner(), desired, cib_file=str(file))
         except KvmhaError as error:  # something else needs it
             assert any(refusal in str(error) for refusal in REFUSALS), error
             assert file.read_text() == text
@@ -51,5 +52,5 @@ def test_a_value_that_left_the_pillar_leaves_the_cib_or_is_named(data):
         is_told = any(KEPT in note for note in plan.notes)
         assert is_told or taken_out.shape(now) == taken_out.shape(expected)
         assert not left
-        again, _ = pacemaker.apply(Runner(), desired, cib_file=str(file))
+        again, _ = resources.apply(Runner(), desired, cib_file=str(file))
         assert not again and file.read_text() == now

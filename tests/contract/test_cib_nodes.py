@@ -7,8 +7,8 @@ import pytest
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 
 NODES = '<nodes><node id="1" uname="ha-host1"/><node id="2" uname="ha-host2"/></nodes>'
@@ -23,7 +23,7 @@ def apply(example, changed, tmp_path):
     def run(node):
         nodes = [node | {"attributes": {"rack": "b"}}]
         spec = load(changed(example("lab"), {"cib": {"nodes": nodes}}))
-        pacemaker.apply(Runner(), build.build(spec, "external/sbd"), cib_file=str(path))
+        resources.apply(Runner(), build.build(spec, "external/sbd"), cib_file=str(path))
         found = cib.parse(path.read_text()).iterfind("configuration/nodes/node")
         return {item.get("uname"): (item.get("id"), *item.xpath("*/*/@value")) for item in found}
 

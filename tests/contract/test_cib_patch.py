@@ -14,6 +14,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import patch as cib_patch
 from kvmha.pacemaker.cib.match import printed
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
 from tests.contract.cluster_of_one import Inside, started
 
@@ -100,7 +101,7 @@ def test_hundreds_of_objects_go_into_a_running_cluster_by_one_patch():
         for count in (60, 400):  # the second among those that are there
             part = load_part({"cib": dummies(count)})
             runner = Inside(pid)
-            done, left = pacemaker.apply(runner, build.of_words(part.cib))
+            done, left = resources.apply(runner, build.of_words(part.cib))
             assert done and not left
             assert runner.started <= 4
             text = pacemaker.query(Inside(pid)) or ""
@@ -110,7 +111,7 @@ def test_hundreds_of_objects_go_into_a_running_cluster_by_one_patch():
             ]
             assert ids == [f"r{n}" for n in range(count)]
         fewer = build.of_words(load_part({"cib": dummies(2)}).cib, unmanaged="remove")
-        pacemaker.apply(Inside(pid), fewer)
+        resources.apply(Inside(pid), fewer)
         text = pacemaker.query(Inside(pid)) or ""
         assert len(cib.parse(text).findall(".//resources/primitive")) == 2
         assert pacemaker.verify(Inside(pid)) == []

@@ -9,6 +9,7 @@ from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
 from tests.contract.cluster_of_one import Inside, started
 
@@ -30,7 +31,7 @@ def test_failures_are_forgotten():
             return Snapshot(0.0, (ObservedNode("ha-host1", **status),)).failed
 
         part = load_part(SPEC)
-        pacemaker.apply(runner, build.of_words(part.cib, unmanaged=part.unmanaged))
+        resources.apply(runner, build.of_words(part.cib, unmanaged=part.unmanaged))
         pacemaker.settle(runner, 120)
         assert failed() == ()
         runner.run(["crm_resource", "--resource", "vm-web", "--fail", "--node", "ha-host1"])

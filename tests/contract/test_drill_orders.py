@@ -10,6 +10,7 @@ from kvmha.drills import system as orders
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib_document
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
@@ -22,7 +23,7 @@ def a_cluster(tmp_path, monkeypatch, example):
     nodes = "".join(f'<node id="{name[-1]}" uname="{name}"/>' for name in NODES)
     text = cib_document.EMPTY.replace("<nodes/>", f"<nodes>{nodes}</nodes>")
     path.write_text(text.replace("<cib ", '<cib have-quorum="1" dc-uuid="1" '))
-    pacemaker.apply(Runner(), build.build(load(example("lab")), "external/sbd"), cib_file=str(path))
+    resources.apply(Runner(), build.build(load(example("lab")), "external/sbd"), cib_file=str(path))
     up = [f"--node-up={name}" for name in NODES]
     Runner().run(["crm_simulate", "--in-place", f"--xml-file={path}", *up])
     monkeypatch.setenv("CIB_file", str(path))
@@ -61,7 +62,7 @@ def test_everything_stops_before_fencing_goes_and_both_come_back(cib):
 def test_configuration_is_afterwards_what_it_was(cib, example):
     def planned():
         desired = build.build(load(example("lab")), "external/sbd")
-        return pacemaker.plan(Runner(), desired, cib_file=str(cib)).changes
+        return resources.plan(Runner(), desired, cib_file=str(cib)).changes
 
     assert not planned()
     orders.stop_all(Runner())

@@ -16,6 +16,7 @@ from kvmha.pacemaker import steering, system_transition
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import parse
 from kvmha.pacemaker.proposal import Proposal
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
@@ -37,7 +38,7 @@ def cluster():
     """Yield a node on which the slow Dummy stands in for the agent of VMs."""
     with started(first=f"{SLOW_DUMMY}cp /run/slow $AGENTS/VirtualDomain") as pid:
         inside = Inside(pid)
-        pacemaker.apply(inside, desired(properties={"stonith-enabled": False}))
+        resources_system.apply(inside, desired(properties={"stonith-enabled": False}))
         inside.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=DB1)
         yield inside
 
@@ -141,12 +142,16 @@ def test_a_start_that_never_ends_is_given_up(node, monkeypatch):
     set_role(node, "Started")
     until(node, "starting")
     with pytest.raises(TimedOut, match=r"not changed.*db1 is starting"):
-        pacemaker.apply(node, desired(nodes=[{"name": "ha-host1", "attributes": {"rack": "b"}}]))
+        resources_system.apply(
+            node, desired(nodes=[{"name": "ha-host1", "attributes": {"rack": "b"}}])
+        )
 
 
 def by_pillar(node, spec, on_progress):
     wanted = desired(nodes=[{"name": "ha-host1", "attributes": {"standby": "on"}}])
-    pacemaker.apply(node, wanted, allow={"resource_restart": ["first"]}, on_progress=on_progress)
+    resources_system.apply(
+        node, wanted, allow={"resource_restart": ["first"]}, on_progress=on_progress
+    )
 
 
 def by_maintenance(node, spec, on_progress):
@@ -173,7 +178,7 @@ def test_a_change_is_planned_again_after_the_wait(node, example, change, error):
     """The change interrupts no VM while db1 waits for its turn, but does when db1 runs."""
     first = {"id": "first", "agent": "ocf:pacemaker:Dummy", "ops": OPERATIONS}
     order = {"kind": "order", "id": "order", "first": "first", "then": "vm-db1"}
-    pacemaker.apply(node, desired(resources=[first], constraints=[order]))
+    resources_system.apply(node, desired(resources=[first], constraints=[order]))
     set_role(node, "Stopped", "first")
     pacemaker.settle(node, 120)
     node.run(["touch", "/run/hold-start"])

@@ -13,6 +13,7 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pacemaker.system_agent_types import Typed
 from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load
@@ -33,7 +34,7 @@ def running(spec, tmp_path, monkeypatch):
     nodes = "".join(f'<node id="{name[-1]}" uname="{name}"/>' for name in NODES)
     text = cib.EMPTY.replace("<nodes/>", f"<nodes>{nodes}</nodes>")
     path.write_text(text.replace("<cib ", '<cib have-quorum="1" dc-uuid="1" '))
-    pacemaker.apply(Runner(), build.build(spec, "external/sbd"), cib_file=str(path))
+    resources.apply(Runner(), build.build(spec, "external/sbd"), cib_file=str(path))
     up = [f"--node-up={name}" for name in NODES]
     Runner().run(["crm_simulate", "--in-place", f"--xml-file={path}", *up])
     monkeypatch.setenv("CIB_file", str(path))
@@ -108,7 +109,7 @@ def test_a_cluster_whose_sbd_resource_cannot_recover_gets_that_by_a_reload(spec,
     cluster.happens()
     path = tmp_path / "before.xml"
     path.write_text(cluster.text)
-    plan = pacemaker.plan(Runner(), desired, str(path))
+    plan = resources.plan(Runner(), desired, str(path))
     assert len(plan.changes) == 5
     assert plan.disruption is Disruption.RELOAD
 
@@ -126,7 +127,7 @@ def test_parameters_of_a_fence_agent_are_checked_against_its_metadata(example, c
     types = Typed(Catalogue(Runner(), tmp_path / "cache"))
     desired = build.build(spec, "external/sbd", "fencing", types=types)
     with pytest.raises(InvalidInput) as caught:
-        pacemaker.plan(Runner(), desired, str(path))
+        resources.plan(Runner(), desired, str(path))
     codes = {problem.place: problem.code for problem in caught.value.problems}
     assert codes["cib:primitive/fencing-board/param.ipadr"] == "UNKNOWN_OPTION"
 
@@ -149,7 +150,7 @@ def test_pacemaker_accepts_the_cib_of_every_example(name, example, tmp_path):
     path.write_text(cib.EMPTY.replace("<crm_config/>", WATCHDOG))
     secrets = dict.fromkeys(("ipmi.a", "ipmi.b", "ipmi.c", "pdu"), "kept-to-itself")
     desired = build.build(load(example(name)), "external/sbd", "fencing", secrets)
-    done, left = pacemaker.apply(Runner(), desired, cib_file=str(path))
+    done, left = resources.apply(Runner(), desired, cib_file=str(path))
     assert done and not left
     assert pacemaker.verify(Runner(), str(path)) == []
     assert "kept-to-itself" not in str(done.to_dict())

@@ -18,6 +18,7 @@ from kvmha.pacemaker.agents.system import FOLDER
 from kvmha.pacemaker.cib.document import parse
 from kvmha.pacemaker.desired import of_words
 from kvmha.pacemaker.resources import storage
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pacemaker.resources.parts import after, clone, op, values
 from kvmha.pacemaker.schema import Cib
 from kvmha.pillar import load
@@ -50,7 +51,7 @@ def desired(agent):
 def deploy(three, agent):
     wanted = desired(agent)
     agents = partial(system_switch.apply, three.on(), wanted, print)
-    done, left = pacemaker.apply(three.on(), wanted, allow="reload", switch_agents=agents)
+    done, left = resources_system.apply(three.on(), wanted, allow="reload", switch_agents=agents)
     three.settle()
     assert not left
     return done
@@ -123,7 +124,7 @@ def test_mounts_switch_once_all_hosts_have_the_agent_and_then_outlast_their_disk
     install(three, "ha-host2")
     with pytest.raises(KvmhaError, match="agent is missing on ha-host3"):
         deploy(three, AGENT)
-    assert not pacemaker.plan(three.on(), desired(STOCK))
+    assert not resources_system.plan(three.on(), desired(STOCK))
 
     install(three, "ha-host3")
     done = deploy(three, AGENT)

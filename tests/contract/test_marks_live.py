@@ -12,6 +12,7 @@ from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_archive as cib_archive
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load_part
 from tests.contract.cluster_of_one import Inside, started
 
@@ -79,7 +80,7 @@ def node():
     """Return a runner on a cluster that is as the pillar says, and on which all of it was done."""
     with started() as pid:
         runner = Inside(pid)
-        pacemaker.apply(runner, wanted())
+        resources_system.apply(runner, wanted())
         eventually(lambda: "" if runs(runner) else "web does not run", timeout=120)
         for argv, _, _ in DONE.values():
             runner.run(argv)
@@ -125,7 +126,7 @@ def test_each_mark_is_told_with_its_age_its_node_and_its_program(node, name):
     _, beginning, client = DONE[name]
     mark = next(
         candidate
-        for candidate in pacemaker.marks(node, wanted())
+        for candidate in resources_system.marks(node, wanted())
         if candidate["text"].startswith(beginning)
     )
     assert (mark["how"], mark["origin"]) == ("set", "ha-host1")
@@ -137,12 +138,12 @@ def test_each_mark_is_told_with_its_age_its_node_and_its_program(node, name):
 
 
 def test_nothing_else_is_a_mark(node):
-    assert len(pacemaker.marks(node, wanted())) == len(DONE)
+    assert len(resources_system.marks(node, wanted())) == len(DONE)
 
 
 def test_the_clusters_own_pillar_leaves_every_mark_in_place(node):
     before = pacemaker.query(node)
-    plan, _ = pacemaker.apply(node, wanted())
+    plan, _ = resources_system.apply(node, wanted())
     assert not plan
     assert pacemaker.query(node) == before
     left = [note for note in plan.notes if note.endswith(": left as it is")]
@@ -151,20 +152,20 @@ def test_the_clusters_own_pillar_leaves_every_mark_in_place(node):
 
 def test_to_look_at_marks_starts_one_program(node):
     runner = Inside(node.pid)
-    assert pacemaker.marks(runner, wanted())
+    assert resources_system.marks(runner, wanted())
     assert runner.started == 1
 
 
 def test_the_cib_as_a_file_tells_no_age(node, tmp_path):
     path = tmp_path / "cib.xml"
     path.write_text(pacemaker.query(node))
-    plan = pacemaker.plan(node, wanted(), str(path))
+    plan = resources_system.plan(node, wanted(), str(path))
     assert "web was stopped on purpose (target-role=Stopped): left as it is" in plan.notes
 
 
 def test_without_the_archive_a_stop_tells_its_age(node, monkeypatch):
     monkeypatch.setattr(cib_archive, "FOLDER", Path("/nonexistent"))
-    texts = [mark["text"] for mark in pacemaker.marks(node, wanted())]
+    texts = [mark["text"] for mark in resources_system.marks(node, wanted())]
     assert re.search(r"age unknown, last stopped \d+ s ago", texts[_place(texts, "web was")])
     assert "age unknown)" in texts[_place(texts, "db was set")]
 
@@ -174,10 +175,10 @@ def _place(texts, start):
 
 
 def test_a_pillar_that_says_otherwise_undoes_its_mark_alone(node):
-    plan, _ = pacemaker.apply(node, wanted(**{"target-role": "Started"}))
+    plan, _ = resources_system.apply(node, wanted(**{"target-role": "Started"}))
     assert [change.text().partition("  [")[0] for change in plan.changes] == [
         "~ cib:primitive/web/meta/target-role: Stopped -> Started"
     ]
     (undone,) = [note for note in plan.notes if note.endswith(": this plan undoes it")]
     assert undone.startswith("web was stopped on purpose")
-    assert len(pacemaker.marks(node, wanted(**{"target-role": "Started"}))) == len(DONE) - 1
+    assert len(resources_system.marks(node, wanted(**{"target-role": "Started"}))) == len(DONE) - 1

@@ -15,6 +15,7 @@ from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.outcome import MigrationFailed
+from kvmha.pacemaker.resources import system as resources
 from tests.contract.cluster_of_three import until
 from tests.contract.commands_on_three import location, site, spec, three  # noqa: F401
 
@@ -63,7 +64,7 @@ def test_pacemakers_own_move_is_tried_once_and_the_vm_is_monitored_again(site):
     site.until_protected("db1", "ha-host1")
     assert site.db1.log() == TRIED_ONCE
     reason = f"{FAILED}the test has made migrate_to fail"
-    notes = {mark["code"]: mark["text"] for mark in pacemaker.marks(site.runner, None)}
+    notes = {mark["code"]: mark["text"] for mark in resources.marks(site.runner, None)}
     assert notes["MIGRATION_FAILED"].startswith(reason)
     memory, look = Memory(began), Look.of(time.time(), pacemaker.status(site.runner), "")
     assert [event.sentence for event in (*memory.see(look), *memory.see(look))] == [f"{reason}."]

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.config_backup import older_cib
 from kvmha.core.plan import Disruption
 from kvmha.core.xml_text import text_of
 from kvmha.pacemaker import desired
-from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import marks, read, versions
 from kvmha.pacemaker.cib.document import KEEP, parse
 from kvmha.pacemaker.resources import PARTS
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
@@ -32,7 +33,7 @@ def plan(example, changed, tmp_path):
         cluster.happens()
         (tmp_path / "cib.xml").write_text(cluster.text)
         wanted = desired.build(spec(after), "external/sbd", part)
-        return pacemaker.plan(Reading(tmp_path / "cib.xml"), wanted)
+        return resources.plan(Reading(tmp_path / "cib.xml"), wanted)
 
     return make
 
@@ -66,7 +67,9 @@ def test_a_backup_from_before_the_default_restarts_nothing(example, changed, tmp
     )
     new.happens()
     root = parse(new.text)
-    versions.restore(root.find("configuration"), parse(old.text).find("configuration"))
+    current, saved = root.find("configuration"), parse(old.text).find("configuration")
+    older_cib.upgrade(saved, current)
+    versions.restore(current, saved)
     assert not versions.diff(parse(new.text).find("configuration"), root.find("configuration"))
     new.text = text_of(root)
     assert not new.happens()

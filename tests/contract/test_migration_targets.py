@@ -20,6 +20,8 @@ from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
@@ -127,9 +129,9 @@ def begin_standby(runner):
 
 
 def begin_deployment(runner, wanted):
-    plan = pacemaker.plan(runner, wanted)
+    plan = resources.plan(runner, wanted)
     with pytest.raises(Killed):
-        pacemaker.apply(runner, wanted)
+        resources.apply(runner, wanted)
     return plan
 
 
@@ -142,8 +144,10 @@ def test_a_deployment_that_changes_placement(running, spec):
     runner, wanted = running(spec()).runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd")
     plan = begin_deployment(runner, wanted)
     assert not restarted(runner, plan)
-    assert "kvmha-" not in pacemaker.plan(runner, wanted).text()
-    assert not pacemaker.marks(runner, wanted), "what an interrupted run leaves is no problem"
+    assert "kvmha-" not in resources.plan(runner, wanted).text()
+    assert not resources_system.marks(runner, wanted), (
+        "what an interrupted run leaves is no problem"
+    )
 
 
 def test_a_restart_of_the_cluster_services(running, spec, monkeypatch):
@@ -162,7 +166,7 @@ def restoring(running, spec):
     before = pacemaker.require_cib(here.runner)
     wanted = desired.build(spec(avoid=["ha-host1"]), "external/sbd")
     begin_deployment(here.runner, wanted)
-    pacemaker.apply(Reading(here.runner.path), wanted, cib_file=str(here.runner.path))
+    resources.apply(Reading(here.runner.path), wanted, cib_file=str(here.runner.path))
     node = Backed(here.cluster, "ha-host1", "/nowhere")
     saved = xml_text.text_of(node.configuration(pacemaker.require_cib(here.runner)))
     here.runner.path.write_text(before)
@@ -237,7 +241,7 @@ def test_what_would_divert_a_migrating_vm_waits_and_says_so(killed, spec, monkey
     monkeypatch.setattr(restart, "refuse_reset", lambda _: None)
     for change in (
         lambda: move.move(replace(here, tell=kill), ("a",), third, Plan()),
-        lambda: pacemaker.apply(here.runner, undone, on_progress=kill),
+        lambda: resources.apply(here.runner, undone, on_progress=kill),
         lambda: standby.apply(here.runner, standby.standby([target], "maintenance"), None, kill),
         lambda: restart.apply(here.runner, here.cluster, Plan(base=target), kill, kill),
     ):
@@ -249,8 +253,8 @@ def test_what_would_divert_a_migrating_vm_waits_and_says_so(killed, spec, monkey
 def test_a_deployment_deletes_its_targets_and_reports_no_forecast(running, spec):
     runner, wanted = running(spec()).runner, desired.build(spec(avoid=["ha-host1"]), "external/sbd")
     runner.after_patch = runner.play
-    done, left = pacemaker.apply(runner, wanted, allow="reload")
-    assert not (left or runner.targets() or pacemaker.plan(runner, wanted))
+    done, left = resources.apply(runner, wanted, allow="reload")
+    assert not (left or runner.targets() or resources.plan(runner, wanted))
     assert "a runs on" in done.text() and "migrat" not in done.text()
 
 
@@ -267,7 +271,7 @@ def test_a_migration_from_a_dead_host_holds_up_nothing(killed, spec):
     root.set("dc-uuid", root.find("status/*[@uname='ha-host2']").get("id"))
     runner.path.write_text(xml_text.text_of(root))
     runner.after_patch = runner.play
-    assert pacemaker.apply(runner, wanted, on_progress=pytest.fail)[0]
+    assert resources.apply(runner, wanted, on_progress=pytest.fail)[0]
 
 
 def test_the_next_run_deletes_the_targets_of_a_killed_one(running, spec):

@@ -16,6 +16,7 @@ from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 
 EXAMPLES = ["lab", "minimal", "two_node", "three_node"]
@@ -71,7 +72,7 @@ def running(example, tmp_path) -> Path:
     nodes = "".join(f'<node id="{n[-1]}" uname="{n}"/>' for n in names)
     text = cib.EMPTY.replace("<nodes/>", f"<nodes>{nodes}</nodes>")
     path.write_text(text.replace("<cib ", '<cib have-quorum="1" dc-uuid="1" '))
-    pacemaker.apply(Runner(), wanted_of(example("lab")), cib_file=str(path))
+    resources.apply(Runner(), wanted_of(example("lab")), cib_file=str(path))
     up = [f"--node-up={name}" for name in names]
     Runner().run(["crm_simulate", "--in-place", f"--xml-file={path}", *up])
     return path
@@ -80,22 +81,22 @@ def running(example, tmp_path) -> Path:
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_every_example_makes_a_cib_that_pacemaker_accepts(example, name, cib_file):
     desired = wanted_of(example(name))
-    plan, _ = pacemaker.apply(Runner(), desired, cib_file=str(cib_file))
+    plan, _ = resources.apply(Runner(), desired, cib_file=str(cib_file))
     assert len(plan.changes) >= 7
     assert pacemaker.verify(Runner(), str(cib_file)) == []
-    assert not pacemaker.plan(Runner(), desired, str(cib_file))
+    assert not resources.plan(Runner(), desired, str(cib_file))
 
 
 @pytest.mark.parametrize("agent", ["external/sbd", "fence_sbd"])
 def test_each_part_alone_is_accepted(example, cib_file, agent):
     for part in build.PARTS:
         desired = build.build(load(example("three_node")), agent, part)
-        pacemaker.apply(Runner(), desired, cib_file=str(cib_file))
+        resources.apply(Runner(), desired, cib_file=str(cib_file))
         assert pacemaker.verify(Runner(), str(cib_file)) == []
 
 
 def test_plan_changes_nothing(example, cib_file):
-    assert pacemaker.plan(Runner(), wanted_of(example("lab")), str(cib_file))
+    assert resources.plan(Runner(), wanted_of(example("lab")), str(cib_file))
     assert cib_file.read_text() == cib.EMPTY
 
 
@@ -104,15 +105,15 @@ def test_processes_do_not_grow_with_the_number_of_objects(example, changed, cib_
     many = {f"vms[{number}]": {**vm, "name": f"web{number}"} for number in range(40)}
     desired = wanted_of(changed(example("lab"), many | {"validate": {}}))
     first, nothing = Runner(), Runner()
-    assert len(pacemaker.apply(first, desired, cib_file=str(cib_file))[0].changes) > 120
-    assert not pacemaker.apply(nothing, desired, cib_file=str(cib_file))[0]
+    assert len(resources.apply(first, desired, cib_file=str(cib_file))[0].changes) > 120
+    assert not resources.apply(nothing, desired, cib_file=str(cib_file))[0]
     assert (first.started, nothing.started) == (2, 0)  # a file is read by no program
 
 
 def test_one_changed_value_is_one_change(example, changed, running):
     spec = changed(example("lab"), {"vms[0].start_timeout": "4min"})
     runner = Runner()
-    plan, _ = pacemaker.apply(runner, wanted_of(spec), cib_file=str(running))
+    plan, _ = resources.apply(runner, wanted_of(spec), cib_file=str(running))
     assert [c.text() for c in plan.changes] == [
         "~ cib:primitive/vm-web1/op/start@timeout: 120s -> 240s"
     ]
@@ -122,48 +123,48 @@ def test_one_changed_value_is_one_change(example, changed, running):
 def test_what_strangers_configured_survives_byte_for_byte(example, cib_file):
     text = cib.EMPTY.replace("<resources/>", f"<resources>\n{STRANGERS}    </resources>")
     cib_file.write_text(text)
-    pacemaker.apply(Runner(), wanted_of(example("lab")), cib_file=str(cib_file))
+    resources.apply(Runner(), wanted_of(example("lab")), cib_file=str(cib_file))
     after = cib_file.read_text()
     assert STRANGERS in after and "vm-web1" in after
 
 
 def test_a_change_by_another_in_between_is_kept_and_the_plan_made_afresh(example, cib_file):
     runner = Meddling(cib_file, times=2)
-    pacemaker.apply(runner, wanted_of(example("lab")), cib_file=str(cib_file))
+    resources.apply(runner, wanted_of(example("lab")), cib_file=str(cib_file))
     text = cib_file.read_text()
     assert 'name="elsewhere" value="0"' in text and 'id="vm-web1"' in text
     assert runner.started == 2 + 1 + 1  # the same edits are judged once
 
 
 def test_tries_are_bounded(example, cib_file, monkeypatch):
-    monkeypatch.setattr(pacemaker, "TRIES", 5)
+    monkeypatch.setattr("kvmha.pacemaker.resources.system.TRIES", 5)
     runner = Meddling(cib_file, times=99)
     with pytest.raises(KvmhaError, match="5 times"):
-        pacemaker.apply(runner, wanted_of(example("lab")), cib_file=str(cib_file))
+        resources.apply(runner, wanted_of(example("lab")), cib_file=str(cib_file))
     assert "vm-web1" not in cib_file.read_text()
 
 
 def test_a_change_elsewhere_does_not_make_a_shown_plan_stale(example, cib_file):
     desired = wanted_of(example("lab"))
-    shown = pacemaker.plan(Runner(), desired, str(cib_file))
+    shown = resources.plan(Runner(), desired, str(cib_file))
     runner = Meddling(cib_file, times=1)
-    assert pacemaker.apply(runner, desired, shown.digest, str(cib_file))[0] == shown
+    assert resources.apply(runner, desired, shown.digest, str(cib_file))[0] == shown
 
 
 def test_a_change_of_what_was_shown_makes_the_plan_stale(example, cib_file):
     desired = wanted_of(example("lab"))
-    shown = pacemaker.plan(Runner(), desired, str(cib_file))
+    shown = resources.plan(Runner(), desired, str(cib_file))
     runner = Meddling(cib_file, times=1, name="stonith-timeout")
     with pytest.raises(StalePlan, match="stonith-timeout: 0 -> 82s"):
-        pacemaker.apply(runner, desired, shown.digest, str(cib_file))
+        resources.apply(runner, desired, shown.digest, str(cib_file))
     assert "vm-web1" not in cib_file.read_text()
 
 
 def test_what_another_has_done_already_is_not_stale(example, cib_file):
     desired = wanted_of(example("lab"))
-    shown = pacemaker.plan(Runner(), desired, str(cib_file))
-    pacemaker.apply(Runner(), desired, cib_file=str(cib_file))
-    assert not pacemaker.apply(Runner(), desired, shown.digest, str(cib_file))[0]
+    shown = resources.plan(Runner(), desired, str(cib_file))
+    resources.apply(Runner(), desired, cib_file=str(cib_file))
+    assert not resources.apply(Runner(), desired, shown.digest, str(cib_file))[0]
 
 
 def test_what_pacemaker_would_not_accept_is_refused_in_its_words(example, changed, cib_file):
@@ -176,7 +177,7 @@ def test_what_pacemaker_would_not_accept_is_refused_in_its_words(example, change
         "resources": [{"id": "x", "agent": "ocf:heartbeat:Dummy", "ops": twice}],
     }
     desired = wanted_of(changed(example("lab"), {"cib": broken}))
-    for call in (pacemaker.plan, lambda *a: pacemaker.apply(a[0], a[1], cib_file=a[2])):
+    for call in (resources.plan, lambda *a: resources.apply(a[0], a[1], cib_file=a[2])):
         with pytest.raises(KvmhaError, match="duplicate of x-monitor"):
             call(Runner(), desired, str(cib_file))
     assert cib_file.read_text() == cib.EMPTY
@@ -189,7 +190,7 @@ def test_a_fault_that_was_there_before_does_not_stop_us(example, cib_file):
         "</operations></primitive>"
     )
     cib_file.write_text(cib.EMPTY.replace("<resources/>", f"<resources>{fault}</resources>"))
-    plan, _ = pacemaker.apply(Runner(), wanted_of(example("lab")), cib_file=str(cib_file))
+    plan, _ = resources.apply(Runner(), wanted_of(example("lab")), cib_file=str(cib_file))
     assert any("already had this error" in note and "o2" in note for note in plan.notes)
     assert 'id="vm-web1"' in cib_file.read_text()
 
@@ -204,14 +205,14 @@ def test_first_plan_says_what_would_start(example, running):
     for gone in root.xpath("//*[@id='vm-web1' or contains(@id, 'storage-vm-web1')]"):
         gone.getparent().remove(gone)
     running.write_text(etree.tostring(root, encoding="unicode"))
-    plan = pacemaker.plan(Runner(), wanted_of(spec), str(running))
+    plan = resources.plan(Runner(), wanted_of(spec), str(running))
     assert plan.disruption is Disruption.NONE
     assert any(note.startswith("vm-web1 starts on ha-host") for note in plan.notes)
 
 
 def test_a_changed_mount_option_restarts_what_stands_on_it(example, changed, running):
     spec = changed(example("lab"), {"storage.filesystems[0].options": "noatime,coherency=full"})
-    plan = pacemaker.plan(Runner(), wanted_of(spec), str(running))
+    plan = resources.plan(Runner(), wanted_of(spec), str(running))
     assert plan.disruption is Disruption.RESOURCE_RESTART
     assert "fs-vmstore restarts on ha-host1, ha-host2, ha-host3" in "\n".join(plan.notes)
     assert "vm-web1 restarts on ha-host2" in "\n".join(plan.notes)
@@ -227,14 +228,14 @@ def test_a_changed_mount_option_restarts_what_stands_on_it(example, changed, run
 def test_a_vm_that_must_leave_its_node(example, changed, running, migrate, expected):
     impact, disruption = expected
     spec = changed(example("lab"), {"vms[0].avoid": ["ha-host2"], "vms[0].migrate": migrate})
-    plan = pacemaker.plan(Runner(), wanted_of(spec), str(running))
+    plan = resources.plan(Runner(), wanted_of(spec), str(running))
     assert plan.disruption is disruption
     assert any(note.startswith(f"vm-web1 {impact}") for note in plan.notes)
 
 
 def test_a_vm_stays_when_it_prefers_another_node(example, changed, running):
     spec = changed(example("lab"), {"vms[0].prefer": ["ha-host1", "ha-host3"]})
-    plan = pacemaker.plan(Runner(), wanted_of(spec), str(running))
+    plan = resources.plan(Runner(), wanted_of(spec), str(running))
     assert len(plan.changes) == 2 and plan.disruption is Disruption.NONE
     assert plan.notes == ()
 
@@ -245,15 +246,15 @@ def test_a_plan_that_fences_a_node_says_so(example, changed, running):
     text = text.replace("X", 'in_ccm="false" crmd="offline"')
     text = text.replace('name="stonith-enabled" value="true"', 'name="stonith-enabled" value="0"')
     running.write_text(text)
-    plan = pacemaker.plan(Runner(), wanted_of(example("lab")), str(running))
+    plan = resources.plan(Runner(), wanted_of(example("lab")), str(running))
     assert plan.disruption is Disruption.CLUSTER_STOP
     assert any(note.startswith("ha-host1 is fenced") for note in plan.notes)
 
 
 def test_a_vm_that_left_the_pillar_is_named_and_kept(example, changed, cib_file):
-    pacemaker.apply(Runner(), wanted_of(example("three_node")), cib_file=str(cib_file))
+    resources.apply(Runner(), wanted_of(example("three_node")), cib_file=str(cib_file))
     fewer = changed(example("three_node"), {"vms[0]": None})
-    plan = pacemaker.plan(Runner(), wanted_of(fewer), str(cib_file))
+    plan = resources.plan(Runner(), wanted_of(fewer), str(cib_file))
     left = (
         "primitive/vm-db1",
         *(f"constraint/{kind}-storage-vm-db1" for kind in ("order", "colocation")),
@@ -269,16 +270,16 @@ def test_a_vm_that_left_the_pillar_is_named_and_kept(example, changed, cib_file)
 
 
 def test_without_a_cluster_the_plan_is_made_from_nothing(example):
-    plan = pacemaker.plan(Runner(), wanted_of(example("lab")))
+    plan = resources.plan(Runner(), wanted_of(example("lab")))
     assert len(plan.changes) == 20
     assert plan.notes == ("Pacemaker does not run on this node: planned from an empty CIB",)
     with pytest.raises(KvmhaError, match=r"does not run on this node.*hint"):
-        pacemaker.apply(Runner(), wanted_of(example("lab")))
+        resources.apply(Runner(), wanted_of(example("lab")))
 
 
 def test_a_file_that_is_missing_is_an_error(example, tmp_path):
     with pytest.raises(KvmhaError, match=r"none\.xml cannot be read"):
-        pacemaker.plan(Runner(), wanted_of(example("lab")), str(tmp_path / "none.xml"))
+        resources.plan(Runner(), wanted_of(example("lab")), str(tmp_path / "none.xml"))
 
 
 # --- status ------------------------------------------------------------------------------------

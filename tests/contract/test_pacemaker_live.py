@@ -15,6 +15,7 @@ from kvmha.corosync import system as corosync
 from kvmha.fencing import system_fencer as fencers
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
@@ -72,10 +73,10 @@ def properties():
 
 def test_the_whole_minimal_cib_is_taken_by_a_running_cluster(node, example):
     desired = build.build(load(example("minimal")), "external/sbd")
-    shown = pacemaker.plan(node(), desired)
+    shown = resources_system.plan(node(), desired)
     first, nothing = node(), node()
-    assert pacemaker.apply(first, desired, shown.digest)[0] == shown
-    assert not pacemaker.apply(nothing, desired)[0]
+    assert resources_system.apply(first, desired, shown.digest)[0] == shown
+    assert not resources_system.apply(nothing, desired)[0]
     assert (first.started, nothing.started) == (3, 1)
     assert pacemaker.verify(node()) == []
     # A device that goes while it starts is waited for until that ends.
@@ -89,7 +90,7 @@ def test_a_state_that_has_nothing_to_do_starts_one_program(node, properties):
     def state():
         def apply():
             spent = meter()
-            done, left = pacemaker.apply(node(), desired, allow="reload")
+            done, left = resources_system.apply(node(), desired, allow="reload")
             cost = dataclasses.asdict(spent())
             return {**done.to_dict(), "left": left.to_dict(), "cost": cost}
 
@@ -106,15 +107,15 @@ def test_the_cluster_has_settled_when_settle_returns(node):
     quick = Resource(id="quick", agent="ocf:pacemaker:Dummy")
     off = NvSet(values={"stonith-enabled": False})
     desired = build.of_words(Cib(properties=(off,), resources=(quick,)), unmanaged="keep")
-    pacemaker.apply(node(), desired)
+    resources_system.apply(node(), desired)
     messages: list[str] = []
     pacemaker.settle(node(), 60, messages.append)
     (resource,) = pacemaker.status(node())["resources"]
     assert (resource["id"], resource["role"]) == ("quick", "Started")
-    plan = pacemaker.plan(node(), build.of_words(Cib(properties=(off,)), unmanaged="remove"))
+    plan = resources_system.plan(node(), build.of_words(Cib(properties=(off,)), unmanaged="remove"))
     assert plan.disruption is Disruption.RESOURCE_RESTART
     assert plan.placement == {"quick": (("ha-host1",), ())}
-    pacemaker.apply(node(), build.of_words(Cib(properties=(off,)), unmanaged="remove"))
+    resources_system.apply(node(), build.of_words(Cib(properties=(off,)), unmanaged="remove"))
     pacemaker.settle(node(), 120)
     assert pacemaker.status(node())["resources"] == []
 
@@ -122,7 +123,7 @@ def test_the_cluster_has_settled_when_settle_returns(node):
 def test_a_change_of_the_configuration_in_between_is_noticed_and_kept(node, properties):
     meddler = ["crm_attribute", "--type=crm_config", "--name=elsewhere", "--update=1"]
     runner = Meddling(node().pid, meddler)
-    assert len(pacemaker.apply(runner, properties())[0].changes) == 1
+    assert len(resources_system.apply(runner, properties())[0].changes) == 1
     assert 'name="elsewhere"' in (pacemaker.query(node()) or "")
     assert runner.queries == 2  # the plan was made twice
 
@@ -130,12 +131,12 @@ def test_a_change_of_the_configuration_in_between_is_noticed_and_kept(node, prop
 def test_a_change_of_the_status_in_between_does_no_harm(node, properties):
     busy = ["crm_attribute", "--node=ha-host1", "--lifetime=reboot", "--name=x", "--update=1"]
     runner = Meddling(node().pid, busy)
-    assert len(pacemaker.apply(runner, properties())[0].changes) == 1
+    assert len(resources_system.apply(runner, properties())[0].changes) == 1
     assert runner.queries == 1  # the plan was made once
 
 
 def test_fencing_answers_and_fences_with_a_device_that_works(node):
-    pacemaker.apply(node(), FENCING)
+    resources_system.apply(node(), FENCING)
 
     def missing() -> str:
         return "; ".join(fencers.answers(node(), ["ha-host1", "ghost"])["problems"])

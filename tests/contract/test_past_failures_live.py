@@ -11,6 +11,7 @@ from kvmha.health.status import Status
 from kvmha.health.system import of_crm_mon
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import Inside, started
 
@@ -64,7 +65,7 @@ def test_fencer_that_failed_and_runs_again_is_a_note_with_the_command_that_clear
             eventually(missing, timeout=120)
             return pacemaker.status(node)
 
-        pacemaker.apply(node, build.of_words(load_part({"cib": CIB}).cib, unmanaged="keep"))
+        resources.apply(node, build.of_words(load_part({"cib": CIB}).cib, unmanaged="keep"))
         pacemaker.settle(node, 120)
         past = fail(1, until="Started")
         problems, (note,) = judged(spec, past)

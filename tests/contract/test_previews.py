@@ -12,7 +12,7 @@ import yaml
 
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
 
 CASES = sorted((Path(__file__).parents[1] / "cases" / "previews").iterdir())
@@ -22,6 +22,6 @@ CASES = sorted((Path(__file__).parents[1] / "cases" / "previews").iterdir())
 def test_preview_of_case(case):
     part = load_part({"cib": yaml.safe_load((case / "change.yaml").read_text())})
     desired = build.of_words(part.cib, unmanaged="keep")
-    plan = pacemaker.plan(Runner(), desired, str(case / "cib.xml"))
+    plan = resources.plan(Runner(), desired, str(case / "cib.xml"))
     # Pacemaker 3.0.0 and 3.0.3 have other words for a CIB of a later release: plan_3*.txt.
     assert plan.text() + "\n" in [path.read_text() for path in sorted(case.glob("plan*.txt"))]

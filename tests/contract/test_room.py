@@ -13,9 +13,9 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.pacemaker import desired, format_crm_simulate, system_room
-from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge, room, versions
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pacemaker.system_simulation import simulate, with_down
 from kvmha.pillar import load
 from tests.contract.cluster_of_three import HOSTS, _usr
@@ -67,7 +67,7 @@ class Site(Simulated):
 
     def plan(self):
         (path := self.folder / "cib.xml").write_text(self.text)
-        return pacemaker.plan(Runner(), desired.build(load(self.pillar), "external/sbd"), path)
+        return resources.plan(Runner(), desired.build(load(self.pillar), "external/sbd"), path)
 
     def deploy(self):
         self.text = merge.edit(self.text, desired.build(load(self.pillar), "external/sbd"))[0]

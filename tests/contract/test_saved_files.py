@@ -15,7 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.corosync import format_conf
 from kvmha.corosync.system import export_conf
 from kvmha.operations.vm_import import format_ovf, format_vmx
-from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import files_beside
 from kvmha.pillar.system import findings
@@ -52,7 +52,7 @@ def export_domain(path):
 
 
 def export_cib(path):
-    return pacemaker.export(Runner(), {}, str(path))
+    return resources.export(Runner(), {}, str(path))
 
 
 READERS = {

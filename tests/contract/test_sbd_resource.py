@@ -15,6 +15,7 @@ from kvmha.fencing import system_fencer as fencers
 from kvmha.fencing import system_sbd as sbd
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 from tests.contract.cluster_of_one import Inside, started
 
@@ -83,7 +84,7 @@ def test_it_runs_without_one_disk_and_recovers_from_a_stall(disks, tmp_path, exa
     disks[0].unlink()
     with started(first=hanging_sbd(tmp_path)) as pid:
         node = Inside(pid)
-        pacemaker.apply(node, build.build(spec, "external/sbd"))
+        resources.apply(node, build.build(spec, "external/sbd"))
         wait_for(node, "Started")  # a start runs the monitor
         assert pacemaker.status(node)["failures"] == []
 

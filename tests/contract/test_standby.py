@@ -9,6 +9,7 @@ from kvmha.core.plan import Disruption
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
@@ -86,7 +87,7 @@ def test_the_timeout_of_a_migration_follows_the_memory_and_restarts_nothing(
     def plan(memory, **more):
         keys = {"vms[0].prefer": ["ha-host1"], "vms[0].migrate": True, "vms[0].memory": memory}
         spec = load(changed(example("lab"), keys | more))
-        return pacemaker.plan(runner, desired.build(spec, "external/sbd"))
+        return resources.plan(runner, desired.build(spec, "external/sbd"))
 
     runner = cluster(migrate=True)
     assert not plan("2GiB"), "stop_timeout is long enough"

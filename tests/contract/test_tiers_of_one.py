@@ -10,6 +10,7 @@ import pytest
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pacemaker.resources import tiers
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
@@ -50,13 +51,13 @@ def running(node):
 
 
 def test_address_is_there_while_a_member_is_up(node, wanted):
-    pacemaker.apply(node, wanted)
+    resources_system.apply(node, wanted)
     pacemaker.settle(node, 120)
     everything = {"vm-db1", "vm-db2", "vm-ap1", "vm-ap2", "up-ap1", "up-ap2", "vip-ap"}
     missing = lambda: "" if running(node) == everything else str(running(node))  # noqa: E731
     eventually(missing, timeout=120)
     assert ADDRESS in addresses(node)
-    assert not pacemaker.plan(node, wanted)
+    assert not resources_system.plan(node, wanted)
 
 
 def test_address_stays_with_one_member_and_goes_with_the_last(node):

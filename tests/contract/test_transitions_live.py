@@ -18,6 +18,7 @@ from kvmha.health.system_explain import explained
 from kvmha.operations.vm_restart import system_node as restart
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
@@ -39,7 +40,7 @@ def node():
     }
     with started(first=SLOW_DUMMY) as pid:
         inside = Inside(pid)
-        pacemaker.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        resources.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(inside, 120)
         yield inside
 

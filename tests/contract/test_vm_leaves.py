@@ -12,8 +12,8 @@ from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.host import system as host
 from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 from tests.contract.simulated import Simulated
 
@@ -47,7 +47,7 @@ def standing(example, changed, tmp_path):
         spec = load(changed(before, {"vms[2].state": "absent"} | more))
         runner, desired = Reading(tmp_path / "cib.xml"), build.build(spec, "external/sbd")
         vm = removal.former(spec, "ap1")
-        return pacemaker.plan(runner, desired), removal.plan_vm(runner, spec, vm, desired).plan
+        return resources.plan(runner, desired), removal.plan_vm(runner, spec, vm, desired).plan
 
     return plans
 

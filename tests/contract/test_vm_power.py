@@ -17,6 +17,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.desired import of_words
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
 from kvmha.vms.domain import format as domain
 from kvmha.vms.snapshots import system_catalogue as catalogues
@@ -117,7 +118,7 @@ def test_a_stop_a_failed_start_and_a_start_with_a_real_pacemaker(example):
     with started() as pid:
         here = NodeContext(Inside(pid), load(example("lab")), "ha-host1")
         here.runner.run(["mkdir", "/run/vm"])
-        pacemaker.apply(here.runner, of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        resources.apply(here.runner, of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         power.start(here, WEB1)
         power.stop(here, WEB1)
         assert not power.plan_stop(here, WEB1)

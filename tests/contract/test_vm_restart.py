@@ -10,6 +10,7 @@ from kvmha.operations.vm_restart import system_node as restart
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
@@ -22,7 +23,7 @@ def node():
     cib = {"properties": {"stonith-enabled": False}, "resources": [resource]}
     with started() as pid:
         inside = Inside(pid)
-        pacemaker.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        resources.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(inside, 120)
         yield inside
 

@@ -7,7 +7,7 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.deployment.system_waiting import staying
 from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
@@ -24,8 +24,8 @@ def test_it_keeps_its_rules_unless_another_rule_moves_it(example, changed, tmp_p
         return build.build(load(changed(before, keys)), "external/sbd")
 
     away = {"vms[1].prefer": ["ha-host3"], "vms[1].avoid": ["ha-host2"], "vms[0].priority": 7}
-    assert "vm-ap1" in pacemaker.plan(runner, desired(away)).placement
-    held = pacemaker.plan(runner, staying(runner, desired(away), {"vm-ap1": ""}))
+    assert "vm-ap1" in resources.plan(runner, desired(away)).placement
+    held = resources.plan(runner, staying(runner, desired(away), {"vm-ap1": ""}))
     assert not held.placement and "vm-db1" in held.text() and "vm-ap1" not in held.text()
 
     together = {"placement.together": [{"vms": ["db1", "ap1"], "strict": True}]}

@@ -17,9 +17,10 @@ from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import desired_xml as cib_codec
-from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
+from kvmha.pacemaker.resources import system as resources
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
 from tests import round_trip
 
@@ -77,9 +78,9 @@ def attempt_plan(random: Random) -> str:
     with tempfile.TemporaryDirectory(prefix="kvmha-fuzz-") as folder:
         path = Path(folder, "cib.xml")
         path.write_bytes(broken(random))
-        exported = load_part({"cib": pacemaker.export(Runner(), {}, str(path))})
-        assert not pacemaker.plan(Runner(), build.of_words(exported.cib), str(path))
-        pacemaker.plan(Runner(), random.choice(examples()), str(path))
+        exported = load_part({"cib": resources_system.export(Runner(), {}, str(path))})
+        assert not resources.plan(Runner(), build.of_words(exported.cib), str(path))
+        resources.plan(Runner(), random.choice(examples()), str(path))
     return "planned"
 
 

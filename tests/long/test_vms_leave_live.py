@@ -6,6 +6,7 @@ from kvmha.core.allowance import Allowance
 from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import Inside, started
 
@@ -47,7 +48,7 @@ def test_they_stop_side_by_side_in_their_own_time_and_are_then_forgotten(example
     spec = load(example("three_node") | {"vms": vms, "validate": {}})
     with started(first=AGENT) as pid:
         node, running = Inside(pid), desired.of_words(cib, unmanaged="keep")
-        pacemaker.apply(node, running)
+        resources_system.apply(node, running)
         pacemaker.settle(node, 60)
         allow = Allowance.from_pillar("resource_restart")
         todo = removal.plan_vm(node, spec, spec.former_vms[0], running, allow)

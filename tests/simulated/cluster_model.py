@@ -13,8 +13,8 @@ from kvmha.corosync import format_conf
 from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import format_crm_mon, format_crm_simulate
 from kvmha.pacemaker import system_simulation as system_simulate
-from kvmha.pacemaker.agents.migration import KEEP
 from kvmha.pacemaker.cib import document, history, merge, settings
+from kvmha.pacemaker.cib.history import KEEP
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 from tests.simulated import cib_tools

@@ -13,6 +13,7 @@ from typing import Any
 from lxml import etree
 
 from kvmha.config_backup import objects as backup
+from kvmha.config_backup import older_cib
 from kvmha.config_backup import system_lvm as lvm
 from kvmha.config_backup.system import Here, read
 from kvmha.core import files, records, xml_text
@@ -32,7 +33,6 @@ from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
-from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
 from kvmha.pacemaker.proposal import Proposal, no_worse_than
@@ -268,7 +268,7 @@ def _restore(configuration: Any, saved: str, only: str) -> None:
     """A backup from before kvmha had agents must not take them from the VMs: they would restart."""
     former = xml_text.parse(saved, "cib")
     steering.forget(former)
-    switch.upgrade(former, configuration)
+    older_cib.upgrade(former, configuration)
     versions.restore(configuration, former, only)
 
 

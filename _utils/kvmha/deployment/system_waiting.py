@@ -16,6 +16,7 @@ from kvmha.core.runner import Runner
 from kvmha.deployment.running_vms import under_tasks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import DesiredCib, parse
+from kvmha.pacemaker.resources import system as resources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import desired as domain
@@ -67,7 +68,7 @@ def staying(runner: Runner, desired: DesiredCib, targets: Mapping[str, str] | No
         rules = current.xpath("configuration/constraints/rsc_location[@rsc=$id]", id=resource)
         tree.find("constraints").extend(map(copy.deepcopy, rules))
     held = replace(desired, tree=tree)
-    for resource, (before, after) in pacemaker.plan(runner, held).placement.items():
+    for resource, (before, after) in resources.plan(runner, held).placement.items():
         is_checked = resource in targets or resource.startswith("vm-")
         if is_checked and before and after and after != (targets.get(resource),):
             raise Refused(

@@ -9,6 +9,7 @@ from kvmha.core.values import whole_seconds
 from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.watchdog_wait import NAME, seconds
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.spec import timeouts
@@ -36,7 +37,7 @@ def apply(runner: Runner, spec: ClusterSpec, root: Path) -> None:
     needed, current, cib_file = _compare(runner, spec, root)
     if 0 < current < needed:
         longer = Cib(properties=(NvSet(values={NAME: f"{needed}s"}),))
-        pacemaker.apply(
+        resources.apply(
             runner, pacemaker_desired.of_words(longer, unmanaged="keep"), cib_file=cib_file
         )
 

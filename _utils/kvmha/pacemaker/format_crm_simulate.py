@@ -15,9 +15,8 @@ from typing import Any
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Placement
-from kvmha.pacemaker.agents.virtual_domain import AGENT, STOCK
 
-_MACHINE, _FENCER = (AGENT, STOCK), "stonith:"
+_FENCER = "stonith:"
 _FENCE = re.compile(r"fence \((?P<action>.*)\)", re.IGNORECASE)
 # A guest node is named with the resource that it runs in: "guest1 (resource: vm-guest1)".
 _GUEST = re.compile(r"(?P<node>.+) \(resource: (?P<resource>.+)\)")
@@ -196,10 +195,10 @@ def _cloned_resources(root: Any) -> set[str]:
     }
 
 
-def machines(root: Any) -> frozenset[str]:
-    """Return the virtual machines that would run in the end, by their resources' names."""
+def running(root: Any, agents: tuple[str, ...]) -> frozenset[str]:
+    """Return the resources of ``agents`` that would run in the end."""
     places = expected(root)
-    return frozenset(name for name in _resources_of_agent(root, _MACHINE) if places.get(name))
+    return frozenset(name for name in _resources_of_agent(root, agents) if places.get(name))
 
 
 def _resources_of_agent(root: Any, agent: str | tuple[str, ...]) -> frozenset[str]:

@@ -13,10 +13,10 @@ from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker.agents.migration import KEEP
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history, masking
 from kvmha.pacemaker.cib import patch as cib_patch
+from kvmha.pacemaker.cib.history import KEEP
 
 NOT_RUNNING_HERE = "Pacemaker does not run on this node"
 _START_HINT = "start it: salt NODE state.apply kvmha.node.running, or systemctl start pacemaker"

@@ -27,6 +27,7 @@ from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.pacemaker.desired import without
 from kvmha.pacemaker.proposal import no_worse_than
 from kvmha.pacemaker.resources import of_vm
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
@@ -107,7 +108,7 @@ def plan_vm(
 def _plan(
     runner: Runner, spec: ClusterSpec, vms: Sequence[Vm], desired: DesiredCib, text: str
 ) -> Removal:
-    plan = pacemaker.plan(runner, replace(_gone(vms), owners=desired.owners), after=desired)
+    plan = resources_system.plan(runner, replace(_gone(vms), owners=desired.owners), after=desired)
     plan, timeouts = leaving.with_stop_timeouts(plan, parse(text), vms)
     if timeouts:
         edited = switch.edit(text, timeouts)
@@ -123,14 +124,14 @@ def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Pla
     """
     if removal.timeouts:
         change_live = partial(system_switch.apply, runner, removal.timeouts, on_progress)
-        pacemaker.apply(runner, removal.timeouts, switch_agents=change_live)
+        resources_system.apply(runner, removal.timeouts, switch_agents=change_live)
     # One change: Pacemaker begins nothing new until the stop that it has begun has ended.
     resources = [f"vm-{vm.name}" for vm in removal.vms]
     mark = partial(leaving.stop, vms=removal.vms)
     edit = plain(runner, "stop the absent VMs", mark, *resources)
     stopped = transition(runner, edit, no_worse_than(removal.plan), on_progress)
     running = _running(runner, removal.vms)
-    pacemaker.apply(runner, _gone([vm for vm in removal.vms if vm.name not in running]))
+    resources_system.apply(runner, _gone([vm for vm in removal.vms if vm.name not in running]))
     if running:
         hint = "check whether the VM or the cluster is in maintenance: salt NODE pacemaker.marks"
         lines = (f"{name} still runs on {', '.join(hosts)}" for name, hosts in running.items())

@@ -14,6 +14,7 @@ from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.marks import TARGETS
+from kvmha.pacemaker.domains import AGENTS
 from kvmha.pacemaker.proposal import Proposal
 
 # Prints the same actions as --simulate, which carries them out in memory beside: that takes longer,
@@ -176,9 +177,11 @@ def losses(runner: Runner, text: str) -> dict[str, list[str]]:
     nodes = _members(cib.parse(text))
     if not nodes:
         return {}
-    running = crm_simulate.machines(simulate(runner, text))
+    running = crm_simulate.running(simulate(runner, text), AGENTS)
     return {
-        node: sorted(running - crm_simulate.machines(simulate(runner, with_down(text, node))))
+        node: sorted(
+            running - crm_simulate.running(simulate(runner, with_down(text, node)), AGENTS)
+        )
         for node in nodes
     }
 

@@ -23,6 +23,7 @@ from kvmha.host import system as host
 from kvmha.host import system_room as room
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.desired import of_words
+from kvmha.pacemaker.resources import system as resources
 from kvmha.pacemaker.resources.vms import on_filesystem
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.system_transition import plain, transition
@@ -231,7 +232,7 @@ def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """Tie ``vm`` to where its disks go; in a highstate, no other state may have done that yet."""
     ties = tuple(tie for item in spec.filesystems_of_disks(vm) for tie in on_filesystem(vm, item))
     if ties and pacemaker.query(runner) is not None:
-        pacemaker.apply(runner, of_words(Cib(constraints=ties), unmanaged="keep"), allow="reload")
+        resources.apply(runner, of_words(Cib(constraints=ties), unmanaged="keep"), allow="reload")
 
 
 def _release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
+from kvmha.config_backup import older_cib
 from kvmha.core.xml_text import text_of
 from kvmha.deployment import outline
 from kvmha.deployment.cluster_plan import CLUSTER, Line
@@ -82,7 +83,9 @@ def test_old_failures_drive_no_vm_off_its_host(deploy, older):
 
 
 def test_an_older_backup_keeps_the_retries(deploy, older):
-    versions.restore((root := deploy()).find("configuration"), older.find("configuration"))
+    current, saved = (root := deploy()).find("configuration"), older.find("configuration")
+    older_cib.upgrade(saved, current)
+    versions.restore(current, saved)
     assert {"vm-db1", "dlm", "vip-ap"} <= retries.retried(root)
     deploy(root)
     assert not deploy.changes

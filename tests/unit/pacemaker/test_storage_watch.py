@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
+from kvmha.config_backup import older_cib
 from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import document, merge, versions
 from kvmha.pacemaker.desired import build
@@ -99,7 +100,7 @@ def test_a_backup_from_before_the_agents_is_restored_with_them(example):
     desired = build(load(example("lab")), "external/sbd")
     current = document.parse(merge.edit(RELEASED.read_text(), desired)[0]).find("configuration")
     saved = document.parse(RELEASED.read_text())
-    switch.upgrade(saved.find("configuration"), current)
+    older_cib.upgrade(saved.find("configuration"), current)
     versions.restore(current, saved.find("configuration"))
     changes = merge.edit(document.xml_text.text_of(current.getparent()), desired)[1]
     assert [change for change in changes if "fencing" not in change.address] == []

@@ -5,11 +5,11 @@ See docs/adr/0059-a-failed-migration-costs-nothing.md.
 
 from __future__ import annotations
 
-# Node attributes, each followed by the VM's resource. The last two are private: not in the CIB.
-KEEP = "kvmha-keep-"  # pins the VM to the node: ARRIVING, or "TIME TARGET REASON" after a failure
+from kvmha.pacemaker.cib.history import ARRIVING, KEEP
+
+# Private node attributes, which are not in the CIB, each followed by the VM's resource.
 PROGRESS = "kvmha-progress-"  # on the source, until the outcome is in the CIB: percent, from 1
 CANCEL = "kvmha-cancel-"  # on the source: "yes" ends the migration
-ARRIVING = "arriving"
 
 FUNCTIONS = f"""
 # -- Live migration ------------------------------------------------------------------------------

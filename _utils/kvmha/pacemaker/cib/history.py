@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import printable
-from kvmha.pacemaker.agents.migration import ARRIVING, KEEP
 
+# With a resource's id, the node attribute that pins it: ARRIVING, or "TIME TARGET REASON".
+KEEP, ARRIVING = "kvmha-keep-", "arriving"
 _MEMBERS = "status/node_state[@join='member'][@crmd='online' or @crmd > 0]"
 _PINS = f"{_MEMBERS}/transient_attributes/*/nvpair[starts-with(@name, '{KEEP}')]"
 _PENDING = "-1"

@@ -11,7 +11,7 @@ from lxml import etree
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change
 from kvmha.core.secrets import HIDDEN
-from kvmha.pacemaker.cib import older_migration, room, thresholds
+from kvmha.pacemaker.cib import room
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address, shown_pair, summary
 from kvmha.pacemaker.cib.marks import TARGETS
@@ -84,8 +84,6 @@ def restore(configuration: Any, saved: Any, only: str = "") -> None:
     Which nodes there are, and which are in standby, stays as it is.
     """
     saved = copy.deepcopy(saved)
-    older_migration.upgrade(saved, configuration)
-    thresholds.upgrade(saved, configuration)
     if only:
         _restore_object(configuration, saved, only)
         return

@@ -19,6 +19,7 @@ from kvmha.disks import system_owners as disk_owners
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_removal as removal
 from kvmha.pacemaker.desired import without
+from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pacemaker.resources.lvm import identity, resources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import path, volumes
@@ -169,7 +170,7 @@ def plan_removal(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     desired = volume(spec, name)
     resource = Plan()
     if pacemaker.query(runner) is not None:
-        resource = pacemaker.plan(runner, without(resources(desired)))
+        resource = resources_system.plan(runner, without(resources(desired)))
     plan = lvm_desired.plan_removal(
         spec, desired, read(runner).volume(desired.name), managed=bool(resource)
     )
@@ -193,7 +194,7 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
     if any(change.address.startswith("cib:") for change in plan.changes):
         clone, primitive = resources(desired)
         removal.stop(runner, clone if desired.shared else primitive)
-        pacemaker.apply(runner, without(resources(desired)))
+        resources_system.apply(runner, without(resources(desired)))
         # That took its time: the name has to lead to the same volume still.
         lvm_desired.plan_removal(spec, desired, read(runner).volume(desired.name), managed=True)
     if any(change.address.startswith("lv:") for change in plan.changes):

@@ -1,10 +1,12 @@
-"""Restoring a backup from before VMs migrated by default, and stayed put after a failure."""
+"""A backup of the CIB that predates kvmha's agents, retries, or live migration by default."""
 
 from __future__ import annotations
 
 import copy
 from typing import Any
 
+from kvmha.pacemaker.agents import switch
+from kvmha.pacemaker.cib import thresholds
 from kvmha.pacemaker.cib.document import KEEP
 
 _RULE = f"constraints/rsc_location[starts-with(@id, '{KEEP}')]"
@@ -16,6 +18,28 @@ _ALLOWED = "meta_attributes/nvpair[@name='allow-migrate']"
 
 
 def upgrade(saved: Any, current: Any) -> None:
+    """Add them to the ``saved`` configuration, as the ``current`` one has them."""
+    switch.upgrade(saved, current)
+    _add_migration(saved, current)
+    _add_retries(saved, current)
+
+
+def _add_retries(saved: Any, current: Any) -> None:
+    """Add the clone for retries, and the thresholds, to a backup that predates them."""
+    clone = "resources/clone[primitive[@provider='kvmha']/@type='Retry']"
+    if saved.xpath(clone):
+        return
+    saved.find("resources").extend(map(copy.deepcopy, current.xpath(clone)))
+    ours = {
+        vm.get("id"): thresholds.defaults_of(vm) for vm in current.iterfind("resources//primitive")
+    }
+    for vm in saved.findall("resources//primitive"):
+        if (pairs := ours.get(vm.get("id"))) and not thresholds.applicable(vm):
+            for home in vm.xpath(thresholds.HOME)[:1]:
+                home.extend(map(copy.deepcopy, pairs))
+
+
+def _add_migration(saved: Any, current: Any) -> None:
     """Add today's migration settings to such a configuration: without them, VMs would restart."""
     if saved.xpath(_RULE) or not current.xpath(_RULE):
         return
