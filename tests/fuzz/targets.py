@@ -294,7 +294,7 @@ def _crm_simulate(text):
     for action in format_crm_simulate.actions(root):
         action.plain_reason()
     format_crm_simulate.placement(root)
-    format_crm_simulate.running(root, ("ocf:",))
+    format_crm_simulate.expected_of(root, ("ocf:",))
     format_scores.parse(root)
 
 

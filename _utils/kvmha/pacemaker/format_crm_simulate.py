@@ -195,7 +195,7 @@ def _cloned_resources(root: Any) -> set[str]:
     }
 
 
-def running(root: Any, agents: tuple[str, ...]) -> frozenset[str]:
+def expected_of(root: Any, agents: tuple[str, ...]) -> frozenset[str]:
     """Return the resources of ``agents`` that would run in the end."""
     places = expected(root)
     return frozenset(name for name in _resources_of_agent(root, agents) if places.get(name))

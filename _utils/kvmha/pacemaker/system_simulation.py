@@ -177,10 +177,10 @@ def losses(runner: Runner, text: str) -> dict[str, list[str]]:
     nodes = _members(cib.parse(text))
     if not nodes:
         return {}
-    running = crm_simulate.running(simulate(runner, text), AGENTS)
+    running = crm_simulate.expected_of(simulate(runner, text), AGENTS)
     return {
         node: sorted(
-            running - crm_simulate.running(simulate(runner, with_down(text, node)), AGENTS)
+            running - crm_simulate.expected_of(simulate(runner, with_down(text, node)), AGENTS)
         )
         for node in nodes
     }
