@@ -60,7 +60,7 @@ def act(
 
         salt ha-host1 kvmha_job.act jobs.system_vm_power.start confirm=alpha
     """
-    return _perform("act", name, arguments or {}, spec, confirm, test)
+    return _perform("act", name, arguments or {}, spec, confirm, test=test)
 
 
 @_changing
@@ -79,11 +79,11 @@ def task(
 
         salt ha-host1 kvmha_job.task operations.vm_snapshot.system_node.delete confirm=alpha
     """
-    return _perform("task", name, arguments or {}, spec, confirm, test)
+    return _perform("task", name, arguments or {}, spec, confirm, test=test)
 
 
 def _perform(
-    entry: str, name: str, arguments: dict[str, Any], spec: str, confirm: str, test: bool | None
+    entry: str, name: str, arguments: dict[str, Any], spec: str, confirm: str, *, test: bool | None
 ) -> dict[str, Any]:
     """A minion that is no node has no cluster's name, so the step's name confirms its steps."""
     is_of_any_minion = confirm == name and not node_calls.needs_node(node_calls.marked(entry, name))

@@ -58,8 +58,13 @@ def snapshots(name: str = "", minion: str = "") -> dict[str, Any]:
 
 
 @typed
-def revert_vm(
-    name: str, snapshot: str, confirm: str = "", test: bool = False, minion: str = ""
+def revert_vm(  # noqa: PLR0917 - Salt fills arguments by their names
+    name: str,
+    snapshot: str,
+    confirm: str = "",
+    test: bool = False,
+    minion: str = "",
+    allow: str | dict[str, Any] = "",
 ) -> dict[str, Any]:
     """Power a VM off, take it back to a snapshot, and start it again if it was running.
 
@@ -70,6 +75,7 @@ def revert_vm(
     :param str confirm: The VM's name. Required to make changes.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``.
 
     CLI Example:
 
@@ -78,7 +84,7 @@ def revert_vm(
         salt-run kvmha.revert_vm web1 before-update confirm=web1
     """
     options = {"vm": name, "name": snapshot, "confirm": confirm}
-    return _job("revert_vm", vm_snapshot.revert, minion, test=test, **options)
+    return _job("revert_vm", vm_snapshot.revert, minion, allow=allow, test=test, **options)
 
 
 @typed

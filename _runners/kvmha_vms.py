@@ -40,7 +40,11 @@ def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
 
 @typed
 def start_vm(
-    name: str | list[str], confirm: str = "", test: bool = False, minion: str = ""
+    name: str | list[str],
+    confirm: str = "",
+    test: bool = False,
+    minion: str = "",
+    allow: str | dict[str, Any] = "",
 ) -> dict[str, Any]:
     """Start VMs that are stopped, failed or paused, and wait until they run.
 
@@ -48,6 +52,7 @@ def start_vm(
     :param str confirm: Needed only if other VMs must make room: their names.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``. Replaces ``confirm``.
 
     CLI Example:
 
@@ -55,16 +60,25 @@ def start_vm(
 
         salt-run kvmha.start_vm web1
     """
-    return _job("start_vm", vm_power.start, minion, vms=names_in(name), confirm=confirm, test=test)
+    return _job(
+        "start_vm",
+        vm_power.start,
+        minion,
+        vms=names_in(name),
+        confirm=confirm,
+        allow=allow,
+        test=test,
+    )
 
 
 @typed
-def stop_vm(
+def stop_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     name: str | list[str],
     confirm: str = "",
     force: bool = False,
     test: bool = False,
     minion: str = "",
+    allow: str | dict[str, Any] = "",
 ) -> dict[str, Any]:
     """Shut down VMs, and keep them stopped until ``kvmha.start_vm``.
 
@@ -73,6 +87,7 @@ def stop_vm(
     :param bool force: Cut the power without a shutdown. Default: False.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``. Replaces ``confirm``.
 
     CLI Example:
 
@@ -81,7 +96,7 @@ def stop_vm(
         salt-run kvmha.stop_vm web1 confirm=web1
     """
     options = {"vms": names_in(name), "force": force, "confirm": confirm}
-    return _job("stop_vm", vm_power.stop, minion, test=test, **options)
+    return _job("stop_vm", vm_power.stop, minion, allow=allow, test=test, **options)
 
 
 @typed
@@ -93,6 +108,7 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     test: bool = False,
     minion: str = "",
     force: bool = False,
+    allow: str | dict[str, Any] = "",
 ) -> dict[str, Any]:
     """Shut down VMs and start them again, one after the other. Pending changes take effect.
 
@@ -106,6 +122,7 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param bool force: Cut the power without a shutdown. Default: False.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``. Replaces ``confirm``.
 
     CLI Example:
 
@@ -115,12 +132,19 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.restart_vm web1 confirm=web1 to=ha-host2 window=22:00-23:00
     """
     options = {"vms": names_in(name), "to": to, "window": window, "confirm": confirm}
-    return _job("restart_vm", vm_restart.apply, minion, force=force, test=test, **options)
+    return _job(
+        "restart_vm", vm_restart.apply, minion, force=force, allow=allow, test=test, **options
+    )
 
 
 @typed
-def move_vm(
-    name: str | list[str], to: str, confirm: str = "", test: bool = False, minion: str = ""
+def move_vm(  # noqa: PLR0917 - Salt fills arguments by their names
+    name: str | list[str],
+    to: str,
+    confirm: str = "",
+    test: bool = False,
+    minion: str = "",
+    allow: str | dict[str, Any] = "",
 ) -> dict[str, Any]:
     """Move VMs to another node: live if they have ``migrate``, else by a restart.
 
@@ -131,6 +155,7 @@ def move_vm(
     :param str confirm: Names of the VMs that restart, if any.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``. Replaces ``confirm``.
 
     CLI Example:
 
@@ -139,7 +164,7 @@ def move_vm(
         salt-run kvmha.move_vm web1 to=ha-host2
     """
     options = {"vms": names_in(name), "to": to, "confirm": confirm}
-    return _job("move_vm", vm_move.apply, minion, test=test, **options)
+    return _job("move_vm", vm_move.apply, minion, allow=allow, test=test, **options)
 
 
 @typed

@@ -94,7 +94,7 @@ class Importer:
         here = node_calls.NodeContext(Runner(), load(self.pillar), "ha-host1", self.lines.append)
         entry, call = node_calls.request(function, *args)
         answer = node_calls.answer(here, entry.partition(".")[2], **call)
-        return node_calls.result(function, here.node, answer)
+        return node_calls.result(function, answer)
 
     def survey(self, path: Path, **more: Any) -> Survey:
         return self.ask(system_node.survey, Request(str(path), filesystem="vmstore", **more))

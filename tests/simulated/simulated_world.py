@@ -231,7 +231,10 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], d
         patch.object(system_lock, "_path", lambda vm: Path(locks, Path(vm).name)),
     ):
         opts, grains = {"id": node.host.name}, {"os": "Debian", "os_family": "Debian"}
-        salt = {"saltutil.is_running": lambda _: []}
+        salt = {
+            "saltutil.is_running": lambda _: [],
+            "libvirt_domain.plan": lambda *_: Plan().to_dict(),
+        }
         minion = node_calls.Minion(Runner(), opts, node.pillar, grains, salt, digest)
         return node_calls.answer(minion, entry, name, arguments)
 

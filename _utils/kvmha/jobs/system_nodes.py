@@ -83,7 +83,7 @@ class Nodes:
         return cls(master, {minion: minion for minion in ids})
 
     def within(self, seconds: float) -> Nodes:
-        """Return these nodes for a poll: a call ends after ``seconds``, whoever is still at work."""
+        """Return these nodes for a poll: a call ends after ``seconds``, whoever still works."""
         return replace(self, limit=seconds)
 
     def ask(

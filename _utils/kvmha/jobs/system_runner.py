@@ -10,9 +10,9 @@ from datetime import datetime
 from typing import Any
 
 from kvmha.config_backup.system_master import around_change
-from kvmha.core.allowance import AllowanceLike, permission
+from kvmha.core.allowance import Allowance, AllowanceLike, permission
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Plan
+from kvmha.core.plan import Disruption, Plan
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.window import next_start
@@ -41,7 +41,7 @@ class Work:
     """The steps of a job, in order. Without steps there is nothing to do, and ``notes`` say why.
 
     The user must type ``confirm``, if any, to cause ``effect`` ("stops db1").
-    A job that takes ``allow`` has a ``command``: its runner function and arguments, for hints.
+    A job that needs ``allow`` as well has a ``command``: its runner function and arguments.
     ``backup`` is the reason for a backup before the first step. ``notes`` and ``proceed`` end the
     preview, ``closing`` the result. ``seconds`` is the longest that the work may take, for a
     maintenance window.
@@ -85,9 +85,11 @@ def run(
     start = next_start(window, datetime.fromtimestamp(master.world.now()), work.seconds)
     when = [f"begins at {start:%Y-%m-%d %H:%M}, by the master's clock"] if window else []
     todo = preview(work.steps).noted(*work.notes, *when)
-    if allow is not None:
+    if work.command and allow is not None:
         job.command = command_line(*work.command, f"confirm={work.confirm}")
         _permit(job, todo, allow, test=test)
+    elif allow and is_permitted(todo, allow):
+        work = replace(work, confirm=work.confirm if confirm else "")
     if test:
         how = f"add confirm={work.confirm}" if work.confirm else "leave out test=True"
         return todo.noted(work.proceed or f"to proceed, {how}").to_dict()
@@ -150,6 +152,18 @@ def in_sequence(results: Sequence[Plan]) -> Plan:
 def command_line(function: str, *arguments: str) -> str:
     """Return what to type to call the runner function ``function``."""
     return shlex.join(["salt-run", f"kvmha.{function}", *arguments])
+
+
+def is_permitted(todo: Plan, allow: AllowanceLike) -> bool:
+    """Return True if the command's ``allow`` replaces ``confirm``; Refused if ``todo`` exceeds it.
+
+    The pillar's ``allow`` does not count, and a loss of data always needs ``confirm``.
+    """
+    allowed = Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow)
+    if above := Plan(tuple(change for change in todo.changes if not allowed.covers(change))):
+        hint = f"repeat the command with allow={above.disruption.pillar_name}"
+        raise Refused(f"{above.text()}\nrefused, because this needs permission", hint=hint)
+    return Disruption.RELOAD < todo.disruption < Disruption.DATA_LOSS
 
 
 def _permit(job: Job, todo: Plan, allow: AllowanceLike, *, test: bool) -> None:

@@ -67,8 +67,8 @@ def heard(
             is_signed = signatures.checker(opts)
             while not over.is_set():
                 event = bus.get_event(wait=0.5, tag=TAG)
-                if event and event.get("id") in nodes(opts) and _is_own(event, is_signed):
-                    on_message(_format_event(event))
+                if event and event.get("id") in nodes(opts) and is_own(event, is_signed):
+                    on_message(format_event(event))
 
     listener = threading.Thread(target=listen, daemon=True)
     listener.start()
@@ -79,13 +79,14 @@ def heard(
         listener.join(timeout=5)
 
 
-def _is_own(event: Mapping[str, Any], is_signed: Callable[..., bool]) -> bool:
+def is_own(event: Mapping[str, Any], is_signed: Callable[..., bool]) -> bool:
+    """Return True if the minion that ``event`` names has signed it."""
     data = event.get("data")
     if not isinstance(data, Mapping):
         return False
     return is_signed(event["id"], data.get("signature"), TAG, data.get("message"))
 
 
-def _format_event(event: Mapping[str, Any]) -> str:
+def format_event(event: Mapping[str, Any]) -> str:
     """Return an event as a line; a node can send one with any content."""
     return printable.line(f"{event['id']}: {event['data']['message']}")[:_LONGEST]

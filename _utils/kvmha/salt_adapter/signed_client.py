@@ -99,9 +99,11 @@ class SignedJob:
         event = self._client.event.get_event(wait=0.25, full=True, auto_reconnect=True)
         if not event:
             return {}
-        if event["tag"] == progress_events.TAG and event["data"].get("id") in self.minions:
-            if progress_events._is_own(event["data"], self._client.is_signed):
-                self._tell(progress_events._format_event(event["data"]))
+        is_progress = (
+            event["tag"] == progress_events.TAG and event["data"].get("id") in self.minions
+        )
+        if is_progress and progress_events.is_own(event["data"], self._client.is_signed):
+            self._tell(progress_events.format_event(event["data"]))
         if not event["tag"].startswith(self._tags):
             return {}
         if not (answer := self._client.answer(event)):

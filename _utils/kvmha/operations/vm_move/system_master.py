@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
@@ -17,12 +18,20 @@ from kvmha.vms.tasks.record import gives_way
 
 
 def apply(
-    master: Master, vms: Sequence[str], *, to: str, confirm: str, test: bool
+    master: Master,
+    vms: Sequence[str],
+    *,
+    to: str,
+    confirm: str,
+    test: bool,
+    allow: AllowanceLike = "",
 ) -> dict[str, Any]:
     """Move ``vms`` to the node ``to``; see ``salt-run kvmha.move_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work, title = partial(_work, vms=tuple(vms), to=to), f"the move of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, test=test, node=to or "?", light=True)
+    return run(
+        master, title, work, confirm=confirm, allow=allow, test=test, node=to or "?", light=True
+    )
 
 
 def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs import system_vm_power as power
 from kvmha.jobs.system_job import Job, refuse
@@ -17,13 +18,19 @@ from kvmha.salt_adapter.system_salt_master import Master
 
 
 def stop(
-    master: Master, vms: Sequence[str], *, force: bool, confirm: str, test: bool
+    master: Master,
+    vms: Sequence[str],
+    *,
+    force: bool,
+    confirm: str,
+    test: bool,
+    allow: AllowanceLike = "",
 ) -> dict[str, Any]:
     """Stop ``vms`` and keep them stopped; see ``salt-run kvmha.stop_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work = partial(_stop, vms=tuple(vms), force=force)
     title = f"the stop of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, test=test, light=True)
+    return run(master, title, work, confirm=confirm, allow=allow, test=test, light=True)
 
 
 def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
@@ -47,14 +54,16 @@ def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
     )
 
 
-def start(master: Master, vms: Sequence[str], *, confirm: str, test: bool) -> dict[str, Any]:
+def start(
+    master: Master, vms: Sequence[str], *, confirm: str, test: bool, allow: AllowanceLike = ""
+) -> dict[str, Any]:
     """Start ``vms``; see ``salt-run kvmha.start_vm``."""
     hint = "(hint: remove the key, and repeat the command)"
     named = vms_named(master.cluster(None)[1], vms)
     refuse([f"{vm.name} has stopped: true in the pillar {hint}" for vm in named if vm.stopped])
     work = partial(_start, vms=tuple(vms))
     title = f"the start of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, test=test, light=True)
+    return run(master, title, work, confirm=confirm, allow=allow, test=test, light=True)
 
 
 def _resume(job: Job, vm: str) -> Step | None:

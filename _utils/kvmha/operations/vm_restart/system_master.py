@@ -6,11 +6,12 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, preview, run
-from kvmha.operations.vm_restart.system_node import longest
+from kvmha.operations.vm_restart.system_node import longest, plan_restart, restart
 from kvmha.salt_adapter.system_salt_master import Master
 
 
@@ -22,6 +23,7 @@ def apply(
     window: str = "",
     force: bool = False,
     confirm: str = "",
+    allow: AllowanceLike = "",
     test: bool = False,
 ) -> dict[str, Any]:
     """Restart ``vms`` and return what was done, as a plan; see ``salt-run kvmha.restart_vm``.
@@ -30,13 +32,22 @@ def apply(
     those in ``confirm``.
     """
     vms_named(master.cluster(None)[1], vms)
-    options = {"to": to, "force": True} if force else {"to": to}  # older nodes lack the argument
-    work, title = partial(_work, vms=vms, options=options), f"the restart of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, test=test, node=to, window=window, light=True)
+    work, title = partial(_work, vms=vms, to=to, force=force), f"the restart of {', '.join(vms)}"
+    return run(
+        master,
+        title,
+        work,
+        confirm=confirm,
+        allow=allow,
+        test=test,
+        node=to,
+        window=window,
+        light=True,
+    )
 
 
-def _work(job: Job, vms: Sequence[str], options: dict[str, Any]) -> Work:
-    steps = [_step(job, vm, options) for vm in vms]
+def _work(job: Job, vms: Sequence[str], to: str, force: bool) -> Work:
+    steps = [_step(job, vm, to, force) for vm in vms]
     stopping = dict.fromkeys([*vms, *preview(steps).interrupted])
     return Work(
         steps,
@@ -46,15 +57,17 @@ def _work(job: Job, vms: Sequence[str], options: dict[str, Any]) -> Work:
     )
 
 
-def _step(job: Job, vm: str, options: dict[str, Any]) -> Step:
+def _step(job: Job, vm: str, to: str, force: bool) -> Step:
     node = job.node_for(vm)  # its host can read its domain XML
-    todo = job.plan(node, "restart_vm", vm=vm, **options)
+    todo = job.ask(node, plan_restart, vm, to, force)
 
-    def restart() -> Plan:
-        done = job.apply(node, "restart_vm", todo, vm=vm, **options)
+    def act() -> Plan:
+        for line in todo.impact:
+            job.master.progress(f"  {line}")
+        done = job.ask(node, restart, vm, to, force, todo.digest)
         # The VMs that stop with it may be anywhere after an earlier step.
         everywhere = job.master.in_service(job.cluster)
         job.find_power_cuts(everywhere if len(todo.interrupted) > 1 else [node])
         return done
 
-    return Step(todo, restart, if_failed=f"{vm} may be down")
+    return Step(todo, act, if_failed=f"{vm} may be down")

@@ -17,6 +17,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.jobs.system_vm_power import cut_power
 from kvmha.pacemaker import consequences, retries, services, steering, transitions
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
@@ -26,9 +27,33 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.consequences import Consequence
 from kvmha.pacemaker.proposal import no_worse_than
+from kvmha.pacemaker.resources import migration_time
 from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
+from kvmha.vms import system_lock as lock
+
+
+@looks
+def plan_restart(here: NodeContext, vm: str, to: str, force: bool) -> Plan:
+    """Return ``plan``; raise Refused if the VM is busy, or has changes that are not deployed."""
+    folder, todo = here.cluster.folder_of(here.vm(vm)), plan(here.runner, vm, to, force=force)
+    missing = Plan.from_dict(here.minion.salt["libvirt_domain.plan"](here.minion.document, vm))
+    if todo.disruption and missing:
+        lines = "; ".join(change.text() for change in missing.changes)
+        text = f"{vm} would start without these changes, which are not deployed: {lines}"
+        raise Refused(text, hint="salt-run kvmha.plan")
+    return replace(todo, impact=(*lock.refuse_busy(folder), *todo.impact))
+
+
+@acts
+def restart(here: NodeContext, vm: str, to: str, force: bool, expect: str) -> Plan:
+    """Restart ``vm``, if its plan still has the digest ``expect``."""
+    todo = plan_restart(here, vm, to, force)
+    todo.refuse_stale(expect)
+    seconds = longest(here.cluster, todo) or migration_time.to_settle(here.cluster)
+    lock.make_way(here.cluster.folder_of(here.vm(vm)), "a restart")
+    return apply(here.runner, vm, todo, seconds, force=force, tell=here.tell)
 
 
 def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core import printable, values
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.health.text import table
 from kvmha.jobs.system_job import Job
@@ -55,7 +56,13 @@ def delete(
 
 
 def revert(
-    master: Master, vm: str, name: str, *, confirm: str = "", test: bool = False
+    master: Master,
+    vm: str,
+    name: str,
+    *,
+    allow: AllowanceLike = "",
+    confirm: str = "",
+    test: bool = False,
 ) -> dict[str, Any]:
     """Take a VM back to a snapshot; see ``salt-run kvmha.revert_vm``."""
 
@@ -68,7 +75,7 @@ def revert(
         return replace(steps, confirm=vm, effect=effect)
 
     vm_named(master.cluster(None)[1], vm)
-    return run(master, f"the revert of {vm}", work, confirm=confirm, test=test)
+    return run(master, f"the revert of {vm}", work, allow=allow, confirm=confirm, test=test)
 
 
 def listed(master: Master, vm: str = "") -> dict[str, Any]:
