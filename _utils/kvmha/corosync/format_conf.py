@@ -274,3 +274,9 @@ def is_placeholder(document: Section) -> bool:
     return bool(addresses) and all(
         address.startswith("127.") or address in ("::1", "localhost") for address in addresses
     )
+
+
+def node_names(conf: str | None) -> dict[str, str]:
+    """Return the nodes' names by their ids, from the text of a ``corosync.conf``."""
+    listed = nodes(parse(conf)) if conf is not None else []
+    return {node.get("nodeid") or "": name for node in listed if (name := node.get("name"))}

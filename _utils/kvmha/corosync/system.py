@@ -159,7 +159,7 @@ def _map(runner: Runner, *prefixes: str) -> str:
 
 def _refuse_risks(runner: Runner, changes: Sequence[Change], path: Path) -> None:
     """Refuse to take a vote or a link away, even for a moment, that the cluster depends on now."""
-    names = node_names(files.read(path))
+    names = corosync_conf.node_names(files.read(path))
     staying = set(names.values()) - {c.hits[0] for c in changes if corosync_diff.is_departure(c)}
     now = quorum(runner, path) if any(map(corosync_diff.is_of_device, changes)) else None
     if now and now.quorate and (away := ", ".join(sorted(staying - set(now.members)))):
@@ -202,7 +202,7 @@ def _with_departures(runner: Runner, changes: tuple[Change, ...], path: Path) ->
     now = quorum(runner, path) if leaving else None
     if not now or not now.quorate:
         return changes
-    down = set(node_names(files.read(path)).values()) - set(now.members)
+    down = set(corosync_conf.node_names(files.read(path)).values()) - set(now.members)
     return tuple(
         replace(change, disruption=Disruption.RELOAD)
         if change in leaving and change.hits[0] in down
@@ -337,7 +337,11 @@ def is_running(runner: Runner) -> bool:
 def quorum(runner: Runner, path: Path = CONF) -> corosync_tools.Quorum | None:
     """Return votes and members as corosync here counts them; None where it does not run."""
     done = runner.attempt(["corosync-quorumtool", "-s"])
-    return corosync_tools.quorum(done.stdout, node_names(files.read(path))) if done else None
+    return (
+        corosync_tools.quorum(done.stdout, corosync_conf.node_names(files.read(path)))
+        if done
+        else None
+    )
 
 
 def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
@@ -368,9 +372,3 @@ def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
         "members": list(votes.members),
         "links": corosync_tools.states(links.stdout) if links else {},
     }
-
-
-def node_names(conf: str | None) -> dict[str, str]:
-    """Return the nodes' names by their ids, from the text of a ``corosync.conf``."""
-    nodes = corosync_conf.nodes(corosync_conf.parse(conf)) if conf is not None else []
-    return {node.get("nodeid") or "": name for node in nodes if (name := node.get("name"))}

@@ -1,191 +1,182 @@
-"""One look at a cluster: what each node says of itself and of the others, side by side.
+"""One look at a cluster: each node's view of itself and of the others, side by side.
 
-Nothing here decides who is right. Nodes of different partitions differ, and that is what there
-is to see; ``partitions`` and ``hosts`` only put the answers together.
+Nothing here decides who is right: nodes of different partitions differ. A method returns only facts
+that some node has reported, so an empty result proves no absence. Ask ``unknown`` for that.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
-from typing import Any
+from dataclasses import dataclass
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, TypeVar
 
+from kvmha.core import serialize
+from kvmha.core.errors import KvmhaError
+from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Partition
-from kvmha.host.uplinks import LinkFault
-from kvmha.notifications.format_message import Delay
+from kvmha.observing.facts import aspects, flat
+from kvmha.observing.facts.aspects import NO_RESPONSE, NOT_ASKED, Aspect, Crm, Membership
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
-from kvmha.pacemaker.cib.room import Room
 from kvmha.pacemaker.transitions import Transition
-from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup.format_records import History
-from kvmha.vms.snapshots.format_catalogue import Usage
 from kvmha.vms.tasks.record import is_blocking
 
-# The key of ``errors`` where nothing at all could be seen.
-EVERYTHING = "look"
-ADOPTED = "adopted VMs"  # the key where their resources could not be read
-SCHEDULED = "scheduled actions"  # the key where the DC could not tell them
-POWER_CUTS, FAILED_MIGRATIONS = "power cuts", "failed migrations"  # keys there, too
+F = TypeVar("F")
 HALTED = ("paused", "pmsuspended")  # states of libvirt's
-
-
-@dataclass(frozen=True)
-class Link:
-    """The knet link ``number`` from the node that tells it to ``peer``."""
-
-    number: int
-    peer: str
-    connected: bool
-
-
-@dataclass(frozen=True)
-class Disk:
-    """A disk of the pillar on one host, see ``disks.system_identity.device``."""
-
-    kind: str
-    size: int = 0
-    serial: str = ""
-    wwid: str = ""
-    number: str = ""
+_ASPECT_OF = {aspect.facts: aspect for aspect in Aspect}
 
 
 @dataclass(frozen=True)
 class ObservedNode:
-    """What one node says. A silent node has ``answered`` False and nothing else.
+    """One node's answer. The properties are True only if that is known."""
 
-    ``members`` are the names of those whom corosync here counts as members, itself included;
-    ``dc`` is empty where Pacemaker has none. ``online`` and ``flags`` ({node: (standby,
-    maintenance, pending, unclean)}) are Pacemaker's words, ``resources`` ({resource id: nodes on
-    which Pacemaker here believes it active}) too. ``domains`` ({VM: libvirt's state}),
-    ``processes`` (the VM of each QEMU process, whatever libvirt says) and their ``pids``,
-    ``addresses`` (without prefix length), ``mounts``, ``lockspaces`` of DLM and the protocol that
-    it speaks (``locks_over``: tcp, sctp), ``disks`` ({path: Disk}), the iSCSI ``initiator``,
-    whether ``sbd`` runs, and ``heartbeats`` ({VM: count}) are facts of this host alone. ``slots``
-    are the SBD slots ({disk: {node: message}}). ``errors`` ({what: why}) is what could not be seen;
-    ``uptime`` is in seconds. A node is ``held`` while its cluster services are masked, and
-    ``switching`` while corosync has not read the new key on its disk. ``busy`` are the Salt jobs
-    that were changing the node when the look began; None if that was not checked.
-
-    ``needed`` are the votes that make quorum, ``quorum_flags`` votequorum's words (2Node, Qdevice,
-    WaitForAll). ``troubles`` ({resource: (failed, blocked, unmanaged, orphaned)}), ``failures`` (a
-    line each; ``failed`` has its resource, ``outlook`` what comes of it, a code of
-    ``pacemaker.retries``), ``fencing_history`` (crm_mon's words, newest first) and ``options`` (of
-    the cluster) are Pacemaker's, ``fenced`` (device, target, action, ok, time) is what its log here
-    says of devices. Only the DC tells ``marks``, what operators left behind. ``drift`` ({part:
-    changes}) is there where it was asked for. ``proofs`` ({VM: what its last failover showed}) are
-    read from the shared filesystems, and ``pending`` ({VM: changes}) is what a VM that runs here
-    takes when it next starts. VMs that are ``moving`` a disk can neither migrate nor be resumed.
-    ``vm_snapshots`` has the VMs with snapshots, and ``io_paused`` those paused by an I/O error.
-
-    ``transitions`` ({resource: Transition}) are Pacemaker's; only the DC has those that have not
-    begun, and not in a light look. ``monitored`` are the VMs here whose guest Pacemaker checks,
-    ``power_cuts`` ({VM: epoch seconds}) those whose last stop here was forced, and
-    ``failed_migrations`` (the same) those stopped here after a failed migration. ``unreachable`` is
-    the report of storage-watch, ``paths`` has the multipath maps by WWID, and ``used`` the used
-    share of each filesystem by mount point. ``adopted`` ({resource: VM}) are the VMs whose
-    resource is not ``vm-NAME``. A host ``is_behind`` while one of its DRBD disks lacks data.
-    ``mislabelled`` ({mount point: text}) has the labels for which SELinux denies libvirt access.
-    ``past_fencings`` are those that the watcher has kept, and ``undelivered`` is by recipient.
-    ``backups`` has the history of each VM that is active here or nowhere, and ``backups_since`` is
-    when their schedule was deployed. ``jobs`` ({VM: job}) work on a VM's files here.
-    ``nowayout`` is the driver of SBD's watchdog if that cannot be stopped.
-
-    A thorough look has also ``files`` and ``test_files`` ({filesystem: {node: SHA-256 of what it
-    wrote}}) with what is read here, and ``faults`` that programs found ({program: lines}).
-    """
+    has_single_lines = True  # see ``serialize.load``
+    has_own_form = True
 
     name: str
     answered: bool = False
-    corosync: bool = False
-    members: tuple[str, ...] = ()
-    quorate: bool = False
-    votes: int = 0
-    expected_votes: int = 0
-    links: tuple[Link, ...] = ()
-    pacemaker: bool = False
-    dc: str = ""
-    online: tuple[str, ...] = ()
-    flags: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    resources: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    domains: Mapping[str, str] = field(default_factory=dict)
-    processes: tuple[str, ...] = ()
-    pids: Mapping[str, int] = field(default_factory=dict)
-    addresses: tuple[str, ...] = ()
-    mounts: tuple[str, ...] = ()
-    lockspaces: tuple[str, ...] = ()
-    locks_over: str = ""
-    heartbeats: Mapping[str, int] = field(default_factory=dict)
-    slots: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    errors: Mapping[str, str] = field(default_factory=dict)
-    uptime: float = 0.0
-    memory: int = 0  # bytes, without huge pages
-    room: Room = field(default_factory=Room)
-    needed: int = 0
-    quorum_flags: tuple[str, ...] = ()
-    troubles: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    failures: tuple[str, ...] = ()
-    failed: Mapping[str, str] = field(default_factory=dict)
-    outlook: Mapping[str, str] = field(default_factory=dict)
-    retried: tuple[str, ...] = ()  # the resources whose bans the cluster lifts by itself
-    fencing_history: tuple[Mapping[str, str], ...] = ()
-    fenced: tuple[Mapping[str, Any], ...] = ()
-    options: Mapping[str, Any] = field(default_factory=dict)
-    marks: tuple[Mapping[str, Any], ...] = ()
-    drift: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
-    pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    moving: tuple[str, ...] = ()
-    io_paused: tuple[str, ...] = ()
-    vm_snapshots: Mapping[str, Usage] = field(default_factory=dict)
-    sbd: bool | None = None
-    held: bool = False
-    boot_wait: str = ""  # why its cluster services have not started since it booted
-    busy: tuple[str, ...] | None = None
-    switching: bool = False
-    disks: Mapping[str, Disk] = field(default_factory=dict)
-    initiator: str = ""
-    files: Mapping[str, str] = field(default_factory=dict)
-    test_files: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    faults: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    transitions: Mapping[str, Transition] = field(default_factory=dict)
-    monitored: tuple[str, ...] = ()
-    power_cuts: Mapping[str, int] = field(default_factory=dict)
-    failed_migrations: Mapping[str, int] = field(default_factory=dict)
-    unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
-    link_faults: tuple[LinkFault, ...] = ()
-    paths: Mapping[str, Paths] = field(default_factory=dict)
-    used: Mapping[str, float] = field(default_factory=dict)
-    adopted: Mapping[str, str] = field(default_factory=dict)
-    failed_units: Mapping[str, str] = field(default_factory=dict)  # kvmha's own: unit -> fault
-    is_behind: bool = False
-    mislabelled: Mapping[str, str] = field(default_factory=dict)
-    backups: Mapping[str, History] = field(default_factory=dict)
-    past_fencings: tuple[Mapping[str, str], ...] = ()
-    undelivered: Mapping[str, Delay] = field(default_factory=dict)
-    backups_since: float = 0.0
-    backups_error: str = ""  # of vm_backups.directory
-    jobs: Mapping[str, str] = field(default_factory=dict)
-    nowayout: str = ""
+    minion: aspects.MinionState | Unknown = NOT_ASKED
+    membership: aspects.Membership | Unknown = NOT_ASKED
+    crm: aspects.Crm | Unknown = NOT_ASKED
+    hypervisor: aspects.Hypervisor | Unknown = NOT_ASKED
+    host: aspects.Host | Unknown = NOT_ASKED
+    qemu: aspects.Qemu | Unknown = NOT_ASKED
+    network: aspects.Network | Unknown = NOT_ASKED
+    watchdog: aspects.Watchdog | Unknown = NOT_ASKED
+    storage: aspects.Storage | Unknown = NOT_ASKED
+    configuration: aspects.Configuration | Unknown = NOT_ASKED
+    adoption: aspects.Adoption | Unknown = NOT_ASKED
+    filesystems: aspects.Filesystems | Unknown = NOT_ASKED
+    tasks: aspects.Tasks | Unknown = NOT_ASKED
+    catalogues: aspects.Catalogues | Unknown = NOT_ASKED
+    failovers: aspects.Failovers | Unknown = NOT_ASKED
+    vm_backups: aspects.VmBackups | Unknown = NOT_ASKED
+    sbd_disks: aspects.SbdDisks | Unknown = NOT_ASKED
+    devices: aspects.Devices | Unknown = NOT_ASKED
+    redundancy: aspects.Redundancy | Unknown = NOT_ASKED
+    serial: aspects.Serial | Unknown = NOT_ASKED
+    restarts: aspects.Restarts | Unknown = NOT_ASKED
+    labels: aspects.Labels | Unknown = NOT_ASKED
+    authkey: aspects.Authkey | Unknown = NOT_ASKED
+    services: aspects.Services | Unknown = NOT_ASKED
+    events: aspects.Events | Unknown = NOT_ASKED
+    schedule: aspects.Schedule | Unknown = NOT_ASKED
+    overrides: aspects.Overrides | Unknown = NOT_ASKED
+    comparison: aspects.Comparison | Unknown = NOT_ASKED
+    examination: aspects.Examination | Unknown = NOT_ASKED
+
+    @classmethod
+    def of(cls, name: str, facts: flat.Aspects, *, answered: bool = True) -> ObservedNode:
+        """Return a node with these ``facts``."""
+        return cls(name, answered, **{aspect.value: it for aspect, it in facts.items()})
+
+    @classmethod
+    def unseen(
+        cls, name: str, why: Unknown = NO_RESPONSE, *, answered: bool = False
+    ) -> ObservedNode:
+        """Return a node that is silent, or has ``answered`` with an error."""
+        return cls.of(name, dict.fromkeys(Aspect, why), answered=answered)
+
+    @classmethod
+    def from_dict(cls, data: Mapping[str, Any]) -> ObservedNode:
+        """Return the node that ``to_dict`` has written, in this release or an earlier one."""
+        answered = serialize.load(bool, data.get("answered", False))
+        return cls.of(serialize.load(str, data.get("name")), flat.parse(data), answered=answered)
+
+    def to_dict(self) -> dict[str, Any]:
+        """Return the node as plain data, in the flat form."""
+        fields = serialize.to_dict(flat.flatten(self._facts))
+        return {"name": self.name, "answered": self.answered, **fields}
+
+    def require(self, kind: type[F]) -> F:
+        """Return the facts of this ``kind``; raise KvmhaError with the reason if unknown."""
+        aspect = _ASPECT_OF[kind]
+        if reason := self.unknown(aspect):
+            raise KvmhaError(f"{self.name}: {reason}", hint="salt-run kvmha.status")
+        facts: F = getattr(self, aspect.value)
+        return facts
+
+    def unknown(self, *needed: Aspect) -> str:
+        """Return ``cannot check X: reason`` for the first that is unknown; empty if none is."""
+        for aspect in needed:
+            if isinstance(facts := getattr(self, aspect.value), Unknown):
+                return f"cannot check {aspect.labels[0]}: {facts.reason}"
+        return ""
+
+    def was_asked(self, aspect: Aspect) -> bool:
+        """Tell whether the look included ``aspect``."""
+        return bool(getattr(self, aspect.value) != NOT_ASKED)
+
+    @property
+    def _facts(self) -> flat.Aspects:
+        return {aspect: getattr(self, aspect.value) for aspect in Aspect}
+
+    @property
+    def failure(self) -> str:
+        """The error that came in place of an answer, if any."""
+        return flat.common_failure(self._facts)
+
+    @property
+    def unread(self) -> dict[str, str]:
+        """Label -> reason for all that was asked for and could not be read; for display."""
+        return flat.errors(self._facts)
+
+    @property
+    def runs_corosync(self) -> bool:
+        """Whether corosync runs here."""
+        return isinstance(self.membership, Membership) and self.membership.running
+
+    @property
+    def is_quorate(self) -> bool:
+        """Whether corosync has quorum here."""
+        return isinstance(self.membership, Membership) and self.membership.quorate
+
+    @property
+    def runs_pacemaker(self) -> bool:
+        """Whether Pacemaker runs here."""
+        return isinstance(self.crm, Crm) and self.crm.running
+
+    @property
+    def is_dc(self) -> bool:
+        """Whether this node is the DC of its partition."""
+        return isinstance(self.crm, Crm) and self.crm.dc == self.name
+
+    def has_mounted(self, mount: str) -> bool:
+        """Tell whether a disk is known to be mounted at ``mount``."""
+        return not isinstance(self.host, Unknown) and mount in self.host.mounts
 
     @property
     def failing_mounts(self) -> Mapping[str, str]:
-        """The filesystems that are mounted here and do not answer, each with why."""
-        reasons = {mount: self.errors.get(storage_at(mount)) for mount in self.mounts}
-        return {mount: reason for mount, reason in reasons.items() if reason}
-
-    def is_unobserved(self, aspect: str) -> bool:
-        """Tell whether ``aspect``, a key of ``errors``, could not be seen."""
-        return aspect in self.errors or EVERYTHING in self.errors
+        """The filesystems that are mounted here and do not answer, each with the reason."""
+        tests = (it for it in (self.storage, self.filesystems) if not isinstance(it, Unknown))
+        return {at: why for it in tests for at, why in it.failing.items() if self.has_mounted(at)}
 
 
-def slots_of(disk: str) -> str:
-    """Return the key of ``errors`` for the SBD slots on ``disk``."""
-    return f"slots of {disk}"
+if not TYPE_CHECKING:  # SHIM: the flat names, until their last use is converted
+    Disk, Link, EVERYTHING = aspects.Disk, aspects.Link, flat.EVERYTHING
+    ADOPTED, SCHEDULED = "adopted VMs", "scheduled actions"
+    POWER_CUTS = FAILED_MIGRATIONS = "mounts"
+    slots_of, storage_at = "slots of {}".format, "storage at {}".format
+    _typed_init = ObservedNode.__init__
 
+    def _flat_init(self, name, answered=False, **given):
+        old = {k: given.pop(k) for k in list(given) if k not in self.__dataclass_fields__}
+        _typed_init(self, name, answered, **given)
+        if old:
+            data = self.to_dict() | {"not_asked": [], "answered": True} | serialize.to_dict(old)
+            _typed_init(self, name, answered, **{a.value: f for a, f in flat.parse(data).items()})
 
-def storage_at(mount: str) -> str:
-    """Return the key of ``errors`` for the filesystem at ``mount``."""
-    return f"storage at {mount}"
+    def _flat_field(self, name):
+        if not name.startswith("_"):
+            if "_flat" not in vars(self):
+                vars(self)["_flat"] = flat.flatten(self._facts)
+            if name in self._flat:
+                return self._flat[name]
+        raise AttributeError(name)
+
+    ObservedNode.__init__, ObservedNode.__getattr__ = _flat_init, _flat_field
+    ObservedNode.is_unobserved = lambda self, key: bool({key, EVERYTHING} & self.unread.keys())
 
 
 @dataclass(frozen=True)
@@ -200,88 +191,123 @@ class Snapshot:
     excused: tuple[str, ...] = ()
 
     def node(self, name: str) -> ObservedNode:
-        """Return what ``name`` says; a node that nobody asked is a silent one."""
-        return next((node for node in self.nodes if node.name == name), None) or ObservedNode(name)
+        """Return the answer of ``name``; a node that nobody asked is a silent one."""
+        return next((it for it in self.nodes if it.name == name), None) or ObservedNode.unseen(name)
+
+    def each(self, kind: type[F]) -> dict[str, F]:
+        """Return node -> facts of this ``kind``, for the nodes of which they are known."""
+        name = _ASPECT_OF[kind].value
+        return {n.name: facts for n in self.nodes if isinstance(facts := getattr(n, name), kind)}
+
+    def unknown(self, aspect: Aspect, names: Iterable[str] | None = None) -> list[str]:
+        """Return a sentence for each node, or each of ``names``, whose ``aspect`` is unknown."""
+        nodes = self.nodes if names is None else map(self.node, names)
+        return [f"{node.name}: {reason}" for node in nodes if (reason := node.unknown(aspect))]
 
     def is_excused(self, resource: str) -> bool:
         """Return True if no job waits for ``resource``: it is ``excused``, or a task has it."""
-        jobs = (node.jobs.get(resource.removeprefix("vm-"), "") for node in self.nodes)
+        vm = resource.removeprefix("vm-")
+        jobs = (tasks.jobs.get(vm, "") for tasks in self.each(aspects.Tasks).values())
         return resource in self.excused or any(map(is_blocking, jobs))
 
     def cannot_tell(self, hosts: Iterable[str], *, is_address: bool) -> bool:
         """Tell whether one of ``hosts`` does not say which VMs, or which addresses, it has."""
-        aspect = "addresses" if is_address else "libvirt"
-        nodes = map(self.node, hosts)
-        return any(not node.answered or node.is_unobserved(aspect) for node in nodes)
+        return bool(self.unknown(Aspect.HOST if is_address else Aspect.HYPERVISOR, hosts))
 
-    @property
+    @cached_property
     def partitions(self) -> tuple[Partition, ...]:
-        """The memberships that are told, each once, largest first.
-
-        Two nodes may tell different memberships that overlap, while corosync forms a new one:
-        then both are here. Nodes without corosync, and silent ones, tell none.
-        """
-        memberships: dict[tuple[str, ...], list[ObservedNode]] = {}
-        for node in self.nodes:
-            if node.corosync:
-                memberships.setdefault(tuple(sorted(node.members)), []).append(node)
+        """The reported memberships, largest first. They overlap while corosync forms a new one."""
+        reporters: dict[tuple[str, ...], list[str]] = {}
+        for name, membership in self.each(Membership).items():
+            if membership.running:
+                reporters.setdefault(tuple(sorted(membership.members)), []).append(name)
+        dcs = {name: crm.dc for name, crm in self.each(Crm).items()}
         partitions = [
             Partition(
                 members,
-                quorate=any(node.quorate for node in nodes),
-                dc=next((node.dc for node in nodes if node.dc), ""),
+                quorate=any(self.node(name).is_quorate for name in names),
+                dc=next(filter(None, map(dcs.get, names)), ""),
             )
-            for members, nodes in memberships.items()
+            for members, names in reporters.items()
         ]
-        return tuple(
-            sorted(partitions, key=lambda partition: (-len(partition.members), partition.members))
-        )
+        return tuple(sorted(partitions, key=lambda part: (-len(part.members), part.members)))
 
-    @property
+    @cached_property
     def trusted(self) -> tuple[ObservedNode, ...]:
         """The nodes whose Pacemaker is to be believed: one of each partition, its DC first."""
-        nodes: list[ObservedNode] = []
-        for part in self.partitions:
-            members = [node for node in self.nodes if node.name in part.members and node.pacemaker]
-            nodes += sorted(members, key=lambda node: node.name != part.dc)[:1]
-        return tuple(nodes)
+        able = [node for node in self.nodes if node.runs_pacemaker]
+        groups = [([n for n in able if n.name in it.members], it.dc) for it in self.partitions]
+        if not groups:  # Pacemaker's view counts even if corosync's is unknown
+            unplaced = [node for node in able if node.unknown(Aspect.MEMBERSHIP)]
+            return tuple([node for node in unplaced if node.is_dc] or unplaced[:1])
+        return tuple(next((n for n in its if n.name == dc), its[0]) for its, dc in groups if its)
+
+    @cached_property
+    def views(self) -> Mapping[str, Crm]:
+        """Pacemaker's view on each ``trusted`` node."""
+        return {node.name: node.require(Crm) for node in self.trusted}
+
+    @property
+    def quorate_view(self) -> Crm | None:
+        """Pacemaker's view in the partition with quorum; None if no such node has reported it."""
+        return next((self.views[node.name] for node in self.trusted if node.is_quorate), None)
+
+    @cached_property
+    def _deciding(self) -> tuple[ObservedNode, ...]:
+        return tuple(node for node in self.trusted if node.is_quorate) or self.trusted
+
+    @property
+    def offline(self) -> tuple[str, ...]:
+        """The nodes that are fenced or have left cleanly, by a Pacemaker with quorum."""
+        names = view.offline if (view := self.quorate_view) else ()
+        return tuple(name for name in names if not self.is_member(name))
 
     @property
     def failed(self) -> tuple[str, ...]:
         """The resources of which Pacemaker remembers a failed action."""
-        return tuple(sorted({name for node in self.nodes for name in node.failed.values()}))
+        return tuple(sorted({it for crm in self.each(Crm).values() for it in crm.failed.values()}))
 
     def hosts(self, vm: str) -> tuple[str, ...]:
         """Return the nodes whose libvirt runs ``vm``; the one that has it paused, if none does.
 
         A VM that moves live is paused where it goes to, and at the end for a moment on both.
         """
-        running = tuple(node.name for node in self.nodes if node.domains.get(vm) == "running")
         paused = self.paused(vm)
-        return running or (paused if len(paused) == 1 else ())
+        return self._having(vm, "running") or (paused if len(paused) == 1 else ())
 
     def paused(self, vm: str) -> tuple[str, ...]:
         """Return the nodes whose libvirt has ``vm`` in memory, but does not let it run."""
-        return tuple(node.name for node in self.nodes if node.domains.get(vm) in HALTED)
+        return self._having(vm, *HALTED)
+
+    def _having(self, vm: str, *states: str) -> tuple[str, ...]:
+        hosts = self.each(aspects.Hypervisor)
+        return tuple(name for name, it in hosts.items() if it.domains.get(vm) in states)
 
     @property
     def places(self) -> dict[str, tuple[str, ...]]:
         """The VMs that are somewhere, be it paused, each with its ``hosts``."""
-        names = sorted({vm for node in self.nodes for vm in node.domains})
-        places = {vm: self.hosts(vm) for vm in names}
-        return {vm: hosts for vm, hosts in places.items() if hosts}
+        names = sorted({vm for it in self.each(aspects.Hypervisor).values() for vm in it.domains})
+        return {vm: hosts for vm in names if (hosts := self.hosts(vm))}
 
-    @property
-    def adopted(self) -> dict[str, str]:
+    @cached_property
+    def adopted(self) -> Mapping[str, str]:
         """Resource -> VM, where that is not ``vm-NAME``; a VM's host has read its XML for sure."""
-        told = [(node, item) for node in self.nodes if node.pacemaker for item in node.adopted]
-        told.sort(key=lambda pair: pair[0].name in pair[0].resources.get(pair[1], ()))
-        return {resource: node.adopted[resource] for node, resource in told}
+        found: dict[str, str] = {}
+        certain: dict[str, str] = {}
+        for name, adoption in self.each(aspects.Adoption).items():
+            if self.node(name).runs_pacemaker:
+                found |= (vms := adoption.adopted)
+                certain |= {it: vm for it, vm in vms.items() if name in self.active_on(it)}
+        return found | certain
+
+    def has_resource(self, resource: str) -> bool:
+        """Tell whether the Pacemaker of any node lists ``resource``."""
+        return any(resource in crm.resources for crm in self.each(Crm).values())
 
     def resource_of(self, vm: str) -> str:
         """Return the id of the resource that runs ``vm``, or would."""
         own = f"vm-{vm}"
-        if any(own in node.resources and own not in node.adopted for node in self.nodes):
+        if own not in self.adopted and self.has_resource(own):
             return own
         return next((resource for resource, name in self.adopted.items() if name == vm), own)
 
@@ -292,45 +318,60 @@ class Snapshot:
 
     def backups_of(self, vm: str) -> History | None:
         """Return the history of the backups of ``vm``; None if no node has read it."""
-        return next((node.backups[vm] for node in self.nodes if vm in node.backups), None)
+        read = self.each(aspects.VmBackups).values()
+        return next((it.backups[vm] for it in read if vm in it.backups), None)
 
     def heartbeat(self, vm: str) -> int | None:
-        """Return the highest heartbeat of ``vm`` that a host tells; None where there is none."""
-        return max((n.heartbeats[vm] for n in self.nodes if vm in n.heartbeats), default=None)
+        """Return the highest count of serial output, or else of CPU time, that ``vm`` has."""
+        counts = [it.heartbeats for it in self.each(aspects.Serial).values()]
+        counts += [it.cpu_times for it in self.each(aspects.Hypervisor).values()]
+        return max((it[vm] for it in counts if vm in it), default=None)
 
     def holders(self, address: str) -> tuple[str, ...]:
         """Return the nodes that have ``address`` on an interface."""
-        return tuple(node.name for node in self.nodes if address in node.addresses)
+        hosts = self.each(aspects.Host)
+        return tuple(name for name, host in hosts.items() if address in host.addresses)
 
     def active_on(self, resource: str) -> tuple[str, ...]:
         """Return where Pacemaker has ``resource`` active; where partitions differ, all of it.
 
-        A node that has no quorum knows only what was before, so it is heard only when none has.
+        A node that has no quorum knows only the past, so it is heard only when none has.
         """
-        able = [node for node in self.nodes if node.pacemaker]
-        trusted = [node for node in able if node.quorate] or able
-        hosts = (host for node in trusted for host in node.resources.get(resource, ()))
-        return tuple(dict.fromkeys(hosts))
+        able = [node for node in self.nodes if node.runs_pacemaker]
+        views = (it.require(Crm) for it in [node for node in able if node.is_quorate] or able)
+        return tuple(dict.fromkeys(at for it in views for at in it.resources.get(resource, ())))
 
     def transition(self, resource: str) -> Transition | None:
-        """Return what Pacemaker has under way for ``resource``; partitions with quorum first."""
-        nodes = [node for node in self.trusted if node.quorate] or self.trusted
-        return next((n.transitions[resource] for n in nodes if resource in n.transitions), None)
+        """Return Pacemaker's current or next action on ``resource``; with quorum first."""
+        for node in self._deciding:
+            scheduled = {} if isinstance(node.schedule, Unknown) else node.schedule.scheduled
+            if found := self.views[node.name].transitions.get(resource) or scheduled.get(resource):
+                return found
+        return None
 
     def is_parked(self, name: str) -> bool:
         """Tell whether an operator wants nothing to run, or nothing to be touched, on ``name``."""
-        flags = {flag for node in self.trusted for flag in node.flags.get(name, ())}
+        flags = {flag for view in self.views.values() for flag in view.flags.get(name, ())}
         return bool(flags & {"standby", "maintenance"})
 
     def is_member(self, name: str) -> bool:
         """Tell whether any node counts ``name`` as a member."""
-        return any(name in node.members for node in self.nodes)
+        return any(name in it.members for it in self.each(Membership).values())
 
-    def reason_of(self, name: str) -> str:
+    @cached_property
+    def marks(self) -> tuple[Mapping[str, Any], ...]:
+        """The operators' marks that the DCs have reported."""
+        return tuple(mark for it in self.each(aspects.Overrides).values() for mark in it.marks)
+
+    def reason_of(self, name: str, *, needs_quorum: bool = True) -> str:
         """Return why kvmha takes the node ``name`` out of service, one of REASONS; else nothing."""
-        marks = [mark for node in self.trusted if node.quorate for mark in node.marks]
-        codes = [mark.get("code") for mark in marks if mark.get("about") == name]
-        return next((reason for reason, code in REASONS.items() if code in codes), "")
+        for node in (it for it in self.trusted if it.is_quorate or not needs_quorum):
+            marks = () if isinstance(node.overrides, Unknown) else node.overrides.marks
+            codes = [mark.get("code") for mark in marks if mark.get("about") == name]
+            for reason, code in REASONS.items():
+                if code in codes or self.views[node.name].reasons.get(name) == reason:
+                    return reason
+        return ""
 
     @property
     def out_of_service(self) -> tuple[str, ...]:
@@ -340,10 +381,11 @@ class Snapshot:
 
     @property
     def has_marks(self) -> bool:
-        """Whether a DC has told what operators did. Without that, ``is_stopped`` knows nothing."""
-        return any(node.dc == node.name and not node.is_unobserved("marks") for node in self.nodes)
+        """Whether a DC has reported the operators' marks."""
+        return any(node.is_dc and not node.unknown(Aspect.OVERRIDES) for node in self.nodes)
 
     def is_stopped(self, resource: str) -> bool:
-        """Tell whether an operator has stopped ``resource``: that is told as a note."""
-        marks = (mark for node in self.nodes for mark in node.marks)
-        return any((mark.get("about"), mark.get("code")) == (resource, STOPPED) for mark in marks)
+        """Tell whether an operator or the pillar keeps ``resource`` stopped."""
+        return any(resource in self.views[node.name].stopped for node in self._deciding) or any(
+            (mark.get("about"), mark.get("code")) == (resource, STOPPED) for mark in self.marks
+        )

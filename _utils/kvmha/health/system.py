@@ -21,6 +21,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import format_tools as corosync_tools
 from kvmha.corosync import system as corosync
 from kvmha.disks import system_identity as identity
@@ -97,7 +98,7 @@ def observe(
     5 with ``light``. Safe at any time.
     """
     seconds = seconds or (_POLL_SECONDS if light else spec.deadlines.check / 1000)
-    names = corosync.node_names(files.read(corosync.CONF)) or {
+    names = corosync_conf.node_names(files.read(corosync.CONF)) or {
         str(node.id): node.name for node in spec.nodes
     }
     readers: dict[str, Callable[[], Any]] = {

@@ -27,6 +27,7 @@ NOT_RUNNING: dict[str, Any] = {
     "fencing_history": [],
     "options": {},
     "stopped": [],
+    "disabled": [],
     "leaving": [],
     "oldest_action": "",
 }
@@ -90,6 +91,7 @@ def parse(xml: str) -> dict[str, Any]:
             for key, value in (options.items() if options is not None else ())
         },
         "stopped": _stopped(root),
+        "disabled": _disabled(root),
         "leaving": [node.get("name") for node in root.iterfind("nodes/node[@shutdown='true']")],
         "oldest_action": _oldest_action(root),
     }
@@ -97,10 +99,13 @@ def parse(xml: str) -> dict[str, Any]:
 
 def _stopped(root: Any) -> list[str]:
     """A job that restarts a VM keeps it stopped by a ban: see ``steering.keep_stopped``."""
-    roles = root.iterfind("resources//resource[@target_role]")
-    names = [item.get("id") for item in roles if item.get("target_role").lower() == "stopped"]
     banned = root.xpath("bans/ban[starts-with(@id, 'kvmha-stop-')]/@resource")
-    return sorted({*names, *map(str, banned)})
+    return sorted({*_disabled(root), *map(str, banned)})
+
+
+def _disabled(root: Any) -> list[str]:
+    roles = root.iterfind("resources//resource[@target_role]")
+    return sorted({it.get("id") for it in roles if it.get("target_role").lower() == "stopped"})
 
 
 def _oldest_action(root: Any) -> str:

@@ -1,0 +1,1 @@
+"""Observing a cluster: facts, then problems, then views."""

@@ -1,0 +1,372 @@
+"""The aspects of a node: facts that are asked for together, and that fail together. See ADR 76.
+
+A service that does not run is a fact. Only a reader that fails or is late gives ``Unknown``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import Any, TypeVar
+
+from kvmha.core.unknown import Unknown
+from kvmha.host.uplinks import LinkFault
+from kvmha.notifications.format_message import Delay
+from kvmha.pacemaker.cib.room import Room
+from kvmha.pacemaker.transitions import Transition
+from kvmha.storage.format_health import Paths, Unreachable
+from kvmha.vm_backup.format_records import History
+from kvmha.vms.snapshots.format_catalogue import Usage
+
+T = TypeVar("T")
+NOT_ASKED = Unknown("it was not asked for")
+NO_RESPONSE = Unknown("no response over Salt")
+
+
+def known(facts: T | Unknown) -> T | None:
+    """Return ``facts``, or None if they are unknown: ``if crm := known(node.crm)``."""
+    return None if isinstance(facts, Unknown) else facts
+
+
+@dataclass(frozen=True)
+class MinionState:
+    """``busy`` are the Salt jobs that were changing the node before any other aspect was read."""
+
+    busy: tuple[str, ...] = ()
+    pillar_error: str = ""  # its pillar is not the master's
+
+
+@dataclass(frozen=True)
+class Membership:
+    """Corosync's view. ``members`` include this node, and ``needed`` votes make quorum."""
+
+    running: bool = False
+    members: tuple[str, ...] = ()
+    quorate: bool = False
+    votes: int = 0
+    expected_votes: int = 0
+    needed: int = 0
+    quorum_flags: tuple[str, ...] = ()  # 2Node, Qdevice, WaitForAll
+
+
+@dataclass(frozen=True)
+class Crm:
+    """Pacemaker's view of the whole cluster. ``dc`` is empty while it has none.
+
+    ``flags`` of nodes are standby, maintenance, pending and unclean; ``troubles`` of resources are
+    failed, blocked, unmanaged and orphaned. Each line of ``failures`` has its resource in
+    ``failed``, and a code of ``pacemaker.retries`` in ``outlook``.
+    """
+
+    running: bool = False
+    dc: str = ""
+    online: tuple[str, ...] = ()
+    offline: tuple[str, ...] = ()  # fenced or cleanly stopped; empty without quorum
+    flags: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    reasons: Mapping[str, str] = field(default_factory=dict)  # why kvmha took a node out of service
+    resources: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # where each is active
+    stopped: tuple[str, ...] = ()  # resources with the target role Stopped
+    transitions: Mapping[str, Transition] = field(default_factory=dict)  # those that have begun
+    troubles: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    failures: tuple[str, ...] = ()
+    failed: Mapping[str, str] = field(default_factory=dict)
+    outlook: Mapping[str, str] = field(default_factory=dict)
+    retried: tuple[str, ...] = ()  # resources whose bans the cluster lifts by itself
+    fencing_history: tuple[Mapping[str, str], ...] = ()  # newest first
+    options: Mapping[str, Any] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Hypervisor:
+    """The state of each of libvirt's ``domains``; ``cpu_times`` of those without a heartbeat."""
+
+    domains: Mapping[str, str] = field(default_factory=dict)
+    io_paused: tuple[str, ...] = ()
+    cpu_times: Mapping[str, int] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Host:
+    """Facts from the kernel's tables and from /run.
+
+    ``power_cuts`` are the VMs whose last stop here was forced, and ``failed_migrations`` those that
+    were stopped here after one; both with the time in epoch seconds.
+    """
+
+    uptime: float = 0.0  # seconds
+    addresses: tuple[str, ...] = ()  # without prefix length
+    mounts: tuple[str, ...] = ()
+    held: bool = False  # its cluster services are masked
+    boot_wait: str = ""  # why they have not started since it booted
+    power_cuts: Mapping[str, int] = field(default_factory=dict)
+    failed_migrations: Mapping[str, int] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Qemu:
+    """The VM of each QEMU process, whatever libvirt says."""
+
+    processes: tuple[str, ...] = ()
+    pids: Mapping[str, int] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Link:
+    """The knet link ``number`` from the node that reports it to ``peer``."""
+
+    number: int
+    peer: str
+    connected: bool
+
+
+@dataclass(frozen=True)
+class Network:
+    """Corosync's ``links``, and the faults of the VMs' uplinks."""
+
+    links: tuple[Link, ...] = ()
+    link_faults: tuple[LinkFault, ...] = ()
+
+
+@dataclass(frozen=True)
+class Watchdog:
+    """Whether ``sbd`` runs, if the pillar has it; the driver of a watchdog that cannot stop."""
+
+    sbd: bool | None = None
+    nowayout: str = ""
+
+
+@dataclass(frozen=True)
+class Storage:
+    """The state of the shared storage, as far as it is known without touching it."""
+
+    lockspaces: tuple[str, ...] = ()
+    locks_over: str = ""  # DLM's protocol: tcp or sctp
+    unreachable: Mapping[str, Unreachable] = field(default_factory=dict)  # by storage-watch
+    failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test write hangs
+
+
+@dataclass(frozen=True)
+class Filesystems:
+    """The result of a test write, by mount point: the ``used`` share, or why it is ``failing``."""
+
+    used: Mapping[str, float] = field(default_factory=dict)
+    failing: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class SbdDisks:
+    """For each SBD disk its ``slots`` (node -> message), or why it is ``unreadable``."""
+
+    slots: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    unreadable: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Disk:
+    """A disk of the pillar on one host, see ``disks.system_identity.device``."""
+
+    kind: str
+    size: int = 0
+    serial: str = ""
+    wwid: str = ""
+    number: str = ""
+
+
+@dataclass(frozen=True)
+class Devices:
+    """The pillar's ``disks`` by path, and the name of the iSCSI ``initiator``."""
+
+    disks: Mapping[str, Disk] = field(default_factory=dict)
+    initiator: str = ""
+
+
+@dataclass(frozen=True)
+class Redundancy:
+    """The multipath maps by WWID. A host ``is_behind`` while one of its DRBD disks lacks data."""
+
+    paths: Mapping[str, Paths] = field(default_factory=dict)
+    is_behind: bool = False
+
+
+@dataclass(frozen=True)
+class Labels:
+    """The labels for which SELinux denies libvirt access, by mount point."""
+
+    mislabelled: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Authkey:
+    """A node is ``switching`` while corosync has not read the new key on its disk."""
+
+    switching: bool = False
+
+
+@dataclass(frozen=True)
+class Configuration:
+    """The VMs whose guest is ``monitored``, and the ``room`` for VMs, by the CIB on this host."""
+
+    monitored: tuple[str, ...] = ()
+    room: Room = field(default_factory=Room)
+    memory: int = 0  # bytes of this host, without huge pages
+
+
+@dataclass(frozen=True)
+class Adoption:
+    """Resource -> VM, for the VMs whose resource is not ``vm-NAME``."""
+
+    adopted: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Serial:
+    """The bytes of serial output of each VM that runs here with ``heartbeat: serial``."""
+
+    heartbeats: Mapping[str, int] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Restarts:
+    """The changes that each VM that runs here takes at its next start."""
+
+    pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Tasks:
+    """The job on each VM's files here. A VM that is ``moving`` a disk cannot migrate or resume."""
+
+    jobs: Mapping[str, str] = field(default_factory=dict)
+    moving: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Catalogues:
+    """The VMs that have snapshots, on the filesystems that are mounted here."""
+
+    vm_snapshots: Mapping[str, Usage] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Failovers:
+    """The result of each VM's last failover test, on the filesystems that are mounted here."""
+
+    proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class VmBackups:
+    """The history of each VM's backups, on the filesystems that are mounted here."""
+
+    backups: Mapping[str, History] = field(default_factory=dict)
+    backups_since: float = 0.0  # when their schedule was deployed
+    backups_error: str = ""  # of vm_backups.directory
+
+
+@dataclass(frozen=True)
+class Services:
+    """The fault of each of kvmha's own units that has one."""
+
+    failed_units: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Events:
+    """Fencings in Pacemaker's log and in the watcher's records; late messages by recipient."""
+
+    fenced: tuple[Mapping[str, Any], ...] = ()  # device, target, action, ok, time
+    past_fencings: tuple[Mapping[str, str], ...] = ()
+    undelivered: Mapping[str, Delay] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Schedule:
+    """The transitions that have not begun, by resource. Only the DC has any."""
+
+    scheduled: Mapping[str, Transition] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Overrides:
+    """The operators' ``marks``, as from ``pacemaker.marks``. Only the DC has any."""
+
+    marks: tuple[Mapping[str, Any], ...] = ()
+
+
+@dataclass(frozen=True)
+class Comparison:
+    """For each part of the node its ``drift`` from the pillar, or why it is ``uncompared``."""
+
+    drift: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    uncompared: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Examination:
+    """Digests of ``files`` by path and of ``test_files`` by filesystem and writer.
+
+    ``faults`` are by the program that found them; ``unexamined`` has the checks that failed.
+    """
+
+    files: Mapping[str, str] = field(default_factory=dict)
+    test_files: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    faults: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    unexamined: Mapping[str, str] = field(default_factory=dict)
+
+
+class Aspect(Enum):
+    """The value names the field of ``ObservedNode``, and the function in ``system_{reader}.py``.
+
+    The first of ``labels`` stands for the aspect in messages and metrics; records have all of them.
+    """
+
+    facts: type[Any]
+    reader: str
+    labels: tuple[str, ...]
+    _value_: str
+
+    def __new__(cls, value: str, *row: Any) -> Aspect:
+        """Make a member of one row."""
+        member = object.__new__(cls)
+        member._value_ = value
+        member.facts, member.reader, member.labels = row[0], row[1], row[2:]
+        return member
+
+    MINION = "minion", MinionState, "basic", "Salt jobs"
+    MEMBERSHIP = "membership", Membership, "basic", "corosync"
+    CRM = "crm", Crm, "basic", "pacemaker"
+    HYPERVISOR = "hypervisor", Hypervisor, "basic", "libvirt"
+    HOST = "host", Host, "basic", "mounts", "addresses"
+    QEMU = "qemu", Qemu, "local", "processes"
+    NETWORK = "network", Network, "local", "links"
+    WATCHDOG = "watchdog", Watchdog, "local", "sbd", "watchdog"
+    STORAGE = "storage", Storage, "local", "lockspaces", "storage-watch"
+    CONFIGURATION = "configuration", Configuration, "cib", "memory", "monitors"
+    ADOPTION = "adoption", Adoption, "folders", "adopted VMs"
+    FILESYSTEMS = "filesystems", Filesystems, "folders", "filesystems"
+    TASKS = "tasks", Tasks, "tasks", "jobs", "moves"
+    CATALOGUES = "catalogues", Catalogues, "tasks", "snapshots"
+    FAILOVERS = "failovers", Failovers, "folders", "proofs"
+    VM_BACKUPS = "vm_backups", VmBackups, "folders", "backups"
+    SBD_DISKS = "sbd_disks", SbdDisks, "disks", "SBD disks"
+    DEVICES = "devices", Devices, "disks", "disks"
+    REDUNDANCY = "redundancy", Redundancy, "disks", "multipath", "DRBD"
+    SERIAL = "serial", Serial, "guests", "heartbeats"
+    RESTARTS = "restarts", Restarts, "guests", "restarts"
+    LABELS = "labels", Labels, "guests", "labels"
+    AUTHKEY = "authkey", Authkey, "services", "key"
+    SERVICES = "services", Services, "services", "services"
+    EVENTS = "events", Events, "services", "notifications", "log"
+    SCHEDULE = "schedule", Schedule, "cib", "scheduled actions"
+    OVERRIDES = "overrides", Overrides, "cib", "marks"
+    COMPARISON = "comparison", Comparison, "comparison", "drift"
+    EXAMINATION = "examination", Examination, "examination", "examination"
+
+
+# Three programs, few imports, and no shared disk: enough for a command on a VM.
+BASIC = frozenset(aspect for aspect in Aspect if aspect.reader == "basic")
+# Still no shared disk: for frequent polling.
+LOCAL = BASIC | {aspect for aspect in Aspect if aspect.reader == "local"}
+# All but the two that can take minutes.
+USUAL = frozenset(Aspect) - {Aspect.COMPARISON, Aspect.EXAMINATION}

@@ -1,0 +1,71 @@
+"""Reading aspects of this node, side by side. A reader is imported only when it is needed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+from importlib import import_module
+from typing import Any
+
+from kvmha.core.in_parallel import at_once
+from kvmha.core.memo import one_look
+from kvmha.core.unknown import Unknown
+from kvmha.health.snapshot import ObservedNode
+from kvmha.jobs.system_node_calls import NodeContext, looks
+from kvmha.observing.facts import system_basic as basic
+from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.facts.system_look import IF_LATE, Look
+
+# These take Pacemaker's view as an argument. They run one after the other, with their own timeouts.
+_LATER = (Aspect.SCHEDULE, Aspect.OVERRIDES, Aspect.COMPARISON, Aspect.EXAMINATION)
+
+
+@looks
+def observe(
+    here: NodeContext,
+    aspects: frozenset[Aspect],
+    *,
+    vms: Sequence[str] | None = None,
+    seconds: float = 0.0,
+    settle: float = 0.0,
+    planned: bool = False,
+    all_drift: bool = False,
+    pillar: str = "",
+) -> ObservedNode:
+    """Return the ``aspects`` of this node; one that fails or takes over ``seconds`` is unknown.
+
+    ``seconds`` defaults to ``deadlines.check``. With ``vms``, no files of other VMs are read.
+    ``settle`` is how long to wait first for a start, stop or migration. With ``planned``, pending
+    changes are those after a deployment. ``all_drift`` includes the slow comparisons. ``pillar`` is
+    the digest of the master's document. Writes only the test block of each filesystem.
+    """
+    spec = here.cluster
+    if vms is not None:
+        spec = replace(spec, vms=tuple(vm for vm in spec.vms if vm.name in vms))
+    look = Look(here, spec, seconds or spec.deadlines.check / 1000, planned, all_drift, pillar)
+    later = [aspect for aspect in _LATER if aspect in aspects]
+    together = {*aspects, *([Aspect.CRM] if later else [])} - {Aspect.MINION, *later}
+    readers = {aspect.value: partial(_reader(aspect), look) for aspect in together}
+    if settle:
+        basic.await_transitions(look, settle)
+    facts = {Aspect.MINION: _read(Aspect.MINION, look)} if Aspect.MINION in aspects else {}
+    results, errors = at_once(readers, look.seconds + 1.5, IF_LATE)  # ``Look.parts`` ends first
+    facts |= {Aspect(name): it for name, it in results.items()}
+    facts |= {Aspect(name): Unknown(reason) for name, reason in errors.items()}
+    with one_look():
+        facts |= {aspect: _read(aspect, look, facts[Aspect.CRM]) for aspect in later}
+    return ObservedNode.of(here.node, facts)
+
+
+def _reader(aspect: Aspect) -> Any:
+    return getattr(import_module(f"{__name__}_{aspect.reader}"), aspect.value)
+
+
+def _read(aspect: Aspect, *args: Any) -> Any:
+    """Read in this thread: Salt's functions work in no other."""
+    try:
+        return _reader(aspect)(*args)
+    except Exception as error:
+        # One aspect that cannot be read must not hide the rest.
+        return Unknown(str(error) or type(error).__name__)

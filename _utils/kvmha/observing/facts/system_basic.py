@@ -1,0 +1,122 @@
+"""The readers that every command needs: three programs, few imports, and no shared disk."""
+
+from __future__ import annotations
+
+import ipaddress
+import re
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.core.wait import eventually
+from kvmha.corosync import format_conf as corosync_conf
+from kvmha.corosync import format_tools as corosync_tools
+from kvmha.health.system_incidents import failed_migrations, power_cuts
+from kvmha.host import system as host_system
+from kvmha.host import system_boot as boot
+from kvmha.host import system_services
+from kvmha.observing.facts.aspects import Crm, Host, Hypervisor, Membership, MinionState
+from kvmha.observing.facts.crm import of_crm_mon, reasons_in
+from kvmha.observing.facts.system_look import Look
+from kvmha.pacemaker import system_status
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.system_cib import query
+from kvmha.pillar.document import PillarDiffers, own_document
+from kvmha.salt_adapter.modules import at_work
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.system_paused import by_io_error
+
+COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
+
+
+def minion(look: Look) -> MinionState:
+    """Read the running Salt jobs, and compare the pillar with the master's."""
+    busy = tuple(at_work(look.here.minion.salt))
+    try:
+        if look.pillar:
+            own_document(look.here.minion.pillar, look.pillar)
+    except PillarDiffers as error:
+        return MinionState(busy, str(error))
+    return MinionState(busy)
+
+
+def membership(look: Look) -> Membership:
+    """Ask corosync."""
+    done = look.runner.run(["corosync-quorumtool", "-s"], ok=None, timeout=look.seconds)
+    if (it := corosync_tools.quorum(done.stdout, node_names(look.spec))) is None:
+        return Membership()
+    return Membership(
+        True, it.members, it.quorate, it.votes, it.expected_votes, it.needed, it.flags
+    )
+
+
+def node_names(spec: ClusterSpec) -> dict[str, str]:
+    """Return the nodes' names by their ids, as corosync has them here."""
+    deployed = corosync_conf.node_names(files.read(COROSYNC_CONF))
+    return deployed or {str(node.id): node.name for node in spec.nodes}
+
+
+def crm(look: Look) -> Crm:
+    """Ask Pacemaker; also for its CIB while a node may be out of service."""
+    status = system_status.status_and_limits(look.runner, timeout=look.seconds)
+    view = of_crm_mon(status)
+    is_complete = len(view.online) == len(status["nodes"]) and not view.flags
+    text = None if is_complete else query(look.runner)
+    return replace(view, reasons=reasons_in(cib.parse(text))) if text else view
+
+
+def await_transitions(look: Look, seconds: float) -> None:
+    """Wait up to ``seconds`` while Pacemaker starts, stops or migrates a resource.
+
+    Unlike ``pacemaker.settle``, this runs no scheduler, and returns at once without Pacemaker.
+    """
+
+    def under_way() -> str:
+        return ", ".join(system_status.status(look.runner, timeout=look.seconds)["transitions"])
+
+    with suppress(KvmhaError):  # the look that follows reports it
+        eventually(under_way, timeout=seconds)
+
+
+def hypervisor(look: Look) -> Hypervisor:
+    """Ask libvirt for all domains at once."""
+    domains = Libvirt(look.runner, look.here.uri).domains().values()
+    unheard = {vm.name for vm in look.spec.vms if vm.heartbeat != "serial"}
+    return Hypervisor(
+        {it.name: it.state for it in domains},
+        by_io_error() if any(it.state == "paused" for it in domains) else (),
+        {it.name: it.cpu_time for it in domains if it.active and it.name in unheard},
+    )
+
+
+def host(_look: Look) -> Host:
+    """Read the kernel's tables and the records in /run."""
+    mounts = host_system.mounts()
+    return Host(
+        uptime=host_system.uptime(),
+        addresses=addresses(),
+        mounts=tuple(sorted(at for at, it in mounts.items() if it["device"].startswith("/"))),
+        held=system_services.is_masked("pacemaker"),
+        boot_wait=boot.reason(),
+        power_cuts=power_cuts(),
+        failed_migrations=failed_migrations(),
+    )
+
+
+def addresses(root: Path = Path("/")) -> tuple[str, ...]:
+    """Return this host's addresses but those of its loopback, from the kernel's tables."""
+    host_addresses = []
+    last = ""
+    for line in (files.read(root / "proc/net/fib_trie") or "").splitlines():
+        if leaf := re.search(r"\|-- ([\d.]+)", line):
+            last = leaf[1]
+        elif "/32 host LOCAL" in line and not last.startswith("127."):
+            host_addresses.append(last)
+    for line in (files.read(root / "proc/net/if_inet6") or "").splitlines():
+        digits, _, _, scope, *_ = line.split()
+        if scope == "00":  # global
+            host_addresses.append(str(ipaddress.IPv6Address(int(digits, 16))))
+    return tuple(sorted(set(host_addresses)))

@@ -1,0 +1,63 @@
+"""The readers of Pacemaker's configuration and of its scheduler."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from kvmha.core.in_parallel import at_once
+from kvmha.core.runner import Runner
+from kvmha.core.unknown import Unknown
+from kvmha.host import system as host
+from kvmha.observing.facts.aspects import Configuration, Crm, Overrides, Schedule
+from kvmha.observing.facts.system_look import IF_LATE, Look
+from kvmha.pacemaker import system_simulation as simulation
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import marks as cib_marks
+from kvmha.pacemaker.cib.marks import STOPPED
+from kvmha.pacemaker.resources import vm_monitor
+from kvmha.pacemaker.system_cib import require_cib
+from kvmha.pacemaker.system_room import counted, ordinary_memory
+from kvmha.pacemaker.transitions import Transition, of_simulation
+
+
+def configuration(look: Look) -> Configuration:
+    """Read this host's copy of the CIB; the pillar may be ahead of it."""
+    scripts = {vm.name: vm_monitor.path(look.spec, vm) for vm in look.spec.vms if vm.monitor}
+    text = host.cib() if scripts else ""
+    monitored = tuple(name for name, script in scripts.items() if f'"{script}"' in text)
+    return Configuration(monitored, counted(), ordinary_memory())
+
+
+def schedule(look: Look, crm: Crm | Unknown) -> Schedule | Unknown:
+    """Ask the DC: crm_mon shows an action only once it has begun. One program while it is idle."""
+    if isinstance(crm, Unknown):
+        return crm
+    if crm.dc != look.here.node:
+        return Schedule()
+    ask = partial(_scheduled, look.runner, crm.dc, look.seconds)
+    results, errors = at_once({"": ask}, 3 * look.seconds, IF_LATE)  # up to three programs
+    return Unknown(errors[""]) if errors else Schedule(results[""])
+
+
+def _scheduled(runner: Runner, dc: str, seconds: float) -> dict[str, Transition]:
+    state = runner.run(["crmadmin", "--status", dc, "--output-as=xml"], timeout=seconds).stdout
+    if 'state="S_IDLE"' in state:
+        return {}
+    return of_simulation(simulation.simulate(runner, require_cib(runner)))
+
+
+def overrides(look: Look, crm: Crm | Unknown) -> Overrides | Unknown:
+    """List the marks on the DC. The desired CIB, which excuses some, is built only if any exist."""
+    if isinstance(crm, Unknown):
+        return crm
+    if crm.dc != look.here.node:
+        return Overrides()
+    minion = look.here.minion
+    has_any = cib_marks.marks(cib.parse(require_cib(look.runner)))
+    by_operators = minion.salt["pacemaker.marks"](minion.document) if has_any else ()
+    by_pillar = (
+        {"code": STOPPED, "about": f"vm-{vm.name}", "text": f"the pillar keeps {vm.name} stopped"}
+        for vm in look.spec.vms
+        if vm.stopped and crm.resources.get(f"vm-{vm.name}") == ()
+    )
+    return Overrides((*by_operators, *by_pillar))
