@@ -10,14 +10,12 @@ from kvmha import __version__
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import one_look
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system as corosync
 from kvmha.deployment import cluster_plan, cluster_wide
-from kvmha.deployment.node_steps import LIVE, PACEMAKER
+from kvmha.deployment.node_steps import LIVE
 from kvmha.deployment.stages import steps
-from kvmha.deployment.steps import Step
 from kvmha.deployment.system_layout import highstate_leader
 from kvmha.deployment.system_node_plan import StepPlanner, host_facts, missing_disks, on_storage
 from kvmha.drills import system_readiness
@@ -27,10 +25,12 @@ from kvmha.health import system_explain
 from kvmha.health.guests import stopped_by_pillar
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
-from kvmha.health.system_thorough import examine
 from kvmha.host import platforms
+from kvmha.jobs.system_node_calls import Minion
+from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
+from kvmha.observing.facts.system import observe
 from kvmha.pillar import load_own
-from kvmha.pillar.document import PillarDiffers, own_document, with_locking
+from kvmha.pillar.document import own_document, with_locking
 from kvmha.pillar.system_salt import renew
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import at_work, user_errors
@@ -218,7 +218,7 @@ def node(  # noqa: PLR0917 - Salt fills arguments by their names
         and, on the DC, every VM's disks and XML. Default: ``False``.
     seconds
         Timeout in seconds for each program and disk. Three programs run in parallel. Default:
-        ``deadlines.check``, or 5 with ``light``.
+        ``deadlines.check``.
     thorough
         Also query each fencing device and read the other nodes' test files (boolean). This can
         take minutes. Default: ``False``.
@@ -235,35 +235,13 @@ def node(  # noqa: PLR0917 - Salt fills arguments by their names
         salt '*' kvmha_observe.node
         salt '*' kvmha_observe.node light=True
     """
-    if settle:
-        health.await_transitions(Runner(), settle)
-    busy = at_work(__salt__)
-    with one_look():
-        return _node(spec, drift, seconds, light=light, thorough=thorough) | {"busy": busy}
-
-
-def _node(
-    spec: dict[str, Any] | None, drift: bool | str, seconds: float, *, light: bool, thorough: bool
-) -> dict[str, Any]:
-    try:
-        document, differs = own_document(__pillar__, spec), ""
-    except PillarDiffers as error:  # told beside the rest: what else is wrong is seen all the same
-        document, differs = own_document(__pillar__), str(error)
-    cluster = load_own(__pillar__, document)
-    name = cluster.name_of_minion(__opts__["id"])
-    node = health.observe(Runner(), cluster, name, light=light, seconds=seconds)
-    if thorough:
-        node = examine(Runner(), cluster, node, _platform().shared_files)
-    observed = to_dict(node) if light else _with_marks(node, document)
-    if differs:
-        observed["errors"]["pillar"] = differs
-    for part, planned in _plans(cluster, document, drift, dc=observed["dc"] == name).items():
-        plan = _catch_error(planned)
-        if "error" in plan:
-            observed["errors"][f"drift of {part}"] = plan["error"]
-        elif plan["changes"]:
-            observed["drift"][part] = [change.text() for change in Plan.from_dict(plan).changes]
-    return observed
+    aspects = set(LOCAL if light else USUAL)
+    aspects.update([Aspect.COMPARISON] if drift else [], [Aspect.EXAMINATION] if thorough else [])
+    document: Any = spec or ""  # a digest, or the caller's document in its place
+    minion = Minion(Runner(), __opts__, __pillar__, __grains__, __salt__, document)
+    return observe(
+        minion, frozenset(aspects), seconds=seconds, settle=settle, all_drift=drift == "all"
+    ).to_dict()
 
 
 @user_errors
@@ -284,22 +262,6 @@ def explain(
     return system_explain.explained(
         Runner(), vm, "" if always else load_own(__pillar__, spec).name_of_minion(__opts__["id"])
     )
-
-
-def _plans(
-    cluster: ClusterSpec, document: Mapping[str, Any], drift: bool | str, *, dc: bool
-) -> dict[str, Callable[[], dict[str, Any]]]:
-    """Return the plans that tell of drift, by the part of the node that they are about."""
-
-    def call(step: Step) -> Callable[[], dict[str, Any]]:
-        quick = {"losses": False} if step.function == PACEMAKER else {}
-        return lambda: __salt__[step.function](spec=document, **step.arguments, **quick)
-
-    return {
-        step.drift: call(step)
-        for step in (steps(cluster) if drift else ())
-        if step.drift and (dc or not step.is_once) and (drift == "all" or not step.is_slow)
-    }
 
 
 @user_errors

@@ -37,9 +37,7 @@ def to_dict(value: Any) -> Any:
     if isinstance(value, Unknown):
         return {_UNKNOWN: value.reason}
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        return {
-            field.name: to_dict(getattr(value, field.name)) for field in dataclasses.fields(value)
-        }
+        return _fields(value)
     if isinstance(value, Mapping):
         return {to_dict(key): to_dict(item) for key, item in value.items()}
     if isinstance(value, (list, tuple, set, frozenset)):
@@ -48,12 +46,21 @@ def to_dict(value: Any) -> Any:
     return value.value if isinstance(value, Enum) else value
 
 
+def _fields(value: Any) -> Any:
+    """A class with the attribute ``has_own_form`` has its own ``to_dict`` and ``from_dict``."""
+    if hasattr(type(value), "has_own_form"):
+        return value.to_dict()
+    return {field.name: to_dict(getattr(value, field.name)) for field in dataclasses.fields(value)}
+
+
 def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
     """Return ``data``, from ``to_dict``, as a ``cls``; keys it does not know are left out.
 
     ``parsed`` are fields that the caller has read itself. Raises TypeError when a key without a
     default is missing, and for a value of another type.
     """
+    if hasattr(cls, "has_own_form"):
+        return typing.cast(T, typing.cast(Any, cls).from_dict(data))
     hints = _hints(typing.cast(Any, cls))
     known = hints.keys() - parsed.keys()
     values = {key: load(hints[key], item) for key, item in data.items() if key in known} | parsed

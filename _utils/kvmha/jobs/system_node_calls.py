@@ -135,7 +135,10 @@ def is_look(function: Callable[..., Any]) -> bool:
 
 def needs_node(function: Callable[..., Any]) -> bool:
     """Return True unless ``function`` takes a ``Minion``."""
-    return next(iter(typing.get_type_hints(function).values())) is not Minion
+    return next(iter(typing.get_type_hints(function).values())) not in (
+        Minion,
+        NodeContext | Minion,
+    )
 
 
 def answer(

@@ -12,10 +12,11 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.memo import one_look
 from kvmha.core.unknown import Unknown
 from kvmha.health.snapshot import ObservedNode
-from kvmha.jobs.system_node_calls import NodeContext, looks
+from kvmha.jobs.system_node_calls import Minion, NodeContext, looks
 from kvmha.observing.facts import system_basic as basic
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.system_look import IF_LATE, Look
+from kvmha.pillar.document import PillarDiffers
 
 # These take Pacemaker's view as an argument. They run one after the other, with their own timeouts.
 _LATER = (Aspect.SCHEDULE, Aspect.OVERRIDES, Aspect.COMPARISON, Aspect.EXAMINATION)
@@ -23,7 +24,7 @@ _LATER = (Aspect.SCHEDULE, Aspect.OVERRIDES, Aspect.COMPARISON, Aspect.EXAMINATI
 
 @looks
 def observe(
-    here: NodeContext,
+    here: NodeContext | Minion,
     aspects: frozenset[Aspect],
     *,
     vms: Sequence[str] | None = None,
@@ -31,19 +32,19 @@ def observe(
     settle: float = 0.0,
     planned: bool = False,
     all_drift: bool = False,
-    pillar: str = "",
 ) -> ObservedNode:
     """Return the ``aspects`` of this node; one that fails or takes over ``seconds`` is unknown.
 
     ``seconds`` defaults to ``deadlines.check``. With ``vms``, no files of other VMs are read.
     ``settle`` is how long to wait first for a start, stop or migration. With ``planned``, pending
-    changes are those after a deployment. ``all_drift`` includes the slow comparisons. ``pillar`` is
-    the digest of the master's document. Writes only the test block of each filesystem.
+    changes are those after a deployment. ``all_drift`` includes the slow comparisons.
+    Writes only the test block of each filesystem.
     """
-    spec = here.cluster
+    node, differs = _as_node(here) if isinstance(here, Minion) else (here, "")
+    spec = node.cluster
     if vms is not None:
         spec = replace(spec, vms=tuple(vm for vm in spec.vms if vm.name in vms))
-    look = Look(here, spec, seconds or spec.deadlines.check / 1000, planned, all_drift, pillar)
+    look = Look(node, spec, seconds or spec.deadlines.check / 1000, planned, all_drift, differs)
     later = [aspect for aspect in _LATER if aspect in aspects]
     together = {*aspects, *([Aspect.CRM] if later else [])} - {Aspect.MINION, *later}
     readers = {aspect.value: partial(_reader(aspect), look) for aspect in together}
@@ -55,7 +56,7 @@ def observe(
     facts |= {Aspect(name): Unknown(reason) for name, reason in errors.items()}
     with one_look():
         facts |= {aspect: _read(aspect, look, facts[Aspect.CRM]) for aspect in later}
-    return ObservedNode.of(here.node, facts)
+    return ObservedNode.of(node.node, facts)
 
 
 def _reader(aspect: Aspect) -> Any:
@@ -69,3 +70,11 @@ def _read(aspect: Aspect, *args: Any) -> Any:
     except Exception as error:
         # One aspect that cannot be read must not hide the rest.
         return Unknown(str(error) or type(error).__name__)
+
+
+def _as_node(minion: Minion) -> tuple[NodeContext, str]:
+    """A pillar that differs from the master's is reported beside the other facts."""
+    try:
+        return minion.as_node(), ""
+    except PillarDiffers as error:
+        return replace(minion, digest="").as_node(), str(error)

@@ -20,10 +20,9 @@ from kvmha.host import system_services
 from kvmha.observing.facts.aspects import Crm, Host, Hypervisor, Membership, MinionState
 from kvmha.observing.facts.crm import of_crm_mon, reasons_in
 from kvmha.observing.facts.system_look import Look
-from kvmha.pacemaker import system_status
+from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.system_cib import query
-from kvmha.pillar.document import PillarDiffers, own_document
 from kvmha.salt_adapter.modules import at_work
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -33,14 +32,8 @@ COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
 
 
 def minion(look: Look) -> MinionState:
-    """Read the running Salt jobs, and compare the pillar with the master's."""
-    busy = tuple(at_work(look.here.minion.salt))
-    try:
-        if look.pillar:
-            own_document(look.here.minion.pillar, look.pillar)
-    except PillarDiffers as error:
-        return MinionState(busy, str(error))
-    return MinionState(busy)
+    """List the running Salt jobs."""
+    return MinionState(tuple(at_work(look.here.minion.salt)), look.pillar_error)
 
 
 def membership(look: Look) -> Membership:
@@ -61,7 +54,7 @@ def node_names(spec: ClusterSpec) -> dict[str, str]:
 
 def crm(look: Look) -> Crm:
     """Ask Pacemaker; also for its CIB while a node may be out of service."""
-    status = system_status.status_and_limits(look.runner, timeout=look.seconds)
+    status = pacemaker.status_and_limits(look.runner, timeout=look.seconds)
     view = of_crm_mon(status)
     is_complete = len(view.online) == len(status["nodes"]) and not view.flags
     text = None if is_complete else query(look.runner)
@@ -75,7 +68,7 @@ def await_transitions(look: Look, seconds: float) -> None:
     """
 
     def under_way() -> str:
-        return ", ".join(system_status.status(look.runner, timeout=look.seconds)["transitions"])
+        return ", ".join(pacemaker.status(look.runner, timeout=look.seconds)["transitions"])
 
     with suppress(KvmhaError):  # the look that follows reports it
         eventually(under_way, timeout=seconds)

@@ -22,7 +22,7 @@ class Look:
     seconds: float
     planned: bool = False
     all_drift: bool = False
-    pillar: str = ""
+    pillar_error: str = ""
 
     @property
     def runner(self) -> Runner:

@@ -28,6 +28,7 @@ failed_migrations: []
 given_up: {}
 fencing_history: []
 stopped: []
+disabled: []
 leaving: []
 oldest_action: Mon Dec 21 05:14:31 2026
 options:
