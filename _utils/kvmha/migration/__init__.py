@@ -1,1 +1,1 @@
-"""Live migration as the master sees it: the nodes' keys, and which VM can move where."""
+"""Can this VM run there? See ADR 79. Also the SSH keys for live migration."""

@@ -1,68 +1,20 @@
-"""What this node can say of the VMs it may get by migration: kvmha.health.migration judges it."""
+"""Checks of the way to other nodes: the options of a migration, libvirt, and the port."""
 
 from __future__ import annotations
 
 import socket
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
-from pathlib import Path
-from typing import Any
 
-from kvmha.core import files
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
-from kvmha.core.serialize import from_dict
-from kvmha.host.system import memory
 from kvmha.pacemaker.objects import Objects
 from kvmha.spec.cluster import ClusterSpec, Node
-from kvmha.vms.adopt.desired import may_be_at
-from kvmha.vms.domain import desired as domain_desired
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.needs import Needs, needs
-from kvmha.vms.libvirt import desired
 from kvmha.vms.libvirt.system_client import SYSTEM
-from kvmha.vms.libvirt.system_migration_host import Host, free_huge_pages
-from kvmha.vms.schema import Vm
 
 _FIRST_PORT = 49152  # libvirt's own (qemu.conf, migration_port_min)
 _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
-
-
-def facts(
-    runner: Runner,
-    spec: ClusterSpec,
-    node: str,
-    running: Mapping[str, Any] | None = None,
-    targets: Collection[str] | None = None,
-) -> dict[str, Any]:
-    """Return what is free (``memory``, ``huge_pages``), ``cpus``, ``vms``, ``running``, ``peers``.
-
-    ``vms`` has ``Host.view`` of each VM's next start, with ``xml`` (empty when it can be read,
-    ``absent``, or why not) and whether it ``runs`` here. ``running`` has the same view for the
-    given ``Needs`` of domains that run anywhere, and ``uuid`` is this host's. ``peers`` is node ->
-    why a VM cannot be sent there from here, for ``targets``; by default for all, if a VM migrates.
-    """
-    host = Host(runner)
-    here = {path.stem for path in Path(desired.RUNNING).glob("*.xml")}
-    vms = {vm.name: _next_start(host, spec, vm) | {"runs": vm.name in here} for vm in spec.vms}
-    views = {
-        name: host.view(_permitted(spec, from_dict(Needs, data), vms.get(name, {})))
-        for name, data in (running or {}).items()
-    }
-    kinds = {view["virttype"] for view in (*vms.values(), *views.values()) if view["cpu_mode"]}
-    if targets is None:
-        targets = [other.name for other in spec.nodes] if spec.moves else []
-    return {
-        "memory": memory("MemAvailable"),
-        "huge_pages": free_huge_pages(),
-        "cpus": {kind: host.cpus(kind) for kind in sorted(kinds)},
-        "vms": vms,
-        "running": views,
-        "uuid": host.uuid() if views else "",
-        "peers": peers(runner, spec, set(targets) - {node}),
-    }
 
 
 def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
@@ -140,34 +92,3 @@ def _knock(address: str, spec: ClusterSpec) -> str:
         return ""
     except OSError as error:
         return f"{address}, port {port}: {error.strerror or error} (hint: open {_PORTS})"
-
-
-def _permitted(spec: ClusterSpec, asked: Needs, own: Mapping[str, Any]) -> Needs:
-    """Return ``asked`` without paths that are no VM's: a caller must not probe for other files."""
-
-    def is_permitted(kind: str, name: str) -> bool:
-        if kind == "devices":
-            return name.startswith("/sys/") and ".." not in name
-        if kind in ("disks", "files", "folders"):
-            return name in own.get(kind, ()) or may_be_at(spec, name)
-        return "/" not in name
-
-    things = {
-        kind: tuple(name for name in names if is_permitted(kind, name))
-        for kind, names in asked.things.items()
-    }
-    return replace(asked, things=things)
-
-
-def _next_start(host: Host, spec: ClusterSpec, vm: Vm) -> dict[str, Any]:
-    path = domain_desired.xml_path(spec, vm)
-    root, why = None, "absent"
-    try:
-        text = files.read(path)
-        if text is not None:
-            root, why = domain.parse(text, where=path), ""
-    except OSError as error:
-        why = error.strerror or str(error)
-    except KvmhaError as error:
-        why = str(error)
-    return host.view(needs(domain_desired.build(spec, vm) if root is None else root)) | {"xml": why}

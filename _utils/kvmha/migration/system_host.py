@@ -1,22 +1,29 @@
-"""What this host has of the things that domains need. Each question to libvirt is asked once."""
+"""Look up the things that domains need on this host. Each question to libvirt is asked once."""
 
 from __future__ import annotations
 
 import ipaddress
 import os
 import re
+import shlex
 import shutil
 import socket
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from pathlib import Path
-from typing import Any
 
 from lxml.builder import E
 
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
+from kvmha.core.unknown import Unknown
 from kvmha.host import system as host
+from kvmha.migration.offers import (
+    Fit,
+    HostCpu,
+    Tpm,
+)
 from kvmha.vms.domain import needs as domain_needs
 from kvmha.vms.domain.needs import DEFAULT_PAGE, Cpu, Needs
 from kvmha.vms.firmware.system import swtpm_id
@@ -30,6 +37,12 @@ _SHARED = (
     *("gfs2", "ocfs2", "nfs", "nfs4", "cifs", "smb3", "ceph", "gpfs", "afs", "acfs", "beegfs"),
     *("fuse.glusterfs", "fuse.quobyte"),
 )
+# The firmware that libvirt can choose, and how ``virsh domcapabilities`` shows that.
+FIRMWARE = {
+    "UEFI": "os/enum[@name='firmware'][value='efi']",
+    "Secure Boot": "os/loader/enum[@name='secure'][value='yes']",
+}
+_MARK = "==next=="
 
 
 class Host:
@@ -41,52 +54,38 @@ class Host:
         self._printed: dict[tuple[str | None, ...], str | KvmhaError] = {}
         self._active: dict[str, set[str]] = {}
 
-    def view(self, needs: Needs) -> dict[str, Any]:
-        """Return ``needs`` with what is here: for each kind of thing, name -> whether it is.
-
-        ``unknown`` is why something could not be looked up, ``tpm`` why its TPM cannot migrate.
-        With a TPM, ``swtpm_id`` is its user here, and ``shares_tpm`` whether its state is shared.
-        """
-        view: dict[str, Any] = {
-            "virttype": needs.virttype,
-            "cpu_mode": needs.cpu.mode,
-            "cpu_model": needs.cpu.model,
-            "cpu_requires": list(needs.cpu.requires),
-            "cpu_is_lenient": needs.cpu.is_lenient,
-            "cpu_features": self.features(needs.cpu),
-            "memory": needs.memory,
-            "huge_pages": dict(needs.huge_pages),
-            "tpm": "",
-            "unknown": "",
-        }
-        for kind, has in self._lookups(needs.arch).items():
+    def fit(self, needs: Needs, *, once_running: bool = False) -> Fit:
+        """Look up ``needs``; with ``once_running`` also the defaults that a start adds to them."""
+        found, unknown = {}, None
+        defaults = self._defaults(needs) if once_running else {}
+        for kind, has in self._lookups(needs).items():
+            names = (*needs.things.get(kind, ()), *defaults.get(kind, ()))
             try:
-                view[kind] = {name: has(name) for name in needs.things.get(kind, ())}
+                found[kind] = {name: has(name) for name in names}
             except KvmhaError as error:
-                view |= {kind: {}, "unknown": str(error)}
-        if needs.tpm_state and shutil.which("swtpm"):
-            view |= {"swtpm_id": swtpm_id(), "shares_tpm": is_shared(needs.tpm_state)}
-            view["tpm"] = self.too_old_for_tpm() if view["shares_tpm"] else ""
-        return view
+                unknown = Unknown(str(error))
+        return Fit(needs, found, self.features(needs.cpu), self.tpm(needs), unknown)
+
+    def tpm(self, needs: Needs) -> Tpm | None:
+        """Return the support for a domain's TPM; None without a TPM, or without swtpm."""
+        if not (needs.tpm_state and shutil.which("swtpm")):
+            return None
+        shared = is_shared(needs.tpm_state)
+        return Tpm(swtpm_id(), shared, self.too_old_for_tpm() if shared else "")
 
     def too_old_for_tpm(self) -> str:
         """Return why this host cannot hand over a TPM's shared state, or nothing."""
         return blockers.shared_tpm(libvirt=self.version("virsh"), swtpm=self.version("swtpm"))
 
-    def cpus(self, virttype: str) -> dict[str, Any]:
-        """Return the CPU ``models`` that work here, all ``known`` ones, and the host's own."""
+    def cpu(self, virttype: str) -> HostCpu | Unknown:
+        """Return the CPU that the hypervisor ``virttype`` offers."""
         try:
             cpus = domain_needs.cpus(self.virsh("domcapabilities", f"--virttype={virttype}"))
         except KvmhaError as error:
-            return {"error": str(error)}
-        return {
-            "models": list(cpus.models),
-            "known": list(cpus.known),
-            "host_model": cpus.host.model,
-            "host_features": self.features(cpus.host),
-        }
+            return Unknown(str(error))
+        return HostCpu(cpus.models, cpus.known, cpus.host.model, self.features(cpus.host))
 
-    def features(self, cpu: Cpu) -> list[str]:
+    def features(self, cpu: Cpu) -> tuple[str, ...]:
         """Return all features of ``cpu``; for a model that libvirt lacks, those named beside it."""
         features = set(cpu.requires)
         if cpu.model:
@@ -96,15 +95,19 @@ class Host:
                 features.update(xml_text.parse(text, "a CPU").xpath("feature/@name"))
             except KvmhaError:
                 pass
-        return sorted(map(str, features - set(cpu.disables)))
+        return tuple(sorted(map(str, features - set(cpu.disables))))
 
-    def uuid(self) -> str:
-        """Return libvirt's identity of this host; nothing if it does not answer."""
+    def capability(self, xpath: str, **variables: str) -> list[str]:
+        """Return texts of ``virsh capabilities``; none if libvirt does not answer."""
         try:
             root = xml_text.parse(self.virsh("capabilities"), "the output of virsh capabilities")
         except KvmhaError:
-            return ""
-        return str(root.findtext("host/uuid") or "")
+            return []
+        return [str(text) for text in root.xpath(xpath, **variables)]
+
+    def uuid(self) -> str:
+        """Return libvirt's identity of this host; nothing if it does not answer."""
+        return "".join(self.capability("host/uuid/text()"))
 
     def version(self, program: str) -> blockers.Version:
         """Return the version of ``program``; that of virsh is libvirt's."""
@@ -112,8 +115,25 @@ class Host:
         return tuple(map(int, number[0].split("."))) if number else (0,)
 
     def virsh(self, *words: str, stdin: str | None = None) -> str:
-        """Return what virsh prints. The connection is writable: domcapabilities demands it."""
+        """Return virsh's output. The connection is writable: domcapabilities demands it."""
         return self._run("virsh", "-q", "-c", self._uri, *words, stdin=stdin)
+
+    def prefetch(self, commands: Sequence[Sequence[str]]) -> None:
+        """Answer many later calls of ``virsh`` with one program.
+
+        Its exit code is that of the last command only. So after any error message nothing is
+        kept, and each call runs alone and gets its own error.
+        """
+        virsh = ("virsh", "-q", "-c", self._uri)
+        if len(commands) < 2:
+            return
+        script = f"; echo {_MARK}; ".join(map(shlex.join, commands))
+        with suppress(KvmhaError):
+            done = self._runner.run([*virsh, script], timeout=_TIMEOUT)
+            outputs = done.stdout.split(_MARK)
+            if not done.stderr.strip() and len(outputs) == len(commands):
+                for words, output in zip(commands, outputs, strict=True):
+                    self._printed[(*virsh, *words, None)] = output.lstrip("\n")
 
     def _run(self, *argv: str, stdin: str | None = None) -> str:
         key = (*argv, stdin)
@@ -126,9 +146,18 @@ class Host:
             raise printed
         return printed
 
-    def _lookups(self, arch: str) -> dict[str, Callable[[str], bool]]:
+    def _defaults(self, needs: Needs) -> dict[str, list[str]]:
+        guest, machine = "guest/arch[@name=$arch]", "".join(needs.things.get("machines", ()))
+        alias = f"{guest}/machine[.=$machine]/@canonical"
+        return {
+            "files": self.capability(f"{guest}/emulator/text()", arch=needs.arch),
+            "machines": self.capability(alias, arch=needs.arch, machine=machine),
+            "addresses": ["127.0.0.1"],
+        }
+
+    def _lookups(self, needs: Needs) -> dict[str, Callable[[str], bool]]:
         def guests() -> dict[str, tuple[str, ...]]:
-            return domain_needs.guests(self.virsh("capabilities"), arch)
+            return domain_needs.guests(self.virsh("capabilities"), needs.arch)
 
         return {
             **dict.fromkeys(("disks", "files", "folders", "devices"), os.path.exists),
@@ -144,7 +173,17 @@ class Host:
             "machines": lambda name: name in guests()["machines"],
             "usb": lambda name: name in _usb_devices(),
             "programs": lambda name: bool(shutil.which(name)),
+            "firmware": lambda name: self._has_firmware(needs, name),
         }
+
+    def _has_firmware(self, needs: Needs, name: str) -> bool:
+        machine = [f"--machine={it}" for it in needs.things.get("machines", ())]
+        try:
+            text = self.virsh("domcapabilities", f"--virttype={needs.virttype}", *machine)
+        except KvmhaError:  # the missing hypervisor or machine type is reported instead
+            return True
+        root = xml_text.parse(text, "the output of virsh domcapabilities")
+        return name in FIRMWARE and bool(root.xpath(FIRMWARE[name]))
 
     def _is_active(self, kind: str, name: str) -> bool:
         if kind not in self._active:

@@ -10,11 +10,17 @@ from dataclasses import dataclass, field
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.values import canonical
-from kvmha.health import answers, arrival
-from kvmha.health.answers import Observations
-from kvmha.health.arrival import Facts, View
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.text import table as aligned
+from kvmha.migration import shortages
+from kvmha.migration.offers import (
+    ABSENT,
+    Fit,
+    Offer,
+    Offers,
+    Running,
+    known,
+)
 from kvmha.pacemaker.objects import Objects
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.firmware.desired import HOW_TO
@@ -23,7 +29,6 @@ from kvmha.vms.schema import Vm
 Reasons = list[str]
 Matrix = dict[str, dict[str, Reasons]]
 
-_ASPECT = "migration"
 _NO_TPM = "(hint: update the hosts, or set migrate: false)"
 
 
@@ -53,10 +58,10 @@ def moves(plan: Plan, snapshot: Snapshot) -> list[Move]:
     ]
 
 
-def check(spec: ClusterSpec, observations: Observations) -> list[Problem]:
+def check(spec: ClusterSpec, offers: Offers) -> list[Problem]:
     """Return a problem for each VM and node that would break it: the reason and a next step."""
-    problems = _unanswered(observations)
-    for name, row in matrix(spec, observations).items():
+    problems = shortages.unanswered(offers)
+    for name, row in matrix(spec, offers).items():
         for node, reasons in row.items():
             problems += [Problem(f"{name} on {node}", reason) for reason in reasons]
     return problems
@@ -64,58 +69,57 @@ def check(spec: ClusterSpec, observations: Observations) -> list[Problem]:
 
 def check_moves(
     spec: ClusterSpec,
-    observations: Observations,
+    offers: Offers,
     planned: Iterable[Move],
     parked: Collection[str] = (),
 ) -> list[Problem]:
-    """Return what would break one of the ``planned`` moves, and nothing else.
+    """Return the obstacles to the ``planned`` moves, and no others.
 
     Nodes that are ``parked`` get their storage only with the move. An adopted VM that restarts is
     not judged: other resources may bring what it needs.
     """
-    judge, problems = _Judge(spec, observations, parked), _unanswered(observations)
+    judge, problems = _Judge(spec, known(offers), parked), shortages.unanswered(offers)
     vms = {vm.name: vm for vm in spec.vms}
     for move in planned:
-        if move.target not in judge.facts or judge.host_of(move.vm) == move.target:
+        if move.target not in judge.offers or judge.host_of(move.vm) == move.target:
             continue
-        if move.is_live and judge.host_of(move.vm):
-            view = judge.facts[move.target]["running"][move.vm]
+        if move.is_live and (host := judge.host_of(move.vm)):
+            fit = judge.offers[host].running[move.vm].fit
             reasons = [*judge.live(move.vm, move.resource, move.target, after_jobs=move.after_jobs)]
             reasons += judge.unreachable([move.source], move.target)
         elif move.vm in vms:
-            view = judge.facts[move.target]["vms"][move.vm]
+            fit = judge.offers[move.target].starts[move.vm].fit
             reasons = list(judge.start(vms[move.vm], move.target))
         else:
             continue
-        judge.taken[move.target].update(view["huge_pages"])
+        judge.taken[move.target].update(fit.needs.huge_pages)
         problems += [Problem(f"{move.vm} on {move.target}", reason) for reason in reasons]
     return problems
 
 
-def matrix(spec: ClusterSpec, observations: Observations) -> Matrix:
-    """Return VM -> node -> what would break the VM there; nothing where it may come.
+def matrix(spec: ClusterSpec, offers: Offers) -> Matrix:
+    """Return VM -> node -> the obstacles there; none where it may come.
 
     Nodes that a VM avoids are left out, as are those that did not answer, and VMs that do not
     migrate and can start everywhere.
     """
-    judge, rows = _Judge(spec, observations), {}
+    judge, rows = _Judge(spec, known(offers)), {}
     for vm in spec.vms:
-        row = {node: judge.anyhow(vm, node) for node in judge.facts if node not in vm.avoid}
+        row = {node: judge.anyhow(vm, node) for node in judge.offers if node not in vm.avoid}
         if vm.migrate or any(row.values()):
             rows[vm.name] = row
     return rows
 
 
-def table(spec: ClusterSpec, observations: Observations) -> list[str]:
+def table(spec: ClusterSpec, offers: Offers) -> list[str]:
     """Return the matrix as lines of text, one for each VM, one column for each node."""
-    rows = matrix(spec, observations)
+    rows = matrix(spec, offers)
     if not rows:
         return ["no VM uses live migration (vms[].migrate)"]
-    facts = dict(answers.values(observations, _ASPECT))
     nodes = [node.name for node in spec.nodes]
     cells = [["vm", *nodes]]
     for name, row in rows.items():
-        runs = {node: _runs(name, node_facts) for node, node_facts in facts.items()}
+        runs = {node: _runs(name, offer) for node, offer in known(offers).items()}
         cells.append([name, *(_cell(node, row, runs) for node in nodes)])
     return aligned(cells)
 
@@ -128,12 +132,8 @@ def _cell(node: str, row: Mapping[str, Reasons], runs: Mapping[str, bool]) -> st
     return "runs" if runs[node] else "ok"
 
 
-def _runs(name: str, facts: Facts) -> bool:
-    return name in facts["domains"] or facts["vms"][name]["runs"]
-
-
-def _unanswered(observations: Observations) -> list[Problem]:
-    return [*answers.silent(observations), *answers.broken(observations, _ASPECT)]
+def _runs(name: str, offer: Offer) -> bool:
+    return name in offer.running or name in offer.active
 
 
 @dataclass
@@ -141,92 +141,93 @@ class _Judge:
     """``taken`` are the huge pages of each node that earlier moves of a job will use."""
 
     spec: ClusterSpec
-    observations: Observations
+    offers: Mapping[str, Offer]
     parked: Collection[str] = ()
     taken: dict[str, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
-
-    @functools.cached_property
-    def facts(self) -> dict[str, Facts]:
-        return dict(answers.values(self.observations, _ASPECT))
 
     @functools.cached_property
     def _objects(self) -> Objects:
         return Objects(self.spec)
 
     def host_of(self, name: str) -> str:
-        return next((node for node, facts in self.facts.items() if name in facts["domains"]), "")
+        return next((node for node, offer in self.offers.items() if name in offer.running), "")
 
     def anyhow(self, vm: Vm, node: str) -> Reasons:
         """Return why ``vm`` could not start on ``node``, or not come there live from anywhere."""
-        reasons, view = list(self.start(vm, node)), self.facts[node]["vms"][vm.name]
+        reasons, fit = list(self.start(vm, node)), self.offers[node].starts[vm.name].fit
         if not vm.migrate:
             return reasons
         if (host := self.host_of(vm.name)) and host != node:
             reasons += self.live(vm.name, f"vm-{vm.name}", node)
         elif not host:
-            reasons += [f"{view['tpm']} {_NO_TPM}"] if view["tpm"] else []
-            reasons += arrival.memory(view, node, self.facts[node])
+            reasons += _tpm(fit)
+            reasons += shortages.memory(fit.needs, node, self.offers[node])
             reasons += [
                 f"cannot migrate from {other}: {reason}"
-                for other, facts in self.facts.items()
+                for other, offer in self.offers.items()
                 if other not in vm.avoid
-                for reason in _tpm_owner(facts["vms"][vm.name], view)
+                for reason in _tpm_owner(offer.starts[vm.name].fit, fit)
             ]
-        reasons += self.unreachable([other for other in self.facts if other not in vm.avoid], node)
+        reasons += self.unreachable([other for other in self.offers if other not in vm.avoid], node)
         return list(dict.fromkeys(reasons))
 
     def start(self, vm: Vm, node: str) -> Iterator[str]:
         """Yield why ``vm`` could not start on ``node`` with the XML in its folder."""
-        views = [facts["vms"][vm.name] for facts in self.facts.values()]
-        view = self.facts[node]["vms"][vm.name]
+        starts = [offer.starts[vm.name] for offer in self.offers.values()]
+        start = self.offers[node].starts[vm.name]
+        fit = start.fit
         has_storage = node not in self.parked and not self._storage_follows(vm)
-        is_made = any(other["xml"] == "" for other in views)
-        if view["xml"] not in ("", "absent"):
-            yield f"cannot read the domain XML: {view['xml']}"
-        elif view["xml"] and has_storage and is_made:
+        is_made = any(not other.xml_fault for other in starts)
+        if start.xml_fault not in ("", ABSENT):
+            yield f"cannot read the domain XML: {start.xml_fault}"
+        elif start.xml_fault and has_storage and is_made:
             hint = "check with crm_mon -1r that the filesystem is mounted"
             yield f"the domain XML is missing (hint: {hint})"
-        for kind, name, text in arrival.missing(view, self._later(f"vm-{vm.name}", has_storage)):
-            is_anywhere = any(other.get(kind, {}).get(name) for other in views)
-            if is_made or is_anywhere or kind not in arrival.MADE_LATER:
+        for kind, name, text in shortages.missing(fit, self._later(f"vm-{vm.name}", has_storage)):
+            is_anywhere = any(other.fit.has(kind, name) for other in starts)
+            if is_made or is_anywhere or kind not in shortages.MADE_LATER:
                 yield text
-        yield from arrival.cpu_at_start(view, node, self.facts)
-        if not _runs(vm.name, self.facts[node]):
-            yield from arrival.huge_pages(view, self.facts[node], self.taken[node])
+        yield from shortages.cpu_at_start(fit, self.offers[node], self.offers.values())
+        if not _runs(vm.name, self.offers[node]):
+            yield from shortages.huge_pages(fit.needs, self.offers[node], self.taken[node])
 
     def live(self, name: str, resource: str, node: str, after_jobs: bool = False) -> Iterator[str]:
         """Yield why the running domain ``name`` could not migrate to ``node``."""
-        host, target = self.host_of(name), self.facts[node]
-        source, view = self.facts[host], target["running"][name]
+        host, target = self.host_of(name), self.offers[node]
+        source = self.offers[host]
+        domain = source.running[name]
+        if (fit := target.arrival(name, domain)) is None:
+            yield "it has changed during the check (hint: repeat the command)"
+            return
         options = self._parameter(resource, "migrate_options")
         later = self._later(resource, node not in self.parked)
         later += ["disks"] if "--copy-storage" in options else []
-        yield from (text for _, _, text in arrival.missing(view, later))
-        yield from arrival.memory(view, node, target)
-        yield from arrival.huge_pages(view, target, self.taken[node])
+        yield from (text for _, _, text in shortages.missing(fit, later))
+        yield from shortages.memory(fit.needs, node, target)
+        yield from shortages.huge_pages(fit.needs, target, self.taken[node])
         reasons = [
-            *_kept_on_host(source["domains"][name], options, after_jobs),
-            *_tpm(source["running"][name], view),
-            *_tpm_owner(source["running"][name], view),
-            *arrival.cpu_of_running(view, source, target),
+            *_kept_on_host(domain, options, after_jobs),
+            *_tpm(domain.fit, fit),
+            *_tpm_owner(domain.fit, fit),
+            *shortages.cpu_of_running(fit, source, target),
         ]
-        if source["uuid"] and source["uuid"] == target["uuid"]:
+        if source.uuid and source.uuid == target.uuid:
             hint = "set host_uuid in libvirtd.conf or virtqemud.conf, and restart that daemon"
-            reasons.append(f"both hosts have the UUID {source['uuid']} (hint: {hint})")
+            reasons.append(f"both hosts have the UUID {source.uuid} (hint: {hint})")
         yield from (f"cannot migrate from {host}: {reason}" for reason in reasons)
 
     def unreachable(self, sources: Iterable[str], node: str) -> Iterator[str]:
         """Yield why ``sources`` cannot send a VM to ``node``."""
         for source in sources:
-            if reason := self.facts[source]["peers"].get(node) if source in self.facts else "":
+            if reason := self.offers[source].peers.get(node) if source in self.offers else "":
                 yield f"cannot migrate from {source}: {reason}"
 
     def _later(self, resource: str, has_storage: bool) -> list[str]:
         """Return the kinds of things that a node gets only when ``resource`` comes."""
         starts = canonical(self._parameter(resource, "start_resources")) in ("true", "1")
         return [
-            *(() if has_storage else arrival.ON_STORAGE),
-            *(arrival.STARTED_BY_AGENT if starts else ()),
+            *(() if has_storage else shortages.ON_STORAGE),
+            *(shortages.STARTED_BY_AGENT if starts else ()),
         ]
 
     def _storage_follows(self, vm: Vm) -> bool:
@@ -243,22 +244,22 @@ class _Judge:
         return (self._objects.parameter(placed.resource, name) or "") if placed else ""
 
 
-def _kept_on_host(domain: Facts, options: str, after_jobs: bool) -> Iterator[str]:
-    ended = domain.get("jobs", ()) if after_jobs else ()
-    yield from (reason for reason in domain["blockers"] if reason not in ended)
+def _kept_on_host(domain: Running, options: str, after_jobs: bool) -> Iterator[str]:
+    yield from domain.blockers
+    yield from () if after_jobs else domain.jobs
     if "--unsafe" not in options and "--copy-storage" not in options:
-        for disk in domain["local_disks"]:
+        for disk in domain.local_disks:
             yield f"disk {disk} is not on shared storage (hint: move it, or set migrate: false)"
 
 
-def _tpm(*views: View) -> list[str]:
-    return [f"{view['tpm']} {_NO_TPM}" for view in views if view["tpm"]][:1]
+def _tpm(*fits: Fit) -> list[str]:
+    return [f"{fit.tpm.obstacle} {_NO_TPM}" for fit in fits if fit.tpm and fit.tpm.obstacle][:1]
 
 
-def _tpm_owner(source: View, target: View) -> Iterator[str]:
+def _tpm_owner(source: Fit, target: Fit) -> Iterator[str]:
     """libvirt gives shared TPM state to swtpm's user at a start, but not in a migration."""
-    there, here = source.get("swtpm_id"), target.get("swtpm_id")
-    if source.get("shares_tpm") and None not in (there, here) and there != here:
+    there, here = (fit.tpm.user_id if fit.tpm else None for fit in (source, target))
+    if source.tpm and source.tpm.is_shared and None not in (there, here) and there != here:
         yield (
             f"swtpm has the user id {there} there and {here} here, so it cannot open the TPM "
             f"(hint: make the ids equal, or set migrate: false; see {HOW_TO}#user-ids)"

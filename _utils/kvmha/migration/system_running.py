@@ -1,4 +1,4 @@
-"""The domains that run on this host: what they need of another, and what keeps them here.
+"""The domains that run on this host: their needs, and the obstacles to their migration.
 
 Sources: qemuMigrationSrcIsAllowed and qemuMigrationSrcIsSafe in libvirt's qemu_migration.c.
 """
@@ -12,38 +12,44 @@ from typing import Any
 from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import restart_command
-from kvmha.core.serialize import to_dict
+from kvmha.migration.offers import (
+    Fit,
+    Running,
+)
+from kvmha.migration.system_host import Host, is_shared
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.needs import needs
 from kvmha.vms.libvirt import migration_blockers as blockers
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.desired import RUNNING
-from kvmha.vms.libvirt.system_migration_host import Host, is_shared
 
 _WRITABLE = "devices/disk[source][not(readonly)]"
+_TARGETS = f"{_WRITABLE}/target/@dev"
+LIST = ("list", "--name")
 _REMOVE = "remove it and restart the VM, or set migrate: false"
 
 
-def running(host: Host, names: Collection[str]) -> dict[str, dict[str, Any]]:
-    """Return ``needs``, ``blockers`` and ``local_disks`` of those of ``names`` that run here.
+def running(host: Host, names: Collection[str]) -> dict[str, Running]:
+    """Describe those of the domains ``names`` that run here."""
+    names = [name for name in host.virsh(*LIST).splitlines() if name in names] if names else []
+    host.prefetch([("dumpxml", name) for name in names])
+    roots = {name: domain.parse(host.virsh("dumpxml", name)) for name in names}
+    commands: list[tuple[str, ...]] = []
+    for name, root in roots.items():
+        commands += [("snapshot-list", name, "--name"), ("domjobinfo", name)]
+        commands += [("blockjob", name, target, "--raw") for target in root.xpath(_TARGETS)]
+    host.prefetch(commands)
+    return {name: _described(host, name, root) for name, root in roots.items()}
 
-    ``jobs`` are those of the blockers that end with a backup, a merge or the like.
-    """
-    domains = {}
-    for name, found in host.libvirt.domains().items():
-        if name in names and found.active:
-            root = domain.parse(host.libvirt.xml(name))
-            try:
-                reasons, jobs = list(_blockers(host, name, root)), list(_jobs(host, name, root))
-            except KvmhaError as error:  # the other VMs are still judged
-                reasons, jobs = [f"cannot check the running domain: {error}"], []
-            domains[name] = {
-                "needs": to_dict(needs(root)),
-                "blockers": reasons + jobs,
-                "jobs": jobs,
-                "local_disks": list(_local_disks(root)),
-            }
-    return domains
+
+def _described(host: Host, name: str, root: Any) -> Running:
+    try:
+        reasons, jobs = tuple(_blockers(host, name, root)), tuple(_jobs(host, name, root))
+    except KvmhaError as error:  # the other VMs are still judged
+        reasons, jobs = (f"cannot check the running domain: {error}",), ()
+    wanted = needs(root)
+    fit = Fit(wanted, {}, host.features(wanted.cpu), host.tpm(wanted))
+    return Running(fit, reasons, jobs, tuple(_local_disks(root)))
 
 
 def _blockers(host: Host, name: str, root: Any) -> Iterator[str]:
@@ -64,7 +70,7 @@ def _jobs(host: Host, name: str, root: Any) -> Iterator[str]:
     if job.get("Job type", "None") != "None":
         hint = f"wait for its end; see: virsh domjobinfo {name}"
         yield f"a job is running: {job.get('Operation', 'unknown')} (hint: {hint})"
-    for target in root.xpath(f"{_WRITABLE}/target/@dev"):
+    for target in root.xpath(_TARGETS):
         if "type=" in host.virsh("blockjob", name, target, "--raw"):
             hint = f"wait for its end; see: virsh blockjob {name} {target}"
             yield f"a block job is running on {target} (hint: {hint})"

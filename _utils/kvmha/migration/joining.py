@@ -1,27 +1,26 @@
-"""Can a host that is about to join run the VMs of the cluster? Judged from what the nodes say.
-
-The members say what the VMs need, and the new hosts what they have of it: ``system_joining``.
-"""
+"""Can a host that is about to join run the VMs of the cluster?"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from typing import Any
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import canonical
-from kvmha.health import answers, arrival
-from kvmha.health.answers import Observations
-from kvmha.health.arrival import Facts, View
 from kvmha.health.snapshot import Snapshot
+from kvmha.migration import shortages
+from kvmha.migration.offers import (
+    Fit,
+    Offer,
+    Offers,
+    Start,
+    known,
+)
 from kvmha.pacemaker.objects import Objects
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.needs import Needs
 from kvmha.vms.libvirt.schema_networks import DIRECT, OWN_BRIDGE
 
-# What no package brings, so that a bare host can be judged by it.
-OF_BARE_HOST = ("bridges", "interfaces", "addresses", "devices", "usb")
 UNFIT = "HOST_CANNOT_JOIN"
 _USERS = {"qemu": "QEMU's user", "swtpm": "swtpm's user"}
 
@@ -31,26 +30,30 @@ def members(snapshot: Snapshot) -> list[str]:
     return [node.name for node in snapshot.nodes if node.pacemaker and node.quorate]
 
 
-def domains(of_members: Observations) -> dict[str, Any]:
-    """Return what each VM that exists needs; a filesystem may be mounted on one member only."""
-    return {name: vm for _, vms in answers.values(of_members, "vms") for name, vm in vms.items()}
+def needs(spec: ClusterSpec, of_members: Collection[Offer]) -> dict[str, Needs]:
+    """Return the needs of each VM that exists; a filesystem may be mounted on one member only."""
+    starts = {
+        name: start
+        for offer in of_members
+        for name, start in offer.starts.items()
+        if not start.xml_fault  # a damaged file is reported by the plan of its VM
+    }
+    return asked_of_host(spec, starts)
 
 
-def check(spec: ClusterSpec, of_members: Observations, of_new: Observations) -> list[Problem]:
+def check(spec: ClusterSpec, of_members: Collection[Offer], of_new: Offers) -> list[Problem]:
     """Return why one of the new hosts cannot run a VM that may come to it."""
-    problems = [*answers.silent(of_new), *answers.broken(of_new)]
-    known = {name: dict(answers.values(of_members, name)) for name in ("cpus", "ids")}
-    for node, facts in answers.values(of_new, "host"):
-        cpus = {name: {"cpus": theirs} for name, theirs in known["cpus"].items()} | {node: facts}
+    problems = shortages.unanswered(of_new)
+    for node, offer in known(of_new).items():
         vms_with: dict[str, list[str]] = {}
         for vm in spec.vms:
-            if (view := facts["vms"].get(vm.name)) is None or node in vm.avoid:
+            if (fit := offer.fits.get(vm.name)) is None or node in vm.avoid:
                 continue
-            reasons = [text for _, _, text in arrival.missing(view)]
-            reasons += arrival.huge_pages(view, facts, {})
-            if not facts["is_bare"] and all(view["hypervisors"].values()) and not view["unknown"]:
-                reasons += [*arrival.cpu_at_start(view, node, cpus), *_firmware(view)]
-                reasons += _ids(view, facts["ids"], known["ids"]) if vm.migrate else ()
+            reasons = [text for _, _, text in shortages.missing(fit)]
+            reasons += shortages.huge_pages(fit.needs, offer, {})
+            if fit.has("hypervisors", fit.needs.virttype) and fit.unknown is None:
+                reasons += shortages.cpu_at_start(fit, offer, of_members)
+                reasons += _ids(fit, offer.user_ids, of_members) if vm.migrate else ()
             for reason in reasons:
                 vms_with.setdefault(reason, []).append(vm.name)
         problems += [
@@ -63,17 +66,21 @@ def check(spec: ClusterSpec, of_members: Observations, of_new: Observations) -> 
     return problems
 
 
-def asked_of_host(spec: ClusterSpec, vm: str, needs: Needs) -> Needs:
-    """Return ``needs`` without what comes with the deployment, the storage or the VM's agent.
+def asked_of_host(spec: ClusterSpec, starts: Mapping[str, Start]) -> dict[str, Needs]:
+    """Return the needs of VMs, except those that the deployment, the storage or the agent meets.
 
     For a network of the pillar, the host needs the bridge or the interface below it.
     """
     objects = Objects(spec)
+    return {vm: _own_needs(spec, objects, vm, start) for vm, start in starts.items()}
+
+
+def _own_needs(spec: ClusterSpec, objects: Objects, vm: str, start: Start) -> Needs:
     placed = objects.resources.get(f"vm-{vm}")
     starts = objects.parameter(placed.resource, "start_resources") if placed else None
     later = ["disks", "folders", "pools"]
-    later += arrival.STARTED_BY_AGENT if canonical(starts or "") in ("true", "1") else ()
-    things = {kind: [*names] for kind, names in needs.things.items()}
+    later += shortages.STARTED_BY_AGENT if canonical(starts or "") in ("true", "1") else ()
+    things = {kind: [*names] for kind, names in start.fit.needs.things.items()}
     comes = set()
     for network in (network for network in spec.libvirt.networks if network.present):
         comes.add(("networks", network.name))
@@ -89,19 +96,13 @@ def asked_of_host(spec: ClusterSpec, vm: str, needs: Needs) -> Needs:
         for kind, names in things.items()
         if kind not in later
     }
-    return replace(needs, things=own, tpm_state="")
+    return replace(start.fit.needs, things=own | {"firmware": start.firmware}, tpm_state="")
 
 
-def _firmware(view: View) -> Iterator[str]:
-    for name, is_there in view["firmware"].items():
-        if not is_there:
-            yield f"libvirt finds no firmware for {name} (hint: install OVMF as on the other nodes)"
-
-
-def _ids(view: View, own: Mapping[str, int], of_members: Mapping[str, Facts]) -> Iterator[str]:
+def _ids(fit: Fit, own: Mapping[str, int], of_members: Collection[Offer]) -> Iterator[str]:
     """Yield the users with another id than on any member: a migration shares their files."""
-    for user in ("qemu", "swtpm") if "swtpm" in view["programs"] else ("qemu",):
-        theirs = sorted({int(ids[user]) for ids in of_members.values() if user in ids})
+    for user in ("qemu", "swtpm") if "swtpm" in fit.found.get("programs", ()) else ("qemu",):
+        theirs = sorted({offer.user_ids[user] for offer in of_members if user in offer.user_ids})
         if theirs and user in own and own[user] not in theirs:
             yield (
                 f"{_USERS[user]} has the id {own[user]} here and {theirs[0]} on the other nodes, "

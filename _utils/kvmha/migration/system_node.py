@@ -1,0 +1,160 @@
+"""A node's answer to the question whether it can run some VMs."""
+
+from __future__ import annotations
+
+import os
+import pwd
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
+from kvmha.host import system as host_system
+from kvmha.host import system_services as services
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.migration.offers import (
+    ABSENT,
+    Offer,
+    Question,
+    Start,
+)
+from kvmha.migration.system_host import FIRMWARE, Host, free_huge_pages
+from kvmha.migration.system_running import LIST, running
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage import system_answers as storage
+from kvmha.vms.adopt.desired import may_be_at
+from kvmha.vms.domain import desired as domain
+from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain.needs import Needs, needs
+from kvmha.vms.firmware.system import swtpm_id
+from kvmha.vms.libvirt import format_conf
+from kvmha.vms.libvirt import system_daemons as daemons
+from kvmha.vms.libvirt.desired import QEMU_CONF, RUNNING
+from kvmha.vms.libvirt.system_migration import peers
+from kvmha.vms.schema import Vm
+
+_SECURE = "os/loader[@secure='yes'] | os/firmware/feature[@name='secure-boot'][@enabled='yes']"
+_PROGRAMS = ("/usr/bin/qemu", "/usr/libexec/qemu", "/usr/lib/", "/usr/local/bin/qemu")
+# No package brings these, so a bare host can be judged by them.
+_OF_BARE_HOST = ("bridges", "interfaces", "addresses", "devices", "usb")
+
+
+@looks
+def offer(here: NodeContext, question: Question) -> Offer:
+    """Answer ``question``. The number of programs does not depend on the number of VMs."""
+    host = Host(here.runner, here.uri)
+    free = Offer(host_system.memory("MemAvailable"), free_huge_pages())
+    if question.may_be_bare and (not host.uuid() or _lacks_packages(here)):
+        fits = {
+            name: host.fit(_permitted(here.cluster, _without_libvirt(asked)))
+            for name, asked in question.needs.items()
+        }
+        return replace(free, fits=fits, is_bare=True)
+    with ThreadPoolExecutor(1) as pool:
+        reached = pool.submit(peers, here.runner, here.cluster, {*question.targets} - {here.node})
+        return replace(_with_domains(free, host, here.cluster, question), peers=reached.result())
+
+
+@acts
+def start_libvirt(here: NodeContext) -> None:
+    """Enable and start libvirt's sockets on a host that is about to join."""
+    services.started(here.runner, daemons.sockets(here.runner, here.cluster, here.grains))
+
+
+def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question) -> Offer:
+    vms = [vm for vm in spec.vms if vm.name in question.vms]
+    if question.probes_storage:
+        for filesystem in spec.storage.filesystems:
+            if any(spec.filesystem_of(vm) == filesystem for vm in vms):
+                storage.before_reading(spec, filesystem)
+    read = {vm.name: _read(spec, vm) for vm in vms}
+    own = {name: needs(root) for name, (root, _) in read.items()}
+    # A running domain has a CPU, even if its file names none.
+    asked = (*own.items(), *question.needs.items())
+    kinds = {it.virttype for name, it in asked if it.cpu.mode or name in question.live}
+    cpus = [("domcapabilities", f"--virttype={kind}") for kind in sorted(kinds)]
+    host.prefetch([("capabilities",), LIST, *cpus])
+    domains = running(host, question.live)
+    kinds |= {it.fit.needs.virttype for it in domains.values()}
+    return replace(
+        free,
+        starts={
+            name: Start(host.fit(own[name], once_running=name in question.live), why, _chosen(root))
+            for name, (root, why) in read.items()
+        },
+        running=domains,
+        fits={
+            name: host.fit(_permitted(spec, it, own.get(name)))
+            for name, it in question.needs.items()
+        },
+        cpus={kind: host.cpu(kind) for kind in sorted(kinds)},
+        active=tuple(sorted(path.stem for path in Path(RUNNING).glob("*.xml"))),
+        uuid=host.uuid(),
+        user_ids=_ids(host, spec),
+    )
+
+
+def _read(spec: ClusterSpec, vm: Vm) -> tuple[domain_format.Element, str]:
+    """Return the VM's XML file; failing that, the pillar's domain and the reason."""
+    path, why = domain.xml_path(spec, vm), ABSENT
+    try:
+        if (text := files.read(path)) is not None:
+            return domain_format.parse(text, where=path), ""
+    except OSError as error:
+        why = error.strerror or str(error)
+    except KvmhaError as error:
+        why = str(error)
+    return domain.build(spec, vm), why
+
+
+def _lacks_packages(here: NodeContext) -> bool:
+    return bool(Plan.from_dict(here.salt["kvmha.packages_plan"](spec=here.document)))
+
+
+def _without_libvirt(asked: Needs) -> Needs:
+    things = {kind: asked.things.get(kind, ()) for kind in _OF_BARE_HOST}
+    return Needs(asked.virttype, things=things, huge_pages=asked.huge_pages)
+
+
+def _chosen(root: domain_format.Element) -> tuple[str, ...]:
+    """Return the firmware that the XML leaves to libvirt; a named file is among its needs."""
+    if not root.xpath("os[@firmware='efi'][not(normalize-space(loader))]"):
+        return ()
+    return tuple(FIRMWARE) if root.xpath(_SECURE) else ("UEFI",)
+
+
+def _ids(host: Host, spec: ClusterSpec) -> dict[str, int]:
+    """Return the user ids of ``qemu`` and ``swtpm`` once the pillar is deployed, where known."""
+    ids = {}
+    for label in host.capability("host/secmodel[model='dac']/baselabel[1]/text()"):
+        with suppress(ValueError):
+            ids["qemu"] = int(label.partition(":")[0])
+    if (swtpm := swtpm_id()) is not None:
+        ids["swtpm"] = swtpm
+    settings = {**format_conf.parse(files.read(QEMU_CONF) or ""), **spec.libvirt.qemu_conf}
+    for program, key in (("qemu", "user"), ("swtpm", "swtpm_user")):
+        with suppress(KeyError):
+            user = str(settings[key]).lstrip("+")
+            ids[program] = int(user) if user.isdigit() else pwd.getpwnam(user).pw_uid
+    return ids
+
+
+def _permitted(spec: ClusterSpec, asked: Needs, own: Needs | None = None) -> Needs:
+    """Return ``asked`` without paths that are no VM's: a caller must not probe for other files."""
+
+    def is_permitted(kind: str, name: str) -> bool:
+        if own and name in own.things.get(kind, ()):
+            return True
+        if kind not in ("disks", "files", "folders", "devices"):
+            return "/" not in name
+        is_of_system = name.startswith(("/sys/", *_PROGRAMS)) and os.path.normpath(name) == name
+        return may_be_at(spec, name) or (is_of_system and kind in ("files", "devices"))
+
+    things = {
+        kind: tuple(name for name in names if is_permitted(kind, name))
+        for kind, names in asked.things.items()
+    }
+    return replace(asked, things=things)
