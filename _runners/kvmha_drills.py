@@ -11,6 +11,7 @@ from kvmha.drills import system_records as drill_records
 from kvmha.drills.report import system_master as reports
 from kvmha.health import system_gather
 from kvmha.jobs.system_salt_run import answer_of
+from kvmha.observing.views.page.system_master import report_cluster
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 
@@ -145,7 +146,7 @@ def report(
     try:
         targets = [own_path(__opts__, str(name)) for name in (path, junit)]
         if now:
-            answer = answer_of(__opts__, reports.report_cluster, None, minion, path=targets[0])
+            answer = answer_of(__opts__, report_cluster, None, minion, path=targets[0])
         else:
             folder = drill_records.folder_of(__opts__["cachedir"])
             answer = reports.report_drill(folder, str(drill), path=targets[0], junit=targets[1])

@@ -8,6 +8,7 @@ import json
 import pytest
 
 from kvmha.drills import report
+from kvmha.observing.views.page.html import of_cluster
 from tests.chromium import chromium
 from tests.drill_records import H1, H2, RECORDS
 from tests.unit.drills.test_cluster_page import crowded
@@ -62,7 +63,7 @@ def browser(tmp_path_factory):
     folder = tmp_path_factory.mktemp("pages")
     for name, record in RECORDS.items():
         (folder / f"{name}.html").write_text(report.html(record()))
-    (folder / "status.html").write_text(report.html_of_cluster(crowded()))
+    (folder / "status.html").write_text(of_cluster(crowded()))
     driver = chromium(tmp_path_factory.mktemp("profile"))
     yield Browser(driver, folder)
     driver.quit()

@@ -6,8 +6,8 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.plan import Change, Plan
-from kvmha.drills.report.system_master import report_cluster
 from kvmha.notifications import system as notifications
+from kvmha.observing.views.page.system_master import report_cluster
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.simulated.real_modules import salt_module
 

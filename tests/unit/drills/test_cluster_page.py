@@ -7,12 +7,12 @@ from dataclasses import replace
 import lxml.html
 import pytest
 
-from kvmha.drills import report
-from kvmha.drills.report import text
-from kvmha.drills.report.overview import Overview
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import status
 from kvmha.notifications.format_message import Message
+from kvmha.observing.views.page import wording
+from kvmha.observing.views.page.html import of_cluster
+from kvmha.observing.views.page.overview import Overview
 from kvmha.status.figures import Figures, Space
 from kvmha.vm_backup.format_records import Attempt, Attempts, History
 from tests.unit.health.test_status import CASES, SPEC, found_in
@@ -53,7 +53,7 @@ def crowded() -> Overview:
 
 
 def page_of(overview: Overview):
-    return lxml.html.document_fromstring(report.html_of_cluster(overview))
+    return lxml.html.document_fromstring(of_cluster(overview))
 
 
 def rows(page, section: str) -> list[list[str]]:
@@ -77,7 +77,7 @@ def test_each_problem_is_on_the_page_and_in_the_text(case):
     page, problems = page_of(overview), overview.status.problems
     assert sorted(page.xpath("//section[@id='problems']//li/text()")) == sorted(problems)
     assert page.xpath("//div[@id='verdict']/@class") == [f"banner {'bad' if problems else 'good'}"]
-    assert all(problem in text.of_cluster(overview.status) for problem in problems)
+    assert all(problem in wording.of_cluster(overview.status) for problem in problems)
 
 
 def test_a_lost_host_comes_first_and_the_others_show_their_room():

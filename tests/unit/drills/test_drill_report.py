@@ -18,10 +18,11 @@ from kvmha.core.serialize import from_dict, to_dict
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills import report, system_records
 from kvmha.drills.record import Breach, Record, StepRecord
-from kvmha.drills.report import facts, geometry, junit, lanes, page, palette, shapes
+from kvmha.drills.report import facts, junit, lanes, page
 from kvmha.drills.report import text as words
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.timeline import Sample
+from kvmha.observing.views.page import geometry, palette, shapes, wording
 from tests.conftest import ROOT
 from tests.drill_records import H1, H2, H3, RECORDS, THREE, look
 
@@ -176,7 +177,7 @@ def test_who_is_fenced_and_who_started_anew_is_seen():
     assert facts.restarted(booted, steps[0]) == facts.fenced(booted, steps[0]) == {H2}
     assert facts.came(again, booted, steps[0]) and not facts.came(whole, booted, steps[0])
     assert facts.standings(booted, steps[0])[1:] == [f"{H2} fenced and back"]
-    assert facts.outcome_text(again).endswith(f"{H2} fenced and back")
+    assert wording.outcome_text(again).endswith(f"{H2} fenced and back")
     unpredicted = dataclasses.replace(booted, predicted=())
     assert facts.standings(unpredicted, steps[0])[1:] == [f"{H2} restarted"]
     awaited = look(THREE, [(H1, H2)], {}, silent=(H3,), flags={H1: {H3: ("unclean",)}})

@@ -8,7 +8,7 @@ import drawsvg as draw
 
 from kvmha.drills.record import Absence, Record
 from kvmha.drills.report import facts
-from kvmha.drills.report.shapes import Element, Nested, percent, picture, text
+from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, text
 
 _ROW = 58.0
 

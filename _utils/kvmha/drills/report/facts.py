@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Iterable
 from dataclasses import dataclass
 
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills.outcome import has_partitions
 from kvmha.drills.record import WRONG, Absence, Record, StepRecord
 from kvmha.health import timeline
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.status import Status
+from kvmha.observing.views.page.wording import counted, standing_of
 
-_OFF = "shut off"  # libvirt's word
 _LATE = 5.0  # seconds by which an answer may be late
 
 
@@ -29,7 +26,7 @@ class Line:
 
 def verdict(record: Record) -> str:
     """Return the verdict in one sentence."""
-    steps, looks = _counted(len(record.steps), "step"), _counted(len(record.watched), "check")
+    steps, looks = counted(len(record.steps), "step"), counted(len(record.watched), "check")
     if record.verdict == "passed":
         held = f"no invariant was broken in {looks}" if record.invariants else looks
         return (
@@ -56,27 +53,6 @@ def verdict(record: Record) -> str:
         f"Failed{where}: {record.scenario} on {record.cluster} did not go as the quorum rules "
         f"predict; the cluster is {_healed(record)}."
     )
-
-
-def standing(snapshot: Snapshot) -> str:
-    """Return in one sentence how a cluster stands."""
-    silent = [node.name for node in snapshot.nodes if not node.answered]
-    quorate = [partition for partition in snapshot.partitions if partition.quorate]
-    answered = f"{len(snapshot.nodes) - len(silent)} of {_counted(len(snapshot.nodes), 'node')}"
-    quiet = f"; silent: {', '.join(silent)}" if silent else ""
-    if not quorate:
-        return f"No quorum: {answered} respond, no partition has quorum{quiet}."
-    if len(quorate) > 1:
-        return f"Split: {len(quorate)} partitions claim quorum{quiet}."
-    alone = len(snapshot.partitions) == 1 and len(quorate[0].members) == len(snapshot.nodes)
-    who = "all in one partition" if alone else f"quorum with {', '.join(quorate[0].members)}"
-    return f"Quorum: {answered} respond, {who}, DC {quorate[0].dc or 'none'}{quiet}."
-
-
-def condition(status: Status) -> str:
-    """Return how many problems a cluster has, and its quorum."""
-    count = _counted(len(status.problems), "problem") if status.problems else "No problems"
-    return f"{count}. {standing(status.snapshot)}"
 
 
 def addresses(record: Record) -> tuple[str, ...]:
@@ -150,12 +126,6 @@ def restarted(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
     )
 
 
-def standing_of(partition: Partition) -> str:
-    """Return the members of a partition, whether it has quorum, and its DC."""
-    quorum = f"with{'' if partition.quorate else 'out'} quorum"
-    return f"{', '.join(partition.members)} {quorum}{f', DC {partition.dc}' * bool(partition.dc)}"
-
-
 def standings(step: StepRecord, last: StepRecord | None) -> list[str]:
     """Return each partition of a step, and who is fenced, silent or was booted."""
     down, anew = fenced(step, last), restarted(step, last)
@@ -165,41 +135,6 @@ def standings(step: StepRecord, last: StepRecord | None) -> list[str]:
         back = "and back" * (node.answered and bool(state)) or "restarted" * (node.name in anew)
         lines += [" ".join(filter(None, [node.name, state, back]))] * bool(state or back)
     return lines
-
-
-def outcome_text(outcome: Outcome) -> str:
-    """Return an outcome as a sentence without an end."""
-    parts = [standing_of(partition) for partition in outcome.partitions]
-    back = {name for partition in outcome.partitions for name in partition.members}
-    parts += [f"{name} fenced{' and back' * (name in back)}" for name in outcome.fenced]
-    return "; ".join(parts) or "no partition"
-
-
-def vm_labels(node: ObservedNode) -> dict[str, str]:
-    """Return the VMs that are active on ``node``, each as it is shown: its state where it waits."""
-    return {
-        vm: vm if state == "running" else f"{vm} ({state})"
-        for vm, state in sorted(node.domains.items())
-        if state != _OFF
-    }
-
-
-def doubles(snapshot: Snapshot, vips: Iterable[str]) -> frozenset[str]:
-    """Return the VMs and addresses that are on more than one node."""
-    vms = {vm for node in snapshot.nodes for vm in node.domains}
-    twice = {vm for vm in vms if len(snapshot.hosts(vm)) > 1}
-    return frozenset(twice | {vip for vip in vips if len(snapshot.holders(vip)) > 1})
-
-
-def notes(
-    node: ObservedNode, snapshot: Snapshot, daemons: Iterable[str] = ("corosync", "pacemaker")
-) -> list[str]:
-    """Return what else is to be said of a node: which of ``daemons`` are down, flags, errors."""
-    down = [name for name in daemons if not getattr(node, name)]
-    lines = [f"{name} is down" for name in down] if node.answered else ["does not respond"]
-    all_flags = [other.flags.get(node.name, ()) for other in snapshot.nodes]
-    lines += dict.fromkeys(flag for flags in all_flags for flag in flags)
-    return lines + [f"{part}: {why}" for part, why in node.errors.items()]
 
 
 def lines(record: Record) -> list[Line]:
@@ -239,7 +174,3 @@ def gaps(record: Record, name: str) -> list[timeline.Gap]:
 
 def _healed(record: Record) -> str:
     return "healed" if record.healed else "NOT healed"
-
-
-def _counted(number: int, noun: str) -> str:
-    return f"{number} {noun}{'s' * (number != 1)}"

@@ -12,6 +12,7 @@ from lxml import etree
 
 from kvmha.drills.record import WRONG, Record
 from kvmha.drills.report import facts
+from kvmha.observing.views.page import wording
 
 _ENDED = "The drill ran to its end and the cluster is healed"
 _FORBIDDEN = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")  # XML 1.0, Char
@@ -89,7 +90,7 @@ def _evidence(record: Record, number: int) -> str:
     observed = facts.standings(step, facts.before(record, number))
     lines = [*step.why, *(f"observed: {line}" for line in observed)]
     return "\n".join(
-        [*lines, *(f"predicted: {facts.outcome_text(outcome)}" for outcome in step.predicted)]
+        [*lines, *(f"predicted: {wording.outcome_text(outcome)}" for outcome in step.predicted)]
     )
 
 

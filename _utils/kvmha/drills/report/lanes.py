@@ -14,9 +14,10 @@ import drawsvg as draw
 
 from kvmha.corosync.quorum import Cut
 from kvmha.drills.record import Record
-from kvmha.drills.report import facts, palette
-from kvmha.drills.report.shapes import Element, Nested, percent, picture, shortened, text
+from kvmha.drills.report import facts
 from kvmha.health import timeline
+from kvmha.observing.views.page import palette
+from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, shortened, text
 
 _AXIS = 34.0
 _LANE = 42.0

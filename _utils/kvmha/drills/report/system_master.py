@@ -1,19 +1,15 @@
-"""Reports for people and for CI: of a drill that ran, or of the cluster as it is now."""
+"""The report of a drill, for people and for CI."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, serialize
+from kvmha.core import files
 from kvmha.drills import report as drill_report
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.report import junit as drill_junit
 from kvmha.drills.report import text as report_text
-from kvmha.drills.report.overview import Overview
-from kvmha.health.status import Status
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.status.system_master import host_figures, status
 
 
 def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str, Any]:
@@ -33,12 +29,3 @@ def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str
         "healed": record.healed,
         "written": list(targets),
     }
-
-
-def report_cluster(master: Master, path: str) -> dict[str, Any]:
-    """Write the cluster as it is now as an HTML page, if ``path`` is given; return ``text``."""
-    found = serialize.from_dict(Status, status(master, drift=False))
-    if path:
-        overview = Overview(master.cluster(None)[1], found, host_figures(master))
-        files.write(path, drill_report.html_of_cluster(overview))
-    return {"text": report_text.of_cluster(found), "written": [path] if path else []}

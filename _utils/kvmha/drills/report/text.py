@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.drills.record import WRONG, Record, StepRecord
 from kvmha.drills.report import facts
-from kvmha.health.status import Status
+from kvmha.observing.views.page import wording
 
 
 def of_record(record: Record) -> str:
@@ -25,12 +25,6 @@ def of_record(record: Record) -> str:
     return "\n".join([*lines, facts.verdict(record)])
 
 
-def of_cluster(status: Status) -> str:
-    """Return the condition of a cluster in one line, and one for each problem."""
-    problems = (f"  ! {problem}" for problem in status.problems)
-    return "\n".join([f"{status.cluster}: {facts.condition(status)}", *problems])
-
-
 def _step(number: int, step: StepRecord, last: StepRecord | None) -> list[str]:
     observed = "; ".join(facts.standings(step, last))
     lines = [f"  {number} {step.name}: {step.verdict}, at {step.at:.1f} s"]
@@ -44,7 +38,7 @@ def _predicted(step: StepRecord, last: StepRecord | None) -> list[str]:
     """What came true alone, with how many others were allowed; all when none came."""
     came = [outcome for outcome in step.predicted if facts.came(outcome, step, last)]
     if not came:
-        return [facts.outcome_text(outcome) for outcome in step.predicted]
+        return [wording.outcome_text(outcome) for outcome in step.predicted]
     others = len(step.predicted) - 1
     also = f", one of {others + 1} allowed outcomes" if others else ""
-    return [f"{facts.outcome_text(came[0])} (matched{also})"]
+    return [f"{wording.outcome_text(came[0])} (matched{also})"]

@@ -8,8 +8,8 @@ from typing import Any
 
 import drawsvg as draw
 
-from kvmha.drills.report import palette
-from kvmha.drills.report.geometry import WIDTH, Point
+from kvmha.observing.views.page import palette
+from kvmha.observing.views.page.geometry import WIDTH, Point
 
 Element = Any  # drawsvg has no types
 _WIDE = 0.61  # of the font's size: a letter of a sans-serif font, on average

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.drills.report import palette
+from kvmha.observing.views.page import palette
 
 _PAGE = """\
 *{box-sizing:border-box}

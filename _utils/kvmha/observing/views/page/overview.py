@@ -6,12 +6,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from kvmha.core.values import age, rounded_size, timestamp, utc
-from kvmha.drills.report import facts
 from kvmha.health import guests
 from kvmha.health.problems_vms import is_hidden
 from kvmha.health.status import Place, Status
 from kvmha.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
 from kvmha.notifications.history import merged
+from kvmha.observing.views.page import wording
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.status.figures import Figures
 from kvmha.vm_backup.format_records import Attempts, History
@@ -98,13 +98,13 @@ class Overview:
         node, figures = snapshot.node(name), self.figures.get(name)
         if name in snapshot.out_of_service:
             state = Cell("out of service", ODD)
-        elif lines := facts.notes(node, snapshot) or ([] if node.quorate else ["no quorum"]):
+        elif lines := wording.notes(node, snapshot) or ([] if node.quorate else ["no quorum"]):
             state = Cell("; ".join(lines), ODD if {*lines} <= {"standby", "maintenance"} else BAD)
         else:
             state = Cell("online, DC" if node.dc == name else "online")
         if not figures:
             return Cell(name), state, Cell(), Cell("unknown"), Cell(), Cell()
-        active = facts.vm_labels(node)
+        active = wording.vm_labels(node)
         vms = [vm for vm in self.spec.vms if vm.name in active]
         offered = next(item.capacity for item in self.spec.nodes if item.name == name)
         memory = offered.memory if offered else figures.memory

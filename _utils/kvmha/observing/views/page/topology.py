@@ -9,9 +9,10 @@ from dataclasses import dataclass, field
 import drawsvg as draw
 
 from kvmha.corosync.quorum import Cut, Outcome, Partition
-from kvmha.drills.report import facts, palette
-from kvmha.drills.report.geometry import CARD, WIDTH, Box, Point, bend, half, ring
-from kvmha.drills.report.shapes import (
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.views.page import palette, wording
+from kvmha.observing.views.page.geometry import CARD, WIDTH, Box, Point, bend, half, ring
+from kvmha.observing.views.page.shapes import (
     Element,
     badge,
     cross,
@@ -22,7 +23,6 @@ from kvmha.drills.report.shapes import (
     shortened,
     text,
 )
-from kvmha.health.snapshot import ObservedNode, Snapshot
 
 _MOST = 8  # lines of a card; what is more is in the table
 _HEAD = 42.0
@@ -83,7 +83,9 @@ def small(outcome: Outcome, scene: Scene, name: str) -> Element:
     nodes = [node.name for node in scene.snapshot.nodes]
     boxes, height = ring([52.0] * len(nodes))
     factor = 96 / WIDTH
-    drawing = picture(96, max(height * factor, 30), name, "Predicted", facts.outcome_text(outcome))
+    drawing = picture(
+        96, max(height * factor, 30), name, "Predicted", wording.outcome_text(outcome)
+    )
     drawing.view_box = (0, 0, 96, round(max(height * factor, 30), 1))
     spots = {
         node: (
@@ -114,7 +116,7 @@ def described(scene: Scene) -> str:
 def partition_lines(partitions: Sequence[Partition], scene: Scene) -> list[str]:
     """Return a line for each partition, with the letter that the picture gives it."""
     return [
-        f"{palette.letter(scene.place(partition.members))}: {facts.standing_of(partition)}"
+        f"{palette.letter(scene.place(partition.members))}: {wording.standing_of(partition)}"
         for partition in partitions
     ]
 
@@ -238,12 +240,12 @@ def _state(node: ObservedNode, scene: Scene) -> list[str]:
     first = f"{'' if node.quorate else 'no '}quorum{votes}" if node.corosync else "corosync is down"
     back = "fenced and back" if node.name in scene.fenced else "restarted"
     states = [first, *([back] if node.name in scene.restarted else [])]
-    return states + facts.notes(node, scene.snapshot, daemons=("pacemaker",))
+    return states + wording.notes(node, scene.snapshot, daemons=("pacemaker",))
 
 
 def _things(node: ObservedNode, scene: Scene) -> list[Row]:
     things: list[Row] = []
-    for vm, label in facts.vm_labels(node).items():
+    for vm, label in wording.vm_labels(node).items():
         things.append(("vm", label, "twice" if vm in scene.doubles else "thing"))
     for vip in scene.vips:
         if vip in node.addresses:

@@ -7,7 +7,7 @@ from typing import Any
 import drawsvg as draw
 from markupsafe import Markup
 
-from kvmha.drills.report.shapes import Element, badge, cross, curve, icon, pill, svg
+from kvmha.observing.views.page.shapes import Element, badge, cross, curve, icon, pill, svg
 
 
 def key() -> list[dict[str, Any]]:

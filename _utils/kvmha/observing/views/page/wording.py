@@ -1,0 +1,83 @@
+"""A snapshot in the words of a page."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from kvmha.corosync.quorum import Outcome, Partition
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.status import Status
+
+_OFF = "shut off"  # libvirt's word
+
+
+def standing(snapshot: Snapshot) -> str:
+    """Return in one sentence how a cluster stands."""
+    silent = [node.name for node in snapshot.nodes if not node.answered]
+    quorate = [partition for partition in snapshot.partitions if partition.quorate]
+    answered = f"{len(snapshot.nodes) - len(silent)} of {counted(len(snapshot.nodes), 'node')}"
+    quiet = f"; silent: {', '.join(silent)}" if silent else ""
+    if not quorate:
+        return f"No quorum: {answered} respond, no partition has quorum{quiet}."
+    if len(quorate) > 1:
+        return f"Split: {len(quorate)} partitions claim quorum{quiet}."
+    alone = len(snapshot.partitions) == 1 and len(quorate[0].members) == len(snapshot.nodes)
+    who = "all in one partition" if alone else f"quorum with {', '.join(quorate[0].members)}"
+    return f"Quorum: {answered} respond, {who}, DC {quorate[0].dc or 'none'}{quiet}."
+
+
+def condition(status: Status) -> str:
+    """Return how many problems a cluster has, and its quorum."""
+    count = counted(len(status.problems), "problem") if status.problems else "No problems"
+    return f"{count}. {standing(status.snapshot)}"
+
+
+def standing_of(partition: Partition) -> str:
+    """Return the members of a partition, whether it has quorum, and its DC."""
+    quorum = f"with{'' if partition.quorate else 'out'} quorum"
+    return f"{', '.join(partition.members)} {quorum}{f', DC {partition.dc}' * bool(partition.dc)}"
+
+
+def outcome_text(outcome: Outcome) -> str:
+    """Return an outcome as a sentence without an end."""
+    parts = [standing_of(partition) for partition in outcome.partitions]
+    back = {name for partition in outcome.partitions for name in partition.members}
+    parts += [f"{name} fenced{' and back' * (name in back)}" for name in outcome.fenced]
+    return "; ".join(parts) or "no partition"
+
+
+def vm_labels(node: ObservedNode) -> dict[str, str]:
+    """Return the VMs that are active on ``node``, each as it is shown: its state where it waits."""
+    return {
+        vm: vm if state == "running" else f"{vm} ({state})"
+        for vm, state in sorted(node.domains.items())
+        if state != _OFF
+    }
+
+
+def doubles(snapshot: Snapshot, vips: Iterable[str]) -> frozenset[str]:
+    """Return the VMs and addresses that are on more than one node."""
+    vms = {vm for node in snapshot.nodes for vm in node.domains}
+    twice = {vm for vm in vms if len(snapshot.hosts(vm)) > 1}
+    return frozenset(twice | {vip for vip in vips if len(snapshot.holders(vip)) > 1})
+
+
+def notes(
+    node: ObservedNode, snapshot: Snapshot, daemons: Iterable[str] = ("corosync", "pacemaker")
+) -> list[str]:
+    """Return the ``daemons`` that are down on a node, its flags, and its errors."""
+    down = [name for name in daemons if not getattr(node, name)]
+    lines = [f"{name} is down" for name in down] if node.answered else ["does not respond"]
+    all_flags = [other.flags.get(node.name, ()) for other in snapshot.nodes]
+    lines += dict.fromkeys(flag for flags in all_flags for flag in flags)
+    return lines + [f"{part}: {why}" for part, why in node.errors.items()]
+
+
+def counted(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
+
+
+def of_cluster(status: Status) -> str:
+    """Return the condition of a cluster in one line, and one for each problem."""
+    problems = (f"  ! {problem}" for problem in status.problems)
+    return "\n".join([f"{status.cluster}: {condition(status)}", *problems])
