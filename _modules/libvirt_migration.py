@@ -1,4 +1,4 @@
-"""Manage SSH keys for live migration, and check whether this node can receive VMs.
+"""Manage SSH keys for live migration.
 
 The nodes' public keys come from the pillar key ``kvmha_ssh``. If no orchestration has collected
 them, the nodes exchange them through the Salt mine.
@@ -8,6 +8,8 @@ import logging
 from collections.abc import Callable
 from typing import Any
 
+from kvmha.compat import system_libvirt_migration
+from kvmha.compat.system_adapters import adapters
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -17,8 +19,6 @@ from kvmha.salt_adapter.modules import user_errors
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt import system_migration as migration
-from kvmha.vms.libvirt import system_migration_source as source
-from kvmha.vms.libvirt.system_migration_host import Host
 from kvmha.vms.libvirt.system_openssh import Ssh
 
 __opts__: dict[str, Any]
@@ -98,50 +98,6 @@ def identity(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     return {"key": public.key, "host_keys": list(public.host_keys)} if public else {}
 
 
-@user_errors
-def running(vms: list[str], spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what VMs that run here need of another node, and what blocks them. Changes nothing.
-
-    :param list vms: Names of the domains.
-    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
-    :return: ``domains``, by name.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt '*' libvirt_migration.running '[web1]'
-    """
-    load_own(__pillar__, spec)
-    return {"domains": source.running(Host(Runner()), vms)}
-
-
-@user_errors
-def facts(
-    spec: dict[str, Any] | None = None,
-    domains: dict[str, Any] | None = None,
-    targets: list[str] | None = None,
-) -> dict[str, Any]:
-    """Return this node's migration prerequisites for each VM it may receive. Changes nothing.
-
-    ``salt-run kvmha.migration_matrix`` evaluates the results of all nodes. The call connects to
-    libvirt on all other nodes in parallel and waits up to ``deadlines.answer`` for a response.
-
-    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
-    :param dict domains: The ``needs`` of running domains by name, from ``running``. Default: none.
-    :param list targets: Nodes to connect to. Default: all, if a VM migrates.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt '*' libvirt_migration.facts
-    """
-    cluster = load_own(__pillar__, spec)
-    name = cluster.name_of_minion(__opts__["id"])
-    return migration.facts(Runner(), cluster, name, domains, targets)
-
-
 def _plan(
     cluster: ClusterSpec,
 ) -> tuple[desired_migration.DesiredTrust, desired_migration.Observed, Plan]:
@@ -181,3 +137,6 @@ def _read_mine(cluster: ClusterSpec) -> dict[str, Any]:
 
 def _ssh(cluster: ClusterSpec) -> Ssh:
     return Ssh(Runner(), cluster.libvirt.migration.user)
+
+
+globals().update(adapters(globals(), system_libvirt_migration))

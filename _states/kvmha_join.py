@@ -3,7 +3,7 @@
 from typing import Any
 
 from kvmha.core.converge import checked
-from kvmha.deployment import system_joining as joining
+from kvmha.migration import system_joining as joining
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import when_due
 from kvmha.salt_adapter.system_salt_master import Master

@@ -9,14 +9,19 @@ import pytest
 from kvmha.core import printable
 from kvmha.core.errors import texts
 from kvmha.core.runner import Runner
-from kvmha.deployment import system_joining as master_joining
-from kvmha.health import system_joining
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.host import system as host
+from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.migration import system_joining as master_joining
+from kvmha.migration import system_node
+from kvmha.migration.offers import (
+    Question,
+)
+from kvmha.migration.system_host import Host
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.storage import system_answers
-from kvmha.vms.libvirt.system_migration_host import Host
 from tests.contract import libvirtd
 from tests.contract.test_libvirt_states import loaded_states, no_log_kept_for_later
 
@@ -46,15 +51,17 @@ class Cluster:
         text = DOMAIN.format(machine=machine, cpu=cpu, device=device, mount=self.mount)
         (self.mount / "web1/web1.xml").write_text(text)
 
-    def cmd(self, minions, _function, kwarg, **_options):
-        self.asked += minions
-        spec = load(self.pillar)
-        if "vms" not in kwarg:
-            return {name: {"ret": system_joining.of_member(self.real, spec)} for name in minions}
-        self.is_off &= not kwarg["start"]
-        libvirt = self.nothing if self.is_off else self.new
-        facts = system_joining.of_new_host(libvirt, spec, kwarg["vms"], is_bare=self.is_off)
-        return {NEW: {"ret": {"host": facts}}}
+    def try_until(self, _waits, nodes, function, *args):
+        if function is system_node.start_libvirt:
+            self.is_off = False
+            return dict.fromkeys(nodes)
+        self.asked += nodes
+        return {name: self.offer(name, *args) for name in nodes}
+
+    def offer(self, name, question):
+        libvirt = self.real if name != NEW else self.nothing if self.is_off else self.new
+        here = NodeContext(Runner(), load(self.pillar), name, uri=libvirt._uri)
+        return system_node.offer(here, question)
 
     def plan(self, snapshot=UP, fresh=(NEW,)):
         problems, notes = master_joining.plan(self.master, None, snapshot, fresh)
@@ -81,7 +88,8 @@ def cluster(real, pillar, tmp_path, monkeypatch):
     cluster = Cluster(pillar, real, tmp_path)
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {"type": "ocfs2"}})
     monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
-    monkeypatch.setattr(Master, "cmd", lambda _master, *args, **more: cluster.cmd(*args, **more))
+    monkeypatch.setattr(Nodes, "try_until", cluster.try_until)
+    monkeypatch.setattr(system_node, "_lacks_packages", lambda _: False)
     cluster.has_vm()
     return cluster
 
@@ -128,14 +136,14 @@ def test_a_bare_host_is_judged_in_part_by_the_plan_and_in_full_after_its_package
 
 def test_a_host_whose_libvirt_does_not_answer_is_refused(cluster):
     cluster.new = cluster.nothing
-    assert "cannot run web1: cannot check the host: 'virsh" in cluster.plan()[0][0]
+    cluster.plan()
+    assert "web1: cannot check the host: 'virsh" in master_joining.check(cluster.master)[0]
 
 
 @pytest.mark.slow
 def test_another_user_id_matters_only_to_a_vm_that_migrates(cluster, tmp_path_factory):
     conf = libvirtd.QEMU_CONF.replace('"root"', '"libvirt-qemu"')
-    own = system_joining.of_member(cluster.real, load(cluster.pillar))
-    assert own["ids"]["qemu"] == 0
+    assert cluster.offer(OLD[0], Question()).user_ids["qemu"] == 0
     with libvirtd.private(tmp_path_factory.mktemp("ids"), conf, network="true") as uri:
         cluster.new = Host(Runner(), uri)
         assert "QEMU's user has the id 64055 here and 0 on" in cluster.plan()[0][0]

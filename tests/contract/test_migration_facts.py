@@ -7,10 +7,17 @@ from contextlib import nullcontext
 
 import pytest
 
+from kvmha.compat import system_libvirt_migration as released
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
+from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.migration.offers import (
+    Question,
+)
+from kvmha.migration.system_node import offer
 from kvmha.pillar import load
 from kvmha.vms.domain import desired as build
+from kvmha.vms.domain.needs import Needs
 from kvmha.vms.libvirt import system_migration as migration
 
 MOVING = {"vms[0].migrate": True, "deadlines": {"answer": "20s"}}
@@ -23,29 +30,29 @@ def moving_spec(example, changed, tmp_path):
     return load(changed(example("lab"), MOVING | more))
 
 
-def facts(spec):
-    return migration.facts(Runner(), spec, "ha-host1")
+def facts(spec, **more):
+    return offer(NodeContext(Runner(), spec, "ha-host1"), Question(("web1",), **more))
 
 
 def test_files_are_looked_at_where_they_are(spec, tmp_path):
     disk = tmp_path / "web1" / "disk0.raw"
-    vm_facts = facts(spec)["vms"]["web1"]
-    assert (vm_facts["xml"], vm_facts["disks"]) == ("absent", {str(disk): False})
+    vm_facts = facts(spec).starts["web1"]
+    assert (vm_facts.xml_fault, vm_facts.fit.found["disks"]) == ("absent", {str(disk): False})
     disk.parent.mkdir()
     disk.touch()
     (tmp_path / "web1" / "web1.xml").write_text(
         build.desired_xml(spec, spec.vms[0], build.Observed())
     )
-    vm_facts = facts(spec)["vms"]["web1"]
-    assert (vm_facts["xml"], vm_facts["disks"]) == ("", {str(disk): True})
-    assert vm_facts["bridges"] == {"nobr0": False}
-    assert vm_facts["runs"] is False
+    vm_facts = facts(spec).starts["web1"]
+    assert (vm_facts.xml_fault, vm_facts.fit.found["disks"]) == ("", {str(disk): True})
+    assert vm_facts.fit.found["bridges"] == {"nobr0": False}
+    assert "web1" not in facts(spec).active
 
 
 def test_xml_that_is_none_is_told_in_words(spec, tmp_path):
     (tmp_path / "web1").mkdir()
     (tmp_path / "web1" / "web1.xml").write_text("<domain")
-    assert "is not valid XML" in facts(spec)["vms"]["web1"]["xml"]
+    assert "is not valid XML" in facts(spec).starts["web1"].xml_fault
 
 
 @pytest.mark.parametrize("transport", ["ssh", "tcp"])
@@ -111,13 +118,13 @@ def test_only_its_verdict_counts(example, changed, tmp_path, options, virsh, *, 
 
 def test_a_caller_cannot_probe_for_files_of_the_host(spec, tmp_path):
     paths = ["/etc/passwd", f"{tmp_path}/../x", f"{tmp_path}/tools.iso"]
-    asked = {"virttype": "qemu", "things": {"disks": paths, "interfaces": paths}}
-    view = migration.facts(Runner(), spec, "ha-host1", {"web1": asked}, [])["running"]["web1"]
+    asked = Needs("qemu", things={"disks": paths, "interfaces": paths})
+    view = facts(spec, needs={"web1": asked}).fits["web1"].found
     assert (view["disks"], view["interfaces"]) == ({paths[2]: False}, {})
 
 
 def test_memory_that_is_free_is_known(spec):
-    assert 0 < facts(spec)["memory"] < 2**50
+    assert 0 < facts(spec).memory < 2**50
 
 
 def test_a_port_that_nobody_filters_is_no_fault(example, changed):
@@ -135,4 +142,5 @@ def test_a_port_behind_which_there_is_no_host_is_a_fault(example):
 
 
 def test_no_other_node_is_asked_where_no_vm_migrates(example):
-    assert migration.facts(Runner(), load(example("lab")), "ha-host1")["peers"] == {}
+    salt = {"__pillar__": {"kvmha": example("lab")}, "__opts__": {"id": "ha-host1"}}
+    assert released.facts(salt | {"__salt__": {}, "__grains__": {}})["peers"] == {}

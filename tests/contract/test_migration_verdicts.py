@@ -6,7 +6,6 @@ of libvirt and QEMU as a migration, and shows whether they agree with a verdict.
 
 from __future__ import annotations
 
-import copy
 import functools
 import subprocess
 from contextlib import ExitStack
@@ -16,15 +15,21 @@ import pytest
 
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
-from kvmha.health.migration import Move
+from kvmha.core.serialize import from_dict, to_dict
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.jobs.run_record import Deployment, Run
+from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.migration import system_host, system_node
 from kvmha.migration import system_master as master_migration
+from kvmha.migration.moves import Move
+from kvmha.migration.offers import (
+    Offer,
+    Question,
+)
+from kvmha.migration.system_host import Host
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.libvirt import system_migration, system_migration_host
-from kvmha.vms.libvirt.system_migration_host import Host
-from kvmha.vms.libvirt.system_migration_source import running
 from tests.contract import libvirtd
 
 pytestmark = pytest.mark.timeout(900)
@@ -46,7 +51,7 @@ class Cluster:
 
     def __init__(self, uri, folder, pillar) -> None:
         self.uri, self.folder, self.pillar = uri, folder, pillar
-        self.differs, self.asked, self.host = {}, set(), Host(Runner(), uri)
+        self.differs, self.asked, self.jobs, self.programs = {}, set(), 0, 0
 
     def write(self, top="", devices=""):
         text = DOMAIN.format(top=top, devices=devices).replace("@", str(self.folder))
@@ -63,19 +68,20 @@ class Cluster:
         Runner().run(["qemu-img", "create", "-f", kind, str(self.folder / f"disk.{kind}"), "1M"])
         return DISK.format(kind)
 
-    def cmd(self, minions, function, kwarg, **_options):
-        self.asked |= set(minions)
-        return {name: {"ret": self.answer(name, function, kwarg)} for name in minions}
+    def try_each(self, nodes, _function, question):
+        self.asked |= set(nodes)
+        self.jobs += bool(nodes)
+        return {name: self.answer(name, question) for name in nodes}
 
-    def answer(self, name, function, kwarg):
-        if function.endswith("running"):
-            here = running(Host(Runner(), self.uri), kwarg["vms"]) if name == "ha-host1" else {}
-            return {"domains": here}
-        spec = load(self.pillar)
-        facts = copy.deepcopy(system_migration.facts(Runner(), spec, name, kwarg["domains"], []))
+    def answer(self, name, question):
+        here = NodeContext(Runner(), load(self.pillar), name, uri=self.uri)
+        facts = to_dict(system_node.offer(here, replace(question, targets=())))
+        self.programs = here.runner.started
         facts["uuid"] += name
+        if name != "ha-host1":
+            facts["running"] = {}
         self.differs.get(name, lambda _: None)(facts)
-        return facts
+        return from_dict(Offer, facts)
 
     def master(self, latest=None, moves=()):
         opts = {"__role": "master", "id": "master_master", "test": False, "quiet": True}
@@ -103,8 +109,7 @@ def cluster_of_equals(daemon, example, changed, monkeypatch):
     changes = {"vms[0].migrate": True, "storage.filesystems[0].mount": str(folder)}
     changes["libvirt.migration"] = {"options": "--unsafe"}
     cluster = Cluster(uri, folder / "web1", changed(example("lab"), changes))
-    monkeypatch.setattr(system_migration, "Host", lambda _runner: cluster.host)
-    monkeypatch.setattr(Master, "cmd", lambda _master, *args, **more: cluster.cmd(*args, **more))
+    monkeypatch.setattr(Nodes, "try_each", cluster.try_each)
     with ExitStack() as stack:
         stack.callback(functools.partial(cluster.virsh, "destroy", "web1", ok=None))
         yield cluster
@@ -140,15 +145,42 @@ def test_a_migration_is_judged_by_what_runs_and_a_restart_by_the_file(cluster):
     cdrom = f"<disk type='file' device='cdrom'><source file='{iso}'/><target dev='sda'/></disk>"
     cluster.start(devices=cdrom)
     cluster.write("<cpu><model>Pentium9</model></cpu>")
-    cluster.differs = {"ha-host2": lambda facts: seen.update(facts["running"].get("web1", {}))}
+    cluster.differs = {"ha-host2": lambda facts: seen.update(facts["fits"].get("web1", {}))}
     seen = {}
     assert cluster.reasons() == ""
-    assert [name[:7] for name, is_there in seen["machines"].items() if is_there] == ["pc-q35-"]
+    assert [name[:7] for name, is_there in seen["found"]["machines"].items() if is_there] == [
+        "pc-q35-"
+    ]
     iso.unlink()
     assert f"disk {iso} is missing" in cluster.reasons()
     assert master_migration.check_moves(cluster.master(latest=STANDBY), [TO_SECOND]) == []
     restart = Move("web1", "vm-web1", "ha-host1", "ha-host2", is_live=False)
     assert cluster.reasons(restart).startswith("web1 on ha-host2: the host does not support CPU")
+
+
+def test_one_job_and_the_same_programs_check_any_number_of_vms(cluster):
+    cluster.start(devices=USUAL + cluster.image("raw"))
+    assert (cluster.reasons(), cluster.jobs) == ("", 1)
+    programs, other = cluster.programs, cluster.folder / "other.xml"
+    other.write_text(DOMAIN.format(top="", devices="").replace("web1", "it's; 2"))
+    cluster.virsh("create", str(other), "--paused")
+    offer = cluster.answer("ha-host1", Question(("web1",), ("web1", "it's; 2")))
+    cluster.virsh("destroy", "it's; 2")
+    assert [domain.blockers for domain in offer.running.values()] == [(), ()]
+    assert cluster.programs == programs
+
+
+def test_an_error_among_several_commands_is_not_taken_for_an_empty_answer(cluster):
+    host = Host(Runner(), cluster.uri)
+    host.prefetch([("domjobinfo", "nobody"), ("hostname",)])
+    with pytest.raises(CommandFailed, match="nobody"):
+        host.virsh("domjobinfo", "nobody")
+
+
+def test_an_offer_that_leaves_out_the_vm_refuses_the_move(cluster):
+    cluster.write()
+    cluster.differs = {"ha-host2": lambda facts: facts["starts"].clear()}
+    assert cluster.reasons() == "ha-host2: invalid response: a VM is missing"
 
 
 def test_hosts_that_libvirt_takes_for_one_are_found(cluster):
@@ -219,7 +251,7 @@ def test_a_tpm_with_shared_state_needs_a_swtpm_that_hands_over_its_lock(cluster,
     cluster.write(devices="<tpm><backend type='emulator'/></tpm>")
     assert cluster.row() == ["ok", "ok", "ok"], "local state travels with the memory"
     mounts = {"/var/lib/libvirt/swtpm": {"type": "ocfs2"}}
-    monkeypatch.setattr(system_migration_host.host, "mounts", lambda: mounts)
+    monkeypatch.setattr(system_host.host, "mounts", lambda: mounts)
     able = "cmdarg-migration" in subprocess.getoutput("swtpm socket --print-capabilities")
     problems = "".join(master_migration.matrix(cluster.master())["problems"])
     assert ("on shared storage needs swtpm 0.8, not 0." in problems) is not able
@@ -230,7 +262,7 @@ def test_free_huge_pages_are_given_to_one_vm_only(cluster, monkeypatch, tmp_path
     pages.mkdir(parents=True)
     (pages / "free_hugepages").write_text("40\n")
     (pages / "resv_hugepages").write_text("10\n")
-    monkeypatch.setattr(system_migration_host, "SYS", tmp_path)
+    monkeypatch.setattr(system_host, "SYS", tmp_path)
     cluster.write("<memoryBacking><hugepages><page size='2048'/></hugepages></memoryBacking>")
     cluster.differs = {"ha-host2": lambda facts: facts.update(memory=1)}
     assert cluster.row() == ["ok", "ok", "ok"]

@@ -17,16 +17,16 @@ import pytest
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.health.migration import Move
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.run_record import Run
 from kvmha.migration import system_master as system_migration
+from kvmha.migration.moves import Move
+from kvmha.migration.system_host import Host as Programs
 from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
 from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt.system_migration_host import Host as Programs
 from tests.contract import disks, firmware_hosts, two_libvirts
 from tests.contract.firmware_hosts import Host, Site
 from tests.contract.two_libvirts import HOSTS

@@ -31,6 +31,9 @@ from kvmha.deployment.steps import Step
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
 from kvmha.health.system import of_crm_mon
+from kvmha.migration.offers import (
+    Offer,
+)
 from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system_archive
 from kvmha.pacemaker.cib import document
@@ -38,6 +41,7 @@ from kvmha.pacemaker.transitions import Transition
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import is_refusal
 from kvmha.spec.cluster import ClusterSpec
+from tests.offers import offer_of
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
 from tests.simulated.corosync_settings import (
@@ -193,14 +197,18 @@ class Node:
     def kvmha_maintenance__activity(self) -> Answer:
         return {"boot": f"boot {self.host.boots}", "busy": []}
 
-    def libvirt_migration__running(self, vms: list[str], **_: Any) -> Answer:
-        domains = recorded("libvirt_migration.running")["domains"]
-        return {"domains": {vm: domains[vm] for vm in vms if vm in self.host.domains}}
+    def migration__identity(self) -> Answer:
+        return ssh_identity(self.host.name)
 
-    def libvirt_migration__facts(self, targets: list[str], **_: Any) -> Answer:
-        facts = recorded("libvirt_migration.facts")
-        vms = {vm: view | {"runs": vm in self.host.domains} for vm, view in facts["vms"].items()}
-        return facts | {"vms": vms, "peers": dict.fromkeys(targets, "")}
+    def migration__offer(self, question: Answer) -> Offer:
+        facts, here = recorded("libvirt_migration.facts"), self.host.domains
+        domains = recorded("libvirt_migration.running")["domains"]
+        own = {
+            "vms": {vm: view | {"runs": vm in here} for vm, view in facts["vms"].items()},
+            "domains": {vm: domains[vm] for vm in question["live"] if vm in here},
+            "peers": dict.fromkeys(question["targets"], ""),
+        }
+        return offer_of(facts | own)
 
     # The cluster services
 

@@ -8,7 +8,7 @@ from tests.simulated.simulated_world import SimulatedWorld
 
 LOOK, PLAN, ACT = "a light look", "kvmha_job.look", "kvmha_job.act"
 RESTART = ["kvmha_maintenance.restart_vm_plan", "kvmha_maintenance.restart_vm_apply"]
-CHECK = ["libvirt_migration.running", "libvirt_migration.facts"]
+CHECK = ["kvmha_job.look"]
 
 
 @pytest.mark.parametrize(

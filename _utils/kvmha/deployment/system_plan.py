@@ -12,7 +12,6 @@ from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_vms
 from kvmha.deployment import system_failover as failover
-from kvmha.deployment import system_joining as joining
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.due import due
@@ -23,7 +22,6 @@ from kvmha.deployment.survey import Answers, Survey
 from kvmha.health import gates
 from kvmha.health import preflight as health_preflight
 from kvmha.health.answers import by_node
-from kvmha.health.migration import moves
 from kvmha.health.problems import problems
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
@@ -35,7 +33,9 @@ from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs import system_silence as silence
 from kvmha.jobs.run_record import Deployment
 from kvmha.jobs.system_job import Job
+from kvmha.migration import system_joining as joining
 from kvmha.migration import system_master as migration
+from kvmha.migration.moves import moves
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
 from kvmha.operations.node_removal import system_master as removal

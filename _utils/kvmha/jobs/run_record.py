@@ -13,8 +13,8 @@ if TYPE_CHECKING:  # every command loads this file, and few need these
     from kvmha.deployment.cluster_plan import ClusterPlan
     from kvmha.deployment.due import Due
     from kvmha.deployment.steps import Step
-    from kvmha.health.migration import Move
     from kvmha.health.snapshot import Snapshot
+    from kvmha.migration.moves import Move
     from kvmha.spec.cluster import ClusterSpec
 
 PowerCuts = set[tuple[str, int]]  # VM and time

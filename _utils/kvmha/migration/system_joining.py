@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from functools import partial
 from typing import Any
 
 from kvmha.core.errors import Problem, texts
-from kvmha.health import answers, joining
 from kvmha.health.snapshot import Snapshot
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.migration import joining, shortages, system_node
+from kvmha.migration.offers import (
+    Question,
+    known,
+)
 from kvmha.migration.system_master import ask
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -48,15 +52,17 @@ def _judge(
     """Return the problems of the hosts ``new``, and those of them that are bare."""
     if not new:
         return [], []
-    facts = partial(ask, master, spec, function="kvmha_join.facts")
-    of_members = answers.readable(facts(members), joining.domains)
-    if not any(answers.values(of_members, "vms")):
-        why = "; ".join(texts([*answers.silent(of_members), *answers.broken(of_members)]))
+    pillar, cluster = master.cluster(spec)
+    vms = tuple(vm.name for vm in cluster.vms)
+    offers = ask(master, spec, members, Question(vms, probes_storage=True))
+    if not (of_members := known(offers).values()):
+        why = "; ".join(texts(shortages.unanswered(offers)))
         text = f"cannot check {', '.join(new)} against the VMs: {why}"
         return [Problem("", text, "see salt-run kvmha.status", joining.UNFIT)], []
-    if not (vms := joining.domains(of_members)):
+    if not (needs := joining.needs(cluster, of_members)):
         return [], []
-    judge = partial(joining.check, master.cluster(spec)[1], of_members)
-    of_new = answers.readable(facts(new, vms=vms, start=start), judge)
-    bare = [node for node, facts in answers.values(of_new, "host") if facts.get("is_bare")]
-    return judge(of_new), bare
+    if start and not master.opts.get("test"):
+        Nodes.of(master, pillar, cluster).ask_each(new, system_node.start_libvirt)
+    of_new = ask(master, spec, new, Question(needs=needs, may_be_bare=not start))
+    bare = [node for node, offer in known(of_new).items() if offer.is_bare]
+    return joining.check(cluster, of_members, of_new), bare

@@ -2,24 +2,30 @@
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records
-from kvmha.core.errors import KvmhaError, Problem, texts
+from kvmha.core.errors import Problem, texts
 from kvmha.core.plan import Change, Plan
-from kvmha.core.serialize import from_dict, to_dict
+from kvmha.core.serialize import to_dict
+from kvmha.core.unknown import Unknown
 from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import survey
-from kvmha.health import answers, migration
-from kvmha.health.migration import Move
 from kvmha.jobs.system_health import latest
-from kvmha.salt_adapter.call_minions import Answers, call_minions, patient
+from kvmha.jobs.system_nodes import Nodes, required
+from kvmha.migration import moves as migration
+from kvmha.migration import system_node
+from kvmha.migration.moves import Move
+from kvmha.migration.offers import (
+    Offers,
+    Question,
+    known,
+)
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.needs import Needs
 from kvmha.vms.libvirt import desired_migration
 from kvmha.vms.libvirt import format_openssh as openssh
 
@@ -31,7 +37,11 @@ def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 def of_answers(master: Master, cluster: ClusterSpec, planned: survey.Answers) -> Plan:
     """Return the same by the answers to ``kvmha_observe.plan``, without another question."""
-    return _compare(master, cluster, {node: answer.ssh for node, answer in planned.items()})[0]
+    keys = {
+        node: Unknown(str(answer.ssh["error"])) if "error" in answer.ssh else answer.ssh
+        for node, answer in planned.items()
+    }
+    return _compare(master, cluster, required(keys))[0]
 
 
 def apply(
@@ -54,24 +64,34 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
     """
     cluster, snapshot = master.cluster(spec)[1], latest(master, spec)
     nodes = [node for node in master.in_service(cluster) if not snapshot.is_parked(node)]
-    live = [vm.name for vm in cluster.vms if vm.migrate]
-    observed = _facts(master, spec, nodes, live, nodes if live else [])
-    observed = answers.readable(observed, functools.partial(migration.table, cluster))
+    live = tuple(vm.name for vm in cluster.vms if vm.migrate)
+    question = Question(tuple(vm.name for vm in cluster.vms), live, tuple(nodes if live else ()))
+    offers = ask(master, spec, nodes, question)
+    offers = _with_arrivals(master, spec, offers, dict.fromkeys(live, nodes))
     return {
-        "problems": texts(migration.check(cluster, observed)),
-        "table": migration.table(cluster, observed),
+        "problems": texts(migration.check(cluster, offers)),
+        "table": migration.table(cluster, offers),
     }
 
 
 def check_moves(
-    master: Master, moves: Collection[Move], spec: dict[str, Any] | None = None
+    master: Master,
+    moves: Collection[Move],
+    spec: dict[str, Any] | None = None,
+    offers: Offers | None = None,
 ) -> list[str]:
-    """Return why one of ``moves`` would fail. Only their nodes are asked."""
-    return texts(_failures(master, moves, spec))
+    """Return why one of ``moves`` would fail. Only their nodes are asked.
+
+    ``offers`` that have come with another answer save the job, if they cover all moves.
+    """
+    return texts(_failures(master, moves, spec, offers))
 
 
 def _failures(
-    master: Master, moves: Collection[Move], spec: dict[str, Any] | None
+    master: Master,
+    moves: Collection[Move],
+    spec: dict[str, Any] | None,
+    offers: Offers | None = None,
 ) -> list[Problem]:
     if not moves:
         return []
@@ -82,10 +102,20 @@ def _failures(
     # An adopted VM has its own way to other hosts, which is not tried.
     own = {vm.name for vm in cluster.vms}
     targets = sorted({move.target for move in live if move.vm in own})
-    observed = _facts(master, spec, nodes, [move.vm for move in live], targets)
+    vms = sorted({move.vm for move in moves} & own)
+    question = Question(tuple(vms), tuple(move.vm for move in live), tuple(targets))
+    given = {node: it for node, it in known(offers or {}).items() if it.answers(question)}
+    if ends <= {*given} and all(
+        move.vm in given[move.source].running and move.target in given[move.source].peers
+        for move in live
+    ):
+        offers = {node: given[node] for node in nodes}
+    else:
+        offers = ask(master, spec, nodes, question)
+    arrivals = {move.vm: [it.target for it in live if it.vm == move.vm] for move in live}
+    offers = _with_arrivals(master, spec, offers, arrivals)
     parked = list(filter(latest(master, spec).is_parked, nodes))
-    check = functools.partial(migration.check_moves, cluster, planned=moves, parked=parked)
-    return check(answers.readable(observed, check))
+    return migration.check_moves(cluster, offers, moves, parked)
 
 
 def check_deployment(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
@@ -122,61 +152,52 @@ def hold_failing(master: Master, spec: dict[str, Any] | None = None) -> list[str
 
 
 def ask(
-    master: Master, spec: dict[str, Any] | None, nodes: Collection[str], function: str, **more: Any
-) -> Answers:
-    """Call ``function`` on ``nodes``, if there are any, and wait for busy ones."""
-    if not nodes:
-        return {}
-    pillar, cluster = master.cluster(spec)
-    cmd, seconds = patient(master.cmd, cluster), cluster.deadlines.answer / 1000
-    return call_minions(
-        cmd, cluster, function, more | {"spec": pillar}, timeout=seconds, nodes=nodes
-    )
+    master: Master, spec: dict[str, Any] | None, nodes: Collection[str], question: Question
+) -> Offers:
+    """Put ``question`` to ``nodes``, with one Salt job."""
+    offers = Nodes.of(master, *master.cluster(spec)).try_each(nodes, system_node.offer, question)
+    short = [node for node, offer in known(offers).items() if not offer.answers(question)]
+    return {**offers, **dict.fromkeys(short, Unknown("invalid response: a VM is missing"))}
 
 
-def _facts(
+def _with_arrivals(
     master: Master,
     spec: dict[str, Any] | None,
-    nodes: list[str],
-    live: list[str],
-    targets: list[str],
-) -> dict[str, Any]:
-    """Ask ``nodes`` what the running VMs ``live`` need, and then what each node has."""
-    call = functools.partial(ask, master, spec)
-    first = call(nodes if live else (), "libvirt_migration.running", vms=live)
-    first = {node: {"domains": {}} for node in nodes} | answers.readable(first, _needs)
-    able = dict(answers.values(first, "domains"))
-    second = call(able, "libvirt_migration.facts", domains=_needs(first), targets=targets)
-    return first | {
-        node: answer
-        if answer is None or "error" in answer
-        else {"migration": answer | {"domains": able[node]}}
-        for node, answer in second.items()
-    }
-
-
-def _needs(observed: answers.Observations) -> dict[str, Any]:
-    return {
-        name: to_dict(from_dict(Needs, domain["needs"]))
-        for answer in observed.values()
-        if answer is not None and "error" not in answer
-        for name, domain in answer["domains"].items()
-    }
+    offers: Offers,
+    targets: Mapping[str, Collection[str]],
+) -> Offers:
+    """Ask the ``targets`` of each running domain about needs that its XML file does not name."""
+    first, result = known(offers), dict(offers)
+    unchecked = [
+        (node, name, domain.fit.needs)
+        for host, source in first.items()
+        for name, domain in source.running.items()
+        for node in targets.get(name, ())
+        if node != host and node in first and not first[node].arrival(name, domain)
+    ]
+    needs = {name: it for _, name, it in unchecked}
+    vms = tuple(vm.name for vm in master.cluster(spec)[1].vms if vm.name in needs)
+    nodes = {node for node, _, _ in unchecked}
+    for node, more in ask(master, spec, nodes, Question(vms, needs=needs)).items():
+        if isinstance(more, Unknown):
+            result[node] = more
+        else:
+            cpus = {**first[node].cpus, **more.cpus}
+            result[node] = replace(first[node], fits=more.fits, cpus=cpus)
+    return result
 
 
 def _plan(master: Master, spec: dict[str, Any] | None) -> tuple[Plan, dict[str, Any]]:
-    """Return the plan, and node -> what it shows of itself; former nodes are left out."""
-    cluster = master.cluster(spec)[1]
-    observed = ask(master, spec, master.in_service(cluster), "libvirt_migration.identity")
-    return _compare(master, cluster, observed)
+    """Return the plan, and the public keys by node; former nodes are left out."""
+    pillar, cluster = master.cluster(spec)
+    nodes = Nodes.of(master, pillar, cluster)
+    keys = nodes.ask_each(master.in_service(cluster), system_node.identity)
+    return _compare(master, cluster, to_dict(keys))
 
 
 def _compare(
-    master: Master, cluster: ClusterSpec, observed: answers.Observations
+    master: Master, cluster: ClusterSpec, observed: Mapping[str, Mapping[str, Any] | None]
 ) -> tuple[Plan, dict[str, Any]]:
-    problems = [*answers.silent(observed), *answers.broken(observed)]
-    if problems:
-        raise KvmhaError("\n".join(texts(problems)))
     identities = {node: answer for node, answer in observed.items() if answer}
     desired_migration.identities(identities)
     path = _path(master, cluster)

@@ -33,7 +33,9 @@ from kvmha.vms.firmware.system import swtpm_id
 from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt import system_daemons as daemons
 from kvmha.vms.libvirt.desired import QEMU_CONF, RUNNING
+from kvmha.vms.libvirt.desired_migration import Identity
 from kvmha.vms.libvirt.system_migration import peers
+from kvmha.vms.libvirt.system_openssh import Ssh
 from kvmha.vms.schema import Vm
 
 _SECURE = "os/loader[@secure='yes'] | os/firmware/feature[@name='secure-boot'][@enabled='yes']"
@@ -58,10 +60,16 @@ def offer(here: NodeContext, question: Question) -> Offer:
         return replace(_with_domains(free, host, here.cluster, question), peers=reached.result())
 
 
+@looks
+def identity(here: NodeContext) -> Identity | None:
+    """Return this node's public SSH keys; None if it has no key yet."""
+    return Ssh(here.runner, here.cluster.libvirt.migration.user).identity()
+
+
 @acts
 def start_libvirt(here: NodeContext) -> None:
     """Enable and start libvirt's sockets on a host that is about to join."""
-    services.started(here.runner, daemons.sockets(here.runner, here.cluster, here.grains))
+    services.started(here.runner, daemons.sockets(here.runner, here.cluster, here.minion.grains))
 
 
 def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question) -> Offer:
@@ -111,7 +119,7 @@ def _read(spec: ClusterSpec, vm: Vm) -> tuple[domain_format.Element, str]:
 
 
 def _lacks_packages(here: NodeContext) -> bool:
-    return bool(Plan.from_dict(here.salt["kvmha.packages_plan"](spec=here.document)))
+    return bool(Plan.from_dict(here.minion.salt["kvmha.packages_plan"](spec=here.minion.document)))
 
 
 def _without_libvirt(asked: Needs) -> Needs:

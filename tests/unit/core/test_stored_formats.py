@@ -375,6 +375,6 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
         *("config_backup/objects.py", "config_backup/system_seal.py", "status/system_deleted.py"),
         *("disks/system_blockdev.py", "first_pillar/system.py", "storage/lvm/format_report.py"),
         *("vm_backup/take/system_images.py", "vms/system_images.py", "vms/system_leftovers.py"),
-        *("vms/libvirt/system_migration_source.py", "vms/snapshots/system_layers.py"),
+        *("migration/system_running.py", "vms/snapshots/system_layers.py"),
         "vm_backup/take/system_stopped.py",
     }

@@ -6,11 +6,14 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError, texts
-from kvmha.health import migration
+from kvmha.core.unknown import Unknown
+from kvmha.jobs.system_nodes import SILENT
+from kvmha.migration import moves as migration
 from kvmha.pillar import load
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import needs as domain_needs
 from tests.conftest import ROOT
+from tests.offers import offer_of
 
 CASES = sorted((ROOT / "tests/cases/migration").iterdir())
 NODES = ("ha-host1", "ha-host2", "ha-host3")
@@ -43,10 +46,9 @@ def facts(node):
 def observed(node, changes, host):
     """Return the answer of ``node`` while ap1 runs on ``host``, just as its XML says."""
     answer = with_changes(facts(node), changes)
-    answer["running"] = {"ap1": answer["vms"]["ap1"]}
     if node == host:
         answer["domains"] = {"ap1": {"blockers": [], "local_disks": []}}
-    return {"migration": answer}
+    return offer_of(answer)
 
 
 def with_changes(answer, changes):
@@ -69,7 +71,7 @@ def test_matrix_is_the_recorded_one(folder, example, changed):
     for node in NODES:
         changes = case["facts"].get(node, {})
         if changes is None or "error" in changes:
-            answers[node] = changes
+            answers[node] = Unknown(changes["error"]) if changes else SILENT
         else:
             answers[node] = observed(node, changes, case.get("host", "ha-host2"))
     lines = [*migration.table(spec, answers), *texts(migration.check(spec, answers))]

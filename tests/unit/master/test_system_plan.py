@@ -267,5 +267,5 @@ def test_a_new_host_that_cannot_be_checked_against_the_vms_is_refused(plan, node
         nodes.running[name] = {"node": to_dict(node), "was_node": True}
     nodes.running["ha-host3"] = {"was_node": False}
     data = plan()
-    assert nodes.asked[-1] == "kvmha_join.facts" and data["result"] is False
+    assert nodes.asked[-1] == "kvmha_job.look" and data["result"] is False
     assert any("cannot check ha-host3 against the VMs" in line for line in data["problems"])

@@ -16,7 +16,6 @@ from kvmha.deployment import cluster_plan, restarts
 from kvmha.deployment.node_steps import MEMORY
 from kvmha.deployment.stages import before_start, steps
 from kvmha.health import sickness
-from kvmha.health.migration import moves
 from kvmha.health.problems import problems as problems_of
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
@@ -30,6 +29,7 @@ from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
+from kvmha.migration.moves import moves
 from kvmha.operations.vm_tasks.system_node import make_way, vacate
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.tasks.record import cancellation, gives_way, is_task

@@ -11,7 +11,6 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.deployment import restarts
 from kvmha.health import gates, sickness
-from kvmha.health.migration import Move, moves
 from kvmha.health.stopping import resets
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
@@ -19,6 +18,7 @@ from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, perform
 from kvmha.jobs.system_states import leader_of_run
+from kvmha.migration.moves import Move, moves
 from kvmha.migration.system_master import check_moves
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance

@@ -74,6 +74,7 @@ def notes(
 
 
 def counted(number: int, noun: str) -> str:
+    """Return ``1 node`` or ``2 nodes``."""
     return f"{number} {noun}{'s' * (number != 1)}"
 
 
