@@ -1,0 +1,1 @@
+"""Views of a cluster for people and for programs."""
