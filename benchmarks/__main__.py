@@ -42,7 +42,9 @@ def _snapshot(args: argparse.Namespace) -> int:
 
 def _commands(args: argparse.Namespace) -> int:
     results = commands.Measured()
-    return _measured(args, results, lambda: commands.measure(results, _say), commands.text)
+    return _measured(
+        args, results, lambda: commands.measure(results, args.runs, _say), commands.text
+    )
 
 
 def _backup(args: argparse.Namespace) -> int:
@@ -139,7 +141,8 @@ def _parse_arguments() -> argparse.Namespace:
     snapshot_parser = names.add_parser("snapshot", help="the guest's pauses for a snapshot")
     snapshot_parser.add_argument("--data", type=int, default=1024, help="MiB on the large disk")
     snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")
-    names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
+    daily = names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
+    daily.add_argument("--runs", type=int, default=5, help="runs for the median")
     for command in names.choices.values():
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
     args = parser.parse_args()

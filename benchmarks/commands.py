@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import statistics
 import time
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 from benchmarks.figures import table
@@ -16,8 +16,11 @@ from tests.pieces.piece import Site
 from tests.pieces.pillars import lived_in
 
 Say = Callable[[str], None]
+Seconds = dict[str, list[float]]
 VM = "db1"
-GOAL = 4  # pings
+# In pings.
+GOALS = {"vms": 2, "console": 2, "move_vm": 3, "stop_vm": 3, "start_vm": 3, "snapshot_vm": 3}
+DEAD_GOAL = 1.2  # times the seconds with all hosts
 _RESOURCE = f"crm_resource --resource vm-{VM}"
 _ROLE = f"{_RESOURCE} --meta --set-parameter target-role --parameter-value"
 _WAIT = "crm_resource --wait"
@@ -27,13 +30,14 @@ _UNTIL = f"until crm_mon -1r | grep -Eq 'vm-{VM}\\s.*:\\s+{{}}\\s*$'; do sleep 0
 
 @dataclass
 class Measured:
-    """Seconds of each of the ``commands``, of the same by Pacemaker ``alone``, and of ``pings``.
+    """Seconds of the ``commands``, of the same by Pacemaker ``alone``, and with a ``dead`` host.
 
-    ``jobs`` are the Salt jobs of each command.
+    ``jobs`` are the Salt jobs of each command, without the inquiries whether one still runs.
     """
 
-    commands: dict[str, float] = field(default_factory=dict)
-    alone: dict[str, float] = field(default_factory=dict)
+    commands: Seconds = field(default_factory=dict)
+    alone: Seconds = field(default_factory=dict)
+    dead: Seconds = field(default_factory=dict)
     pings: list[float] = field(default_factory=list)
     jobs: dict[str, int] = field(default_factory=dict)
 
@@ -42,53 +46,76 @@ class Measured:
         return asdict(self)
 
 
-def measure(results: Measured, say: Say) -> None:
-    """Boot a lab, deploy and measure; take the lab down, whatever happens."""
+def measure(results: Measured, runs: int, say: Say) -> None:
+    """Measure ``runs`` times, in a new lab or in the deployed one that ``KVMHA_LAB`` names."""
     site = Site(lived_in(), release=recipe.default_release(), kernel=recipe.default_kernel())
     with site.opened("bench") as story:
-        _alone(story, results)
-        elsewhere = _elsewhere(story)
-        commands = {
-            "vms": "",
-            "console": VM,
-            "move_vm": f"{VM} to={elsewhere}",
-            "restart_vm": f"{VM} confirm={VM}",
-            "stop_vm": f"{VM} confirm={VM}",
-            "start_vm": VM,
-        }
-        for name, words in commands.items():
-            run = story.lab.master.run
-            story.nodes[0].run(_WAIT, timeout=600)
-            results.pings.append(_timed(run, "salt '*' test.ping"))
-            before = _jobs(story)
-            results.commands[name] = _timed(run, f"salt-run kvmha.{name} {words}")
-            results.jobs[name] = len(_jobs(story) - before)
-            say(f"{name}: {results.commands[name]:.1f} s, test.ping {results.pings[-1]:.1f} s")
+        for _ in range(runs):
+            _alone(story, results.alone, say)
+            results.pings.append(_timed(story.lab.master.run, "salt -t 60 '*' test.ping"))
+            say(f"test.ping: {results.pings[-1]:.1f} s")
+            results.jobs = _commands(story, results.commands, say)
+        say(text(results))
+        victim = story.nodes[-1]
+        victim.run("sync")
+        story.lab.off(victim.name)
+        try:
+            fenced = f"crm_mon -1 | grep -q 'OFFLINE:.*{victim.name}'"
+            story.until(lambda: story.succeeds(story.nodes[0].name, fenced))
+            say(f"{victim.name} is dead and fenced")
+            for _ in range(runs):
+                _commands(story, results.dead, say)
+        finally:
+            story.lab.on(victim.name)
 
 
-def _alone(story: Story, results: Measured) -> None:
+def _commands(story: Story, seconds: Seconds, say: Say) -> dict[str, int]:
+    """Time each command once; return the number of its Salt jobs."""
+    run, jobs = story.lab.master.run, {}
+    commands = {
+        "vms": "",
+        "console": VM,
+        "move_vm": f"{VM} to={_elsewhere(story)}",
+        "stop_vm": f"{VM} confirm={VM}",
+        "start_vm": VM,
+        "snapshot_vm": f"{VM} bench",
+    }
+    for name, words in commands.items():
+        story.nodes[0].run(_WAIT, timeout=600)
+        before = _jobs(story)
+        seconds[name] = [*seconds.get(name, ()), _timed(run, f"salt-run kvmha.{name} {words}")]
+        jobs[name] = sum(b"find_job" not in load.read_bytes() for load in _jobs(story) - before)
+        say(f"{name}: {seconds[name][-1]:.1f} s, Salt jobs: {jobs[name]}")
+    run(f"salt-run kvmha.delete_snapshot {VM} bench confirm={VM}", timeout=900)
+    return jobs
+
+
+def _alone(story: Story, seconds: Seconds, say: Say) -> None:
     """Time each change from a cluster at rest until crm_mon shows its outcome."""
-    run, alone, to = story.nodes[0].run, results.alone, _elsewhere(story)
+    run, to = story.nodes[0].run, _elsewhere(story)
 
-    def until(command: str, state: str) -> float:
+    def until(name: str, command: str, state: str) -> None:
         run(_WAIT, timeout=600)
-        return _timed(run, f"{command} && {_UNTIL.format(state)}")
+        seconds.setdefault(name, []).append(_timed(run, f"{command} && {_UNTIL.format(state)}"))
+        say(f"{name} by Pacemaker alone: {seconds[name][-1]:.1f} s")
 
-    alone["move_vm"] = until(f"{_RESOURCE} --move --node {to}", f"Started {to}")
+    until("move_vm", f"{_RESOURCE} --move --node {to}", f"Started {to}")
     run(f"{_WAIT} && {_RESOURCE} --clear", timeout=600)
-    alone["stop_vm"] = until(f"{_ROLE} Stopped", r"Stopped \(disabled\)")
-    alone["start_vm"] = until(f"{_RESOURCE} --meta --delete-parameter target-role", r"Started \S+")
-    alone["restart_vm"] = alone["stop_vm"] + alone["start_vm"]
+    until("stop_vm", f"{_ROLE} Stopped", r"Stopped \(disabled\)")
+    until("start_vm", f"{_RESOURCE} --meta --delete-parameter target-role", r"Started \S+")
     run(_WAIT, timeout=600)
 
 
 def _jobs(story: Story) -> set[Path]:
-    return {path.parent for path in (story.lab.paths.salt / "cache/jobs").glob("*/*/ha-host*")}
+    """Return the request of each job that a node has answered."""
+    answers = (story.lab.paths.salt / "cache/jobs").glob("*/*/ha-host*")
+    return {load for path in answers if (load := path.with_name(".load.p")).exists()}
 
 
 def _elsewhere(story: Story) -> str:
-    host = story.host_of(VM)
-    return next(str(node.name) for node in story.nodes if node.name != host)
+    """Return one of the first two nodes that does not run the VM; the last one may be dead."""
+    place = story.nodes[0].run(f"{_WAIT} && {_RESOURCE} --locate", timeout=600).stdout.split()
+    return next(str(node.name) for node in story.nodes if node.name not in place)
 
 
 def _timed(run: Callable[..., object], command: str) -> float:
@@ -98,14 +125,19 @@ def _timed(run: Callable[..., object], command: str) -> float:
 
 
 def text(results: Measured) -> str:
-    """Return everything for a person."""
-    ping = statistics.median(results.pings or [0])
-    rows = []
-    for name, seconds in results.commands.items():
-        alone = results.alone.get(name, 0)
-        pings = (seconds - alone) / ping
-        verdict = "met" if pings <= GOAL else "missed"
-        figures = (f"{figure:.1f}" for figure in (seconds, alone, pings))
-        rows.append([name, verdict, *figures, str(results.jobs[name])])
-    head = ["command", f"goal: {GOAL} pings", "seconds", "Pacemaker alone", "the rest in pings"]
-    return f"{table([*head, 'Salt jobs'], rows)}\n\ntest.ping: {ping:.1f} s"
+    """Return the medians for a person."""
+    ping, rows = median(results.pings or [0]), []
+    for name, runs in results.commands.items():
+        seconds, alone = median(runs), median(results.alone.get(name) or [0])
+        share = _beside((seconds - alone) / ping, GOALS[name])
+        dead = results.dead.get(name)
+        slower = _beside(median(dead) / seconds, DEAD_GOAL) if dead else ""
+        rows.append(
+            [name, str(results.jobs.get(name, "")), f"{seconds:.1f}", f"{alone:.1f}", share, slower]
+        )
+    head = ["command", "Salt jobs", "seconds", "Pacemaker alone", "the rest in pings"]
+    return f"{table([*head, 'times with a dead host'], rows)}\n\ntest.ping: {ping:.1f} s"
+
+
+def _beside(figure: float, goal: float) -> str:
+    return f"{figure:.2f} (goal {goal:g}: {'met' if figure <= goal else 'missed'})"

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import fcntl
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, BinaryIO
+from urllib.parse import quote
 
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
@@ -70,6 +71,27 @@ def wait_until_idle(
 
     master.wait(busy, timeout=migration_time.to_settle(cluster), interval=5)
     return bool(told)
+
+
+def mark_at_work(master: Master, minions: Iterable[str]) -> dict[str, Path]:
+    """Record that ``minions`` are about to get work; return the file to remove when each answers.
+
+    A killed run leaves these marks, so the next one knows which nodes it must hear.
+    """
+    marks = {minion: _marks(master, minion) / os.urandom(8).hex() for minion in minions}
+    for mark in marks.values():
+        files.make_folder(mark.parent, mode=0o700)
+        files.write(mark, "")
+    return marks
+
+
+def marks_of(master: Master, minion: str) -> list[Path]:
+    """Return the marks of the work for which ``minion`` has sent no answer."""
+    return list(_marks(master, minion).glob("[!.]*"))
+
+
+def _marks(master: Master, minion: str) -> Path:
+    return Path(master.opts["cachedir"], "kvmha", f"{quote(minion, safe='')}.at-work")
 
 
 def holder(master: Master, cluster: ClusterSpec) -> str:

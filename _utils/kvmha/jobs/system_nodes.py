@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from kvmha.core import printable
+from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import system_incidents as incidents
@@ -16,6 +16,7 @@ from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_node_calls import Minion, NodeContext
 from kvmha.pillar.document import DIFFERS
 from kvmha.salt_adapter import waiting
+from kvmha.salt_adapter.modules import AT_WORK
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.waiting import Replies, Silent
 from kvmha.spec.cluster import ClusterSpec, Deadlines
@@ -210,8 +211,17 @@ class Nodes:
             shorter = waits(by_name(replies))
             return {minion: seconds[shorter.get(node)] for minion, node in names.items()}
 
-        with world.start(list(names), function, kwargs, self.master.progress) as job:
-            return by_name(waiting.collect(job, world.clock, deadlines, self.limit))
+        def tell(line: str) -> None:
+            if function in ("kvmha_job.act", "kvmha_job.task"):  # a deployment hears its states
+                self.master.progress(line)
+
+        marks = lock.mark_at_work(self.master, names) if function.startswith(AT_WORK) else {}
+        with world.start(list(names), function, kwargs, tell) as job:
+            replies = waiting.collect(job, world.clock, deadlines, self.limit)
+        for minion in marks.keys() & replies.keys():
+            if replies[minion] != waiting.UNSIGNED:
+                files.remove(marks[minion])
+        return by_name(replies)
 
 
 def _failure(function: str, response: object) -> Unknown:

@@ -26,7 +26,7 @@ from kvmha.salt_adapter.screen import for_people
 
 P = ParamSpec("P")
 R = TypeVar("R")
-_AT_WORK = (
+AT_WORK = (
     "state.",
     "kvmha_adopt.",
     "kvmha_job.act",
@@ -293,7 +293,7 @@ def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
     """
     names = {job["fun"] for job in salt["saltutil.is_running"]("*")}
     names -= {"kvmha_maintenance.activity"}
-    return sorted(name for name in names if name.startswith(_AT_WORK))
+    return sorted(name for name in names if name.startswith(AT_WORK))
 
 
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:

@@ -50,17 +50,18 @@ def collect(
     replies: Replies = {}
     unsigned: Replies = {}
     asked: dict[str, float] = {}  # minion -> the time of its first unanswered inquiry
-    began = quiet_since = clock()
+    began = clock()
+    quiet_since = dict.fromkeys(job.minions, began)
     seconds = deadlines(replies)
     while (now := clock()) - began < limit:
         missing = (minion for minion in job.minions if minion not in replies)
         awaited = [minion for minion in missing if now - asked.get(minion, now) < seconds[minion]]
         if not awaited:
             break
-        if now - quiet_since >= min(seconds[minion] for minion in awaited) / _INQUIRIES:
-            job.inquire(awaited)
-            quiet_since = clock()
-            asked = dict.fromkeys(awaited, quiet_since) | asked
+        if due := [it for it in awaited if now - quiet_since[it] >= seconds[it] / _INQUIRIES]:
+            job.inquire(due)
+            sent = dict.fromkeys(due, clock())
+            asked, quiet_since = sent | asked, quiet_since | sent
         for minion, reply in job.poll().items():
             if reply == WORKING:
                 asked.pop(minion, None)
@@ -68,5 +69,5 @@ def collect(
                 unsigned[minion] = reply
             elif minion not in replies:
                 replies[minion] = reply
-                seconds, quiet_since = deadlines(replies), clock()
+                seconds, quiet_since = deadlines(replies), dict.fromkeys(job.minions, clock())
     return unsigned | replies
