@@ -6,8 +6,10 @@ import itertools
 
 from kvmha.corosync.quorum import Cut, Outcome, Partition
 from kvmha.drills.record import Absence, Breach, Record, StepRecord
-from kvmha.health.snapshot import Link, ObservedNode, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.timeline import BOTH, Sample
+from kvmha.observing.facts.aspects import Link
+from tests.observed import observed as observed_node
 
 EPOCH = 1_795_800_000.0
 VIP = "192.168.56.200"
@@ -55,11 +57,11 @@ def look(
     for name in names:
         group = next((members for members in groups if name in members), ())
         if name in silent:
-            nodes.append(ObservedNode(name))
+            nodes.append(ObservedNode.unseen(name))
             continue
         quorate = len(group) >= most if quorum is None else name in quorum
         nodes.append(
-            ObservedNode(
+            observed_node(
                 name,
                 answered=True,
                 corosync=bool(group),

@@ -93,7 +93,7 @@ def test_no_key_of_another_minion_reaches_the_nodes(salt, example, changed, tmp_
     try:
         with (
             forging(
-                salt, live.STRANGER, {"libvirt_migration.identity": identity}, tmp_path / "log"
+                salt, live.STRANGER, {"kvmha_job.look": {"result": identity}}, tmp_path / "log"
             ),
             salt.frozen("ha-host1"),
         ):

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock
+from kvmha.migration.offers import Offer
 from kvmha.vm_backup.system_node import Outcome
 from kvmha.vms.tasks.record import BACKUP, GIVING_WAY, Record
 from tests.simulated.cluster_model import Violation
@@ -28,12 +28,12 @@ class NodeWithVmBackups(Node):
         jobs = {vm: Record(vm, kind, self.host.name, 0).job for vm, kind in self._busy().items()}
         return replace(super()._observed(), jobs=jobs)
 
-    def libvirt_migration__running(self, vms: list[str], **more: Any) -> Answer:
-        domains = super().libvirt_migration__running(vms, **more)["domains"]
-        for vm in domains.keys() & self._busy():
-            jobs = ["a job is running: Backup"]
-            domains[vm] = domains[vm] | {"blockers": jobs, "jobs": jobs}
-        return {"domains": domains}
+    def migration__offer(self, question: Answer) -> Offer:
+        offer, jobs = super().migration__offer(question), ("a job is running: Backup",)
+        busy = {
+            vm: replace(it, jobs=jobs) for vm, it in offer.running.items() if vm in self._busy()
+        }
+        return replace(offer, running={**offer.running, **busy})
 
     def vm_tasks__vacate(self, reason: str, force: bool = False) -> Plan:
         if not force and set(self.host.tasks.values()) - set(GIVING_WAY):

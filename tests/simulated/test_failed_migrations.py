@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from kvmha.pacemaker.cib import document
@@ -105,13 +107,13 @@ def test_a_result_has_the_observed_places_and_no_forecast(site, changed, prepare
 
 @pytest.mark.parametrize("prepare", [move, maintenance, restore])
 def test_a_preview_refuses_a_migration_that_would_fail(site, changed, monkeypatch, prepare):
-    command, facts = prepare(site, changed), Node.libvirt_migration__facts
+    command, facts = prepare(site, changed), Node.migration__offer
 
-    def unreachable(node, targets, **_):
-        return facts(node, targets) | {"peers": dict.fromkeys(targets, REFUSAL)}
+    def unreachable(node, question):
+        return replace(facts(node, question), peers=dict.fromkeys(question["targets"], REFUSAL))
 
     monkeypatch.setattr(simulated_world, "_ANSWERS", {})
-    monkeypatch.setattr(Node, "libvirt_migration__facts", unreachable)
+    monkeypatch.setattr(Node, "migration__offer", unreachable)
     assert REFUSAL in str(site.type(f"{command} test=True").problems)
 
 

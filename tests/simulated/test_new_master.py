@@ -10,7 +10,6 @@ import shutil
 
 import pytest
 
-from tests.simulated.simulated_node import ssh_identity
 from tests.simulated.simulated_world import Killed, SimulatedWorld
 
 
@@ -33,8 +32,6 @@ class World(SimulatedWorld):
         if function == "corosync.authkey_proof":
             proof = hmac.new(key, kwargs["challenge"].encode(), "sha256").hexdigest()
             return {"ret": {"proof": proof}, "retcode": 0}
-        if function == "libvirt_migration.identity":
-            return {"ret": ssh_identity(name), "retcode": 0}
         reply = super()._reply(name, function, kwargs)
         if function == "kvmha_observe.plan":
             return reply | {"ret": reply["ret"] | {"leases": self.leases}}

@@ -22,8 +22,8 @@ class NoAnswer(KvmhaError):
 class Backend(Protocol):
     """The cluster that a drill acts on. Mappings are the nodes that failed: node -> why."""
 
-    def observe(self, *, light: bool = False) -> Snapshot:
-        """Return what all nodes report now; with ``light`` they touch no shared disk."""
+    def observe(self, *, disks_hang: bool = False) -> Snapshot:
+        """Return a new snapshot; while the shared ``disks_hang``, no node touches them."""
 
     def arm(self, seconds: float) -> Mapping[str, str]:
         """Set the dead-man timer of every node to ``seconds`` from now."""

@@ -191,7 +191,9 @@ class Run:
         back = {name for name in down if snapshot.node(name).answered}
         self.standing = Standing(
             cuts=tuple(cut for cut in self.standing.cuts if cut[0] not in back),
-            lost=tuple(name for name in self.standing.lost if not snapshot.node(name).corosync),
+            lost=tuple(
+                name for name in self.standing.lost if not snapshot.node(name).runs_corosync
+            ),
             before=quorum.after(self.setting.rules, self.standing.before, snapshot.partitions),
         )
         hosts = {vm: snapshot.hosts(vm) for vm in self.setting.terms.vms}
@@ -226,8 +228,8 @@ class Run:
     def _observe(self) -> bool:
         """Take a snapshot; tell whether it breaks an invariant."""
         # Each look at a disk that hangs leaves a process behind, and an array may hang for long.
-        light = any(action.fault == ARRAY_HANG for action in self._faults)
-        snapshot = self.backend.observe(light=light)
+        disks_hang = any(action.fault == ARRAY_HANG for action in self._faults)
+        snapshot = self.backend.observe(disks_hang=disks_hang)
         self.snapshots.append(snapshot)
         sample = Sample(round(self._elapsed(), 1), expectations.where(self.setting, snapshot))
         broken = invariants.breaches(

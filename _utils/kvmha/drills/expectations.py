@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from kvmha.core.unknown import Unknown
 from kvmha.corosync import quorum
 from kvmha.corosync.quorum import Outcome
 from kvmha.drills import guests, invariants, timing
@@ -23,14 +24,20 @@ from kvmha.drills.outcome import (
 )
 from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED
 from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, Drill, Step
-from kvmha.health.snapshot import EVERYTHING, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.timeline import BOTH
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Host,
+    Storage,
+    known,
+)
 from kvmha.spec.cluster import ClusterSpec
 
 Verdict = tuple[str, tuple[str, ...]]
 
-# What of a snapshot tells that nothing runs; others fail once storage is gone, as they should.
-_TELLING = (EVERYTHING, "libvirt", "processes", "addresses", "mounts", "lockspaces")
+# The aspects that show that nothing runs; others fail once storage is gone, as they should.
+_TELLING = (Aspect.HYPERVISOR, Aspect.QEMU, Aspect.HOST, Aspect.STORAGE)
 
 
 @dataclass(frozen=True)
@@ -177,7 +184,7 @@ class Expectations:
             has_left = snapshot.partitions and not snapshot.is_member(name)
             if name in unclean(snapshot):
                 yield f"{name} is being fenced"
-            elif name in self.down and (has_left or snapshot.node(name).uptime):
+            elif name in self.down and (has_left or known(snapshot.node(name).host)):
                 yield f"{name} was fenced or reset"
         aborted = [fault.arguments["vm"] for fault in faults if fault.fault == ABORT_MIGRATION]
         for vm in vms:
@@ -268,11 +275,11 @@ class Expectations:
         sick = self._action.node if self._action and self._fault in STORAGE_LOSS else ""
         shared = {fs.mount for fs in self._setting.spec.storage.filesystems if fs.is_shared}
         unmounted = [
-            f"{node.name}: filesystem {mount} is not mounted"
+            f"{node.name}: {node.unknown(Aspect.HOST) or f'filesystem {mount} is not mounted'}"
             for node in snapshots[-1].nodes
-            if node.quorate and node.name not in (sick, *self.down)
-            for mount in snapshots[0].node(node.name).mounts
-            if mount in shared and mount not in node.mounts
+            if node.is_quorate and node.name not in (sick, *self.down)
+            for mount in sorted(shared)
+            if snapshots[0].node(node.name).has_mounted(mount) and not node.has_mounted(mount)
         ]
         return [*storage_problems(snapshots[-1], sick), *unmounted]
 
@@ -290,16 +297,19 @@ def not_joined(setting: Setting, snapshot: Snapshot) -> list[str]:
     """Return in sentences which nodes are not together; empty when all are."""
     problems = [f"{node.name} does not respond" for node in snapshot.nodes if not node.answered]
     everybody = tuple(sorted(setting.names))
-    for node in snapshot.nodes:
-        if node.answered and (tuple(sorted(node.members)) != everybody or not node.quorate):
-            members = ", ".join(node.members) or "nobody"
+    for node in (node for node in snapshot.nodes if node.answered):
+        if isinstance(view := node.membership, Unknown):
+            problems.append(f"{node.name}: {node.unknown(Aspect.MEMBERSHIP)}")
+        elif tuple(sorted(view.members)) != everybody or not view.quorate:
+            members = ", ".join(view.members) or "nobody"
             problems.append(
-                f"{node.name} sees {members}{'' if node.quorate else ', without quorum'}"
+                f"{node.name} sees {members}{'' if view.quorate else ', without quorum'}"
             )
-        away = [name for name in everybody if node.pacemaker and name not in node.online]
-        if node.answered and not node.pacemaker:
+        if isinstance(node.crm, Unknown):
+            problems.append(f"{node.name}: {node.unknown(Aspect.CRM)}")
+        elif not node.crm.running:
             problems.append(f"{node.name}: Pacemaker is not running")
-        elif node.answered and away:
+        elif away := [name for name in everybody if name not in node.crm.online]:
             problems.append(f"{node.name}: not online in Pacemaker: {', '.join(away)}")
     return problems
 
@@ -327,11 +337,14 @@ def still_running(setting: Setting, snapshot: Snapshot) -> str:
     for node in snapshot.nodes:
         if not node.answered:
             problems.append(f"{node.name} does not respond")
-        blind = [(part, why) for part, why in node.errors.items() if part in _TELLING]
-        problems += [f"{node.name}: {part}: {why}" for part, why in blind]
+            continue
+        if why := node.unknown(*_TELLING):
+            problems.append(f"{node.name}: {why}")
+            continue
+        host, lockspaces = node.require(Host), node.require(Storage).lockspaces
         runs = [vm for vm in setting.terms.vms if node.name in guests.copies(snapshot, vm)]
-        held = [address for address in setting.terms.addresses if address in node.addresses]
-        used = [*runs, *held, *sorted(mounts & set(node.mounts)), *node.lockspaces]
+        held = [address for address in setting.terms.addresses if address in host.addresses]
+        used = [*runs, *held, *sorted(mounts & set(host.mounts)), *lockspaces]
         if used:
             problems.append(f"{node.name} still has {', '.join(used)}")
     return "; ".join(problems)

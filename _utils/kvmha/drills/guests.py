@@ -6,18 +6,26 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Crm,
+    Hypervisor,
+    Qemu,
+)
 from kvmha.vms.schema import Vm
 
 
 def running(snapshot: Snapshot, vm: str) -> tuple[str, ...]:
     """Return the nodes on which libvirt reports ``vm`` as running. A paused VM does not run."""
-    return tuple(node.name for node in snapshot.nodes if node.domains.get(vm) == "running")
+    hosts = snapshot.each(Hypervisor)
+    return tuple(name for name, host in hosts.items() if host.domains.get(vm) == "running")
 
 
 def copies(snapshot: Snapshot, vm: str) -> tuple[str, ...]:
     """Return the nodes that have a QEMU of ``vm``, by their processes or by libvirt."""
-    known = (*running(snapshot, vm), *snapshot.paused(vm))
-    return tuple(node.name for node in snapshot.nodes if vm in node.processes or node.name in known)
+    hosts = {name for name, qemu in snapshot.each(Qemu).items() if vm in qemu.processes}
+    hosts |= {*running(snapshot, vm), *snapshot.paused(vm)}
+    return tuple(node.name for node in snapshot.nodes if node.name in hosts)
 
 
 def absence(snapshot: Snapshot, vm: str) -> str:
@@ -52,10 +60,15 @@ def interruptions(
 def unprotected(snapshot: Snapshot, vm: str, host: str) -> str:
     """Return how Pacemaker shows ``vm``, unless that is as started on ``host``, and managed."""
     resource = f"vm-{vm}"
-    for node in (node for node in snapshot.nodes if node.pacemaker):
-        if troubles := node.troubles.get(resource):
+    views = [crm for crm in snapshot.each(Crm).values() if crm.running]
+    for crm in views:
+        if troubles := crm.troubles.get(resource):
             return f"Pacemaker shows {vm} as {', '.join(troubles)}"
-        if node.resources.get(resource) != (host,) or resource in node.transitions:
+        if (
+            crm.resources.get(resource) != (host,)
+            or resource in crm.transitions
+            or snapshot.transition(resource)
+        ):
             return f"Pacemaker does not show {vm} as started on {host}"
     return ""
 
@@ -72,21 +85,21 @@ def has_written(snapshots: Sequence[Snapshot], vm: str) -> bool:
 
 
 def _failures(snapshot: Snapshot, vm: Vm) -> set[str]:
-    failed = (item for node in snapshot.nodes for item in node.failed.items())
+    failed = (item for crm in snapshot.each(Crm).values() for item in crm.failed.items())
     return {text for text, resource in failed if resource == f"vm-{vm.name}"}
 
 
 def _is_gone(snapshot: Snapshot, vm: str) -> bool:
-    is_complete = all(n.answered and not n.is_unobserved("processes") for n in snapshot.nodes)
-    return is_complete and not copies(snapshot, vm)
+    return not snapshot.unknown(Aspect.QEMU) and not copies(snapshot, vm)
 
 
 def _has_new_process(snapshots: Sequence[Snapshot], vm: Vm) -> bool:
-    first = {node.name: node.pids[vm.name] for node in snapshots[0].nodes if vm.name in node.pids}
+    first = {host: qemu.pids.get(vm.name) for host, qemu in snapshots[0].each(Qemu).items()}
     return any(
-        snapshot.node(host).pids.get(vm.name, pid) != pid
+        qemu.pids.get(vm.name, pid) != pid
         for snapshot in snapshots[1:]
-        for host, pid in first.items()
+        for host, qemu in snapshot.each(Qemu).items()
+        if (pid := first.get(host)) is not None
     ) or any(later < sooner for sooner, later in pairwise(_cpu(snapshots, vm)))
 
 

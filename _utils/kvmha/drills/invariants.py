@@ -16,6 +16,12 @@ from kvmha.corosync.quorum import Rules, rules_of
 from kvmha.drills import guests
 from kvmha.drills.record import Breach
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Membership,
+    Serial,
+    known,
+)
 from kvmha.pacemaker.resources import migration_time
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
@@ -130,18 +136,19 @@ def _two_quorate(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Broke
             _QUORUM,
             pair,
             " and ".join(
-                f"{node.name} has quorum with {', '.join(node.members)}" for node in nodes
+                f"{node.name} has quorum with {', '.join(node.require(Membership).members)}"
+                for node in nodes
             ),
         )
 
 
 def _apart_with_quorum(snapshot: Snapshot) -> set[tuple[str, str]]:
     """Return the pairs of nodes that have quorum and do not count each other as members."""
-    quorate = [node for node in snapshot.nodes if node.answered and node.corosync and node.quorate]
+    quorate = {name: it.members for name, it in snapshot.each(Membership).items() if it.quorate}
     return {
-        (first.name, second.name)
+        (first, second)
         for first, second in combinations(quorate, 2)
-        if first.name not in second.members and second.name not in first.members
+        if first not in quorate[second] and second not in quorate[first]
     }
 
 
@@ -158,7 +165,8 @@ def _without_quorum(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Br
 
 
 def _is_lost(node: ObservedNode) -> bool:
-    return node.answered and not (node.corosync and node.quorate)
+    """A corosync that hangs cannot be asked, so an unknown quorum counts as lost."""
+    return node.answered and not node.is_quorate
 
 
 def _forbidden(
@@ -172,10 +180,11 @@ def _forbidden(
     """
     runs = _runs(terms, node)
     policy = terms.policy.lower()
-    if not node.corosync or policy in ("suicide", "fence"):
+    if not node.runs_corosync or policy in ("suicide", "fence"):
         limit = terms.fencing
     elif policy == "freeze":
-        yield from sorted(runs - _runs(terms, first))
+        if not first.unknown(Aspect.QEMU, Aspect.HOST):  # else all would seem to have started
+            yield from sorted(runs - _runs(terms, first))
         return
     else:
         limit = terms.grace if policy in ("stop", "demote") else 0.0
@@ -184,8 +193,12 @@ def _forbidden(
 
 
 def _runs(terms: Terms, node: ObservedNode) -> set[str]:
-    vms = {vm for vm in terms.vms if vm in node.processes or node.domains.get(vm) == "running"}
-    return vms | (set(terms.addresses) & set(node.addresses))
+    """Return the VMs and addresses that ``node`` is known to run."""
+    vms = {*qemu.processes} if (qemu := known(node.qemu)) else set()
+    if hypervisor := known(node.hypervisor):
+        vms |= {vm for vm, state in hypervisor.domains.items() if state == "running"}
+    addresses = {*host.addresses} if (host := known(node.host)) else set()
+    return vms & {*terms.vms} | addresses & {*terms.addresses}
 
 
 def _since(snapshots: Sequence[Snapshot], held: Sequence[bool]) -> float:
@@ -224,7 +237,7 @@ def _is_migrating(
         return False
     held = [set(hosts) <= set(guests.copies(snapshot, vm)) for snapshot in snapshots]
     return snapshots[-1].time - _since(snapshots, held) <= terms.migrations[vm] and any(
-        host in snapshot.paused(vm) or snapshot.node(host).is_unobserved("libvirt")
+        host in snapshot.paused(vm) or snapshot.node(host).unknown(Aspect.HYPERVISOR)
         for snapshot in snapshots[-2:]
         for host in hosts
     )
@@ -287,8 +300,8 @@ def _output_size(snapshot: Snapshot, vm: str) -> int | None:
     """Return the count as its host tells it, or the largest that any node does."""
     hosts = snapshot.hosts(vm)
     counts = [
-        node.heartbeats[vm]
-        for node in snapshot.nodes
-        if vm in node.heartbeats and (not hosts or node.name in hosts)
+        serial.heartbeats[vm]
+        for name, serial in snapshot.each(Serial).items()
+        if vm in serial.heartbeats and (not hosts or name in hosts)
     ]
     return max(counts, default=None)

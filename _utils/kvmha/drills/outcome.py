@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
+from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills import guests
-from kvmha.health.snapshot import Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    known,
+)
 
 
 def matching(
@@ -71,15 +76,24 @@ def service_problems(snapshot: Snapshot, down: Collection[str]) -> list[str]:
     for node in snapshot.nodes:
         if not node.answered or node.name in down:
             continue
-        if node.is_unobserved("processes"):
+        if node.unknown(Aspect.QEMU):
             problems.append(f"{node.name}: cannot list its QEMU processes")
-        if node.quorate and not (node.pacemaker and node.name in node.online):
-            problems.append(f"{node.name}: Pacemaker is not running")
-        elif node.quorate and not node.dc:
-            problems.append(f"{node.name}: Pacemaker has no DC")
-        if node.quorate and (node.sbd is False or node.is_unobserved("sbd")):
-            problems.append(f"{node.name}: sbd is not running")
+        if node.is_quorate:
+            problems += [f"{node.name}: {why}" for why in _missing_services(node)]
     return problems
+
+
+def _missing_services(node: ObservedNode) -> Iterator[str]:
+    if isinstance(node.crm, Unknown):
+        yield node.unknown(Aspect.CRM)
+    elif not (node.crm.running and node.name in node.crm.online):
+        yield "Pacemaker is not running"
+    elif not node.crm.dc:
+        yield "Pacemaker has no DC"
+    if isinstance(node.watchdog, Unknown):
+        yield node.unknown(Aspect.WATCHDOG)
+    elif node.watchdog.sbd is False:
+        yield "sbd is not running"
 
 
 def storage_problems(snapshot: Snapshot, without: str = "") -> list[str]:
@@ -90,7 +104,7 @@ def storage_problems(snapshot: Snapshot, without: str = "") -> list[str]:
     return [
         f"{node.name}: filesystem {mount}: {reason}"
         for node in snapshot.nodes
-        if node.quorate and node.name != without
+        if node.is_quorate and node.name != without
         for mount, reason in node.failing_mounts.items()
     ]
 
@@ -142,8 +156,8 @@ def unclean(snapshot: Snapshot) -> set[str]:
     return {
         name
         for node in snapshot.nodes
-        if node.quorate
-        for name, flags in node.flags.items()
+        if node.is_quorate and (crm := known(node.crm))
+        for name, flags in crm.flags.items()
         if "unclean" in flags
     }
 
@@ -152,11 +166,11 @@ def _ended(snapshots: Sequence[Snapshot], name: str) -> bool:
     silent, uptime, seen = 0, 0.0, 0.0
     for snapshot in snapshots:
         node = snapshot.node(name)
-        if node.uptime:  # 0: it could not be told
-            has_booted = node.uptime < max(uptime, snapshot.time - seen) if uptime else silent > 1
+        if (host := known(node.host)) and host.uptime:
+            has_booted = host.uptime < max(uptime, snapshot.time - seen) if uptime else silent > 1
             if has_booted:
                 return True
-            silent, uptime, seen = 0, node.uptime, snapshot.time
+            silent, uptime, seen = 0, host.uptime, snapshot.time
         elif not node.answered:
             silent += 1
         elif silent == 1:

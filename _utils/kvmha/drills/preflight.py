@@ -14,6 +14,10 @@ from kvmha.drills.expectations import Setting
 from kvmha.drills.outcome import outcome_text, partitions_text
 from kvmha.drills.schema import ARRAY_FAULTS, Step
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import (
+    Comparison,
+    Membership,
+)
 
 FENCING_OFF = (
     "this drill disables fencing, so it stops all VMs and all storage first: pass fencing=off to "
@@ -146,10 +150,10 @@ def _quorum_problems(setting: Setting, snapshot: Snapshot) -> Iterator[str]:
     if double and not (setting.terms.both and setting.fencing):
         partitions = partitions_text(double)
         yield f"with this pillar, two partitions can have quorum at once: {partitions}"
-    for node in snapshot.nodes:
-        if node.expected_votes not in (0, rules.expected):
+    for name, view in snapshot.each(Membership).items():
+        if view.expected_votes not in (0, rules.expected):
             difference = (
-                f"{node.name} expects {node.expected_votes} votes, but the pillar defines "
+                f"{name} expects {view.expected_votes} votes, but the pillar defines "
                 f"{rules.expected}"
             )
             yield f"{difference}: the prediction of quorum may be wrong"
@@ -165,6 +169,6 @@ def _slow_members(snapshot: Snapshot, silent: float) -> Iterator[str]:
 
 
 def _drift_problems(snapshot: Snapshot) -> Iterator[str]:
-    for node in snapshot.nodes:
-        for part, changes in getattr(node, "drift", {}).items():
-            yield f"{node.name}: {part} differs from the pillar: {'; '.join(changes)}"
+    for name, comparison in snapshot.each(Comparison).items():
+        for part, changes in comparison.drift.items():
+            yield f"{name}: {part} differs from the pillar: {'; '.join(changes)}"

@@ -27,7 +27,7 @@ _USERS = {"qemu": "QEMU's user", "swtpm": "swtpm's user"}
 
 def members(snapshot: Snapshot) -> list[str]:
     """Return the nodes that can read the files of VMs."""
-    return [node.name for node in snapshot.nodes if node.pacemaker and node.quorate]
+    return [node.name for node in snapshot.nodes if node.runs_pacemaker and node.is_quorate]
 
 
 def needs(spec: ClusterSpec, of_members: Collection[Offer]) -> dict[str, Needs]:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 
 from kvmha.drills.backend import NoAnswer
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from tests.observed import observed as observed_node
 
 DETECT, FENCE, BOOT, START, LATE = 6.0, 20.0, 40.0, 15.0, 70.0
 STORAGE_LOSS, UNEVEN = 30.0, 180.0
@@ -70,10 +71,10 @@ class Cluster:
 
     # --- backend -------------------------------------------------------------------------------
 
-    def observe(self, *, light=False):
+    def observe(self, *, disks_hang=False):
         self._happens("look")
         self._passes(1.0)
-        self.light_looks += light
+        self.light_looks += disks_hang
         self.beats += not (self.hung and "guests hang" in self.wrong)
         return Snapshot(1000.0 + self.time, tuple(self._seen(name) for name in self.names))
 
@@ -330,7 +331,7 @@ class Cluster:
     def _seen(self, name):
         host = self.hosts[name]
         if not self._answers(name):
-            return ObservedNode(name)
+            return ObservedNode.unseen(name)
         members = tuple(sorted(host.members)) if host.corosync else ()
         runs = {vm: "running" for vm, where in self.vms.items() if where == name}
         runs |= dict.fromkeys(self.paused & set(runs), "paused")
@@ -348,7 +349,7 @@ class Cluster:
             for other, machine in self.hosts.items()
             if machine.fence_at is not None
         }
-        return ObservedNode(
+        return observed_node(
             name,
             answered=True,
             corosync=host.corosync,

@@ -15,6 +15,7 @@ from kvmha.observing.views.page.html import of_cluster
 from kvmha.observing.views.page.overview import Overview
 from kvmha.status.figures import Figures, Space
 from kvmha.vm_backup.format_records import Attempt, Attempts, History
+from tests.observed import changed as with_facts
 from tests.unit.health.test_status import CASES, SPEC, found_in
 
 GIB = 1024**3
@@ -39,10 +40,10 @@ def crowded() -> Overview:
     backups["app-299"] = History(good.after(Attempt(healthy.time - 60, error=MARKUP)))
     resources = {f"vm-{vm.name}": (hosts[vm.name],) if vm.name in hosts else () for vm in vms}
     nodes = tuple(
-        replace(
+        with_facts(
             node,
             domains={vm: "running" for vm, host in hosts.items() if host == node.name},
-            resources={**node.resources, **resources},
+            resources={**node.crm.resources, **resources},
             backups=backups,
         )
         for node in healthy.nodes
@@ -112,7 +113,7 @@ def test_the_worst_vm_comes_first(case, state):
 def test_without_the_word_of_the_dc_a_stopped_vm_is_not_called_down():
     seen = found_in("vm_stopped_on_purpose").snapshot
     late = {"pacemaker": False, "dc": "", "marks": (), "errors": {"pacemaker": "timed out"}}
-    nodes = tuple(replace(it, **late) if it.dc == it.name else it for it in seen.nodes)
+    nodes = tuple(with_facts(it, **late) if it.is_dc else it for it in seen.nodes)
     page = page_of(Overview(SPEC, status(SPEC, Snapshot(seen.time, nodes)), {}))
     states = [row[1] for row in rows(page, "vms")]
     assert "unknown" in states and "not running" not in states
@@ -122,9 +123,25 @@ def test_without_the_word_of_the_dc_a_stopped_vm_is_not_called_down():
 def test_a_vm_without_a_history_was_never_backed_up_if_its_folder_was_read(errors, word):
     spec = replace(SPEC, vm_backups=replace(SPEC.vm_backups, directory="/mnt/nas"))
     seen = found_in("healthy").snapshot
-    nodes = tuple(replace(node, errors=errors) for node in seen.nodes)
+    nodes = tuple(with_facts(node, errors=errors) for node in seen.nodes)
     page = page_of(Overview(spec, status(spec, Snapshot(seen.time, nodes)), {}))
     assert {row[4] for row in rows(page, "vms")} == {word}
+
+
+@pytest.mark.parametrize(
+    ("slow", "expected"),
+    [
+        (0, ["3 of 3", "0 of 3"]),
+        (2, ["at least 1 of 3, 2 unknown", "0 of 3"]),
+        (3, ["unknown", "unknown"]),
+    ],
+)
+def test_the_totals_do_not_count_unknown_as_no(slow, expected):
+    spec = replace(SPEC, vm_backups=replace(SPEC.vm_backups, directory="/mnt/nas"))
+    seen, late = found_in("healthy").snapshot, dict.fromkeys(("libvirt", "backups"), "timed out")
+    nodes = (*(with_facts(node, errors=late) for node in seen.nodes[:slow]), *seen.nodes[slow:])
+    page = page_of(Overview(spec, status(spec, Snapshot(seen.time, nodes)), {}))
+    assert page.xpath("//dl[@class='facts']//dd/text()")[1:3] == expected
 
 
 def test_a_vm_that_is_stopped_on_purpose_is_not_marked():

@@ -16,6 +16,8 @@ from kvmha.drills.record import Record
 from kvmha.drills.schema import Drill, Step
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.pillar import load
+from tests.observed import changed as with_facts
+from tests.observed import observed as observed_node
 from tests.unit.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
@@ -125,7 +127,7 @@ def test_membership_that_never_rests_is_judged_by_its_rules(spec):
     """corosync forms the same membership again and again (1-3 is cut, 2 hears both)."""
     setting = Setting.from_drill(spec, scenarios.all_of(spec)["partition3"])
     snapshot = Cluster(NAMES, {"web1": None}).observe()
-    forming = dataclasses.replace(snapshot.nodes[0], members=NAMES[:2])
+    forming = with_facts(snapshot.nodes[0], members=NAMES[:2])
     between = dataclasses.replace(snapshot, nodes=(forming, *snapshot.nodes[1:]))
     action = actions.resolve(setting.drill.steps[1], spec, snapshot)
     _, outcomes = actions.following(setting.rules, actions.Standing(), action)
@@ -164,7 +166,7 @@ def test_node_may_report_its_last_membership_while_the_next_is_forming(looks, ve
     expected = Expectations(setting, outcomes, action, {})
     for look in looks:
         nodes = tuple(
-            dataclasses.replace(
+            with_facts(
                 node,
                 members=tuple(f"ha-host{number}" for number in view.rstrip("+")),
                 quorate=view.endswith("+"),
@@ -180,29 +182,29 @@ def test_what_cannot_be_seen_counts_as_running(spec):
     setting = Setting.from_drill(spec, scenarios.all_of(spec)["partition3"])
     snapshot = Cluster(NAMES, {"web1": None}, stopped=True).observe()
     assert expectations.still_running(setting, snapshot) == ""
-    blind = dataclasses.replace(snapshot.nodes[0], errors={"libvirt": "no answer in 5 s"})
+    blind = with_facts(snapshot.nodes[0], errors={"libvirt": "no answer in 5 s"})
     hidden = dataclasses.replace(snapshot, nodes=(blind, *snapshot.nodes[1:]))
     assert expectations.still_running(setting, hidden) == "ha-host1: libvirt: no answer in 5 s"
-    orphan = dataclasses.replace(snapshot.nodes[0], processes=("web1",))
+    orphan = with_facts(snapshot.nodes[0], processes=("web1",))
     alive = dataclasses.replace(snapshot, nodes=(orphan, *snapshot.nodes[1:]))
     assert expectations.still_running(setting, alive) == "ha-host1 still has web1"
-    used = dataclasses.replace(snapshot.nodes[0], mounts=("/", "/srv/vmstore"), lockspaces=("vm",))
+    used = with_facts(snapshot.nodes[0], mounts=("/", "/srv/vmstore"), lockspaces=("vm",))
     mounted = dataclasses.replace(snapshot, nodes=(used, *snapshot.nodes[1:]))
     assert expectations.still_running(setting, mounted) == "ha-host1 still has /srv/vmstore, vm"
 
 
 def test_uptime_that_could_not_be_told_is_no_reboot():
     def looks(*uptimes):
-        nodes = [ObservedNode("a", answered=True, uptime=uptime) for uptime in uptimes]
+        nodes = [observed_node("a", answered=True, uptime=uptime) for uptime in uptimes]
         return [Snapshot(float(i), (node,)) for i, node in enumerate(nodes)]
 
     assert down_in(looks(100.0, 0.0, 106.0), ["a"]) == set()
     assert down_in(looks(100.0, 0.0, 6.0), ["a"]) == {"a"}
-    silent = Snapshot(9.0, (ObservedNode("a"),))
+    silent = Snapshot(9.0, (ObservedNode.unseen("a"),))
     assert down_in([*looks(100.0), silent, *looks(106.0)], ["a"]) == set()
     assert down_in([*looks(100.0), silent, silent], ["a"]) == {"a"}
     assert down_in([*looks(100.0), silent, silent, *looks(109.0)], ["a"]) == set(), "only slow"
-    booted = Snapshot(300.0, (ObservedNode("a", answered=True, uptime=200.0),))
+    booted = Snapshot(300.0, (observed_node("a", answered=True, uptime=200.0),))
     assert down_in([*looks(100.0), silent, silent, booted], ["a"]) == {"a"}
 
 

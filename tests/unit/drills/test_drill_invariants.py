@@ -8,12 +8,13 @@ from kvmha.drills import invariants
 from kvmha.drills.invariants import NAMES, Terms, breaches
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.pillar import load
+from tests.observed import observed as observed_node
 
 QUORUM, GRACE, VM, ADDRESS, DISK, SAID = NAMES
 
 
 def node(name, members="abc", *, quorate=True, runs=(), address=(), counts=None, **more):
-    return ObservedNode(
+    return observed_node(
         name,
         answered=True,
         corosync=more.pop("corosync", True),
@@ -152,10 +153,10 @@ def test_disk_with_two_writers_of_different_vms():
 def test_what_was_written_long_before_a_failover_is_still_there():
     terms = Terms(vms=("v",), persistent=("v",))
     old = [[node("a", runs=["v"], counts={"v": count})] for count in (100, 200, 300, 400, 500)]
-    gone = [[ObservedNode("a"), node("b")]] * 4
+    gone = [[ObservedNode.unseen("a"), node("b")]] * 4
 
     def back(count):
-        return [ObservedNode("a"), node("b", runs=["v"], counts={"v": count})]
+        return [ObservedNode.unseen("a"), node("b", runs=["v"], counts={"v": count})]
 
     # Looks are 20 s apart: what was said 40 s before the last look at the old host is on disk.
     assert broken(terms, looks(*old, *gone, back(300), every=20)) == set()

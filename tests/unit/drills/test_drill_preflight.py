@@ -16,6 +16,7 @@ from kvmha.drills.schema import FAULTS, NEEDED, Step, selector
 from kvmha.pillar import load
 from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.observed import changed as with_facts
 from tests.unit.drills.simulation import Cluster
 
 CASES = sorted((ROOT / "tests/cases/drills").glob("*.yaml"))
@@ -63,7 +64,7 @@ def test_unhealthy_cluster_is_refused_with_every_reason(spec):
 def test_refusal_tells_a_slow_host_from_a_lost_one(spec):
     cluster = Cluster(NAMES, {"web1": "ha-host1"})
     whole = cluster.observe()
-    slow = replace(whole, nodes=(*whole.nodes[:2], replace(whole.nodes[2], answered=False)))
+    slow = replace(whole, nodes=(*whole.nodes[:2], with_facts(whole.nodes[2], answered=False)))
     silent, remedy = refused(spec, "isolate", slow)
     assert silent == "ha-host3 does not respond"
     assert remedy.startswith("ha-host3 is still a cluster member") and "silent=15," in remedy
@@ -108,7 +109,7 @@ def test_sbd_disks_are_not_taken_where_sbd_distrusts_the_qdevice(watchdog, count
 
 def test_wrong_votes_on_a_node_are_found(spec):
     snapshot = whole()
-    odd = replace(snapshot.nodes[1], expected_votes=2)
+    odd = with_facts(snapshot.nodes[1], expected_votes=2)
     reasons = refused(
         spec, "isolate", replace(snapshot, nodes=(snapshot.nodes[0], odd, snapshot.nodes[2]))
     )
@@ -245,7 +246,7 @@ def test_selectors_of_nobody(text, spec):
 
 def test_dc_of_nobody_and_vm_that_runs_nowhere(spec):
     snapshot = Cluster(NAMES, {"web1": None}).observe()
-    silent = replace(snapshot, nodes=tuple(replace(node, dc="") for node in snapshot.nodes))
+    silent = replace(snapshot, nodes=tuple(with_facts(node, dc="") for node in snapshot.nodes))
     with pytest.raises(KvmhaError, match="has a DC"):
         node_of("dc", spec, silent)
     with pytest.raises(KvmhaError, match="no responding node reports web1"):

@@ -25,6 +25,7 @@ from kvmha.health.timeline import Sample
 from kvmha.observing.views.page import geometry, palette, shapes, wording
 from tests.conftest import ROOT
 from tests.drill_records import H1, H2, H3, RECORDS, THREE, look
+from tests.observed import changed as with_facts
 
 CASES = ROOT / "tests/cases/report"
 GRAMMAR = etree.RelaxNG(etree.parse(ROOT / "tests" / "junit.rng"))
@@ -219,7 +220,7 @@ def test_records_that_stopped_early_or_saw_nonsense_have_reports():
     many = tuple(f"n{n}" for n in range(9))
     alone = look(many, [(name,) for name in many], {}, cuts=[("n1", "n2"), ("n1", "gone")])
     odd = tuple(
-        dataclasses.replace(node, members=(node.name, "stranger", many[(n + 1) % 9]))
+        with_facts(node, members=(node.name, "stranger", many[(n + 1) % 9]))
         for n, node in enumerate(alone.nodes)
     )
     stranger = Outcome((Partition(("stranger",), True),), fenced=("n1", "other"))

@@ -9,6 +9,10 @@ from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills.outcome import has_partitions
 from kvmha.drills.record import WRONG, Absence, Record, StepRecord
 from kvmha.health import timeline
+from kvmha.observing.facts.aspects import (
+    Crm,
+    Host,
+)
 from kvmha.observing.views.page.wording import counted, standing_of
 
 _LATE = 5.0  # seconds by which an answer may be late
@@ -108,7 +112,7 @@ def fenced(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
     silent = {node.name for node in step.snapshot.nodes if not node.answered}
     outcomes = [outcome for outcome in step.predicted if came(outcome, step, last)]
     predicted = {name for outcome in outcomes for name in outcome.fenced}
-    flags = (item for node in step.snapshot.nodes for item in node.flags.items())
+    flags = (item for crm in step.snapshot.each(Crm).values() for item in crm.flags.items())
     return frozenset(predicted | (silent & {name for name, said in flags if "unclean" in said}))
 
 
@@ -117,12 +121,11 @@ def restarted(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
     if last is None:
         return frozenset()
     passed = step.snapshot.time - last.snapshot.time
+    earlier = last.snapshot.each(Host)
     return frozenset(
-        node.name
-        for node in step.snapshot.nodes
-        if node.answered
-        and last.snapshot.node(node.name).answered
-        and node.uptime + _LATE < last.snapshot.node(node.name).uptime + passed
+        name
+        for name, host in step.snapshot.each(Host).items()
+        if name in earlier and host.uptime + _LATE < earlier[name].uptime + passed
     )
 
 

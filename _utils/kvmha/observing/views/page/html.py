@@ -10,6 +10,9 @@ from markupsafe import Markup
 
 from kvmha.core.values import utc
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import (
+    known,
+)
 from kvmha.observing.views.page import key, style, template, topology, wording
 from kvmha.observing.views.page.overview import Overview
 from kvmha.observing.views.page.shapes import Element, svg
@@ -28,9 +31,6 @@ def of_cluster(overview: Overview) -> str:
     )
     vms = overview.vms()
     shown = max(_VMS, sum(any(cell.kind for cell in row) for row in vms))
-    running = sum(bool(place.nodes) for place in status.vms)
-    histories = filter(None, (snapshot.backups_of(place.name) for place in status.vms))
-    saved = sum(bool(history.backups.good.time) for history in histories)
     return filled(
         template.STATUS,
         refresh=300,
@@ -44,8 +44,8 @@ def of_cluster(overview: Overview) -> str:
                 "Hosts responding",
                 f"{sum(n.answered for n in snapshot.nodes)} of {len(snapshot.nodes)}",
             ),
-            ("VMs running", f"{running} of {len(vms)}"),
-            ("VMs with a backup", f"{saved} of {len(vms)}"),
+            ("VMs running", overview.running()),
+            ("VMs with a backup", overview.saved()),
             ("As of", utc(snapshot.time)),
         ],
         problems=overview.problems(),
@@ -82,15 +82,17 @@ def node_rows(snapshot: Snapshot, vips: Iterable[str], scene: Scene) -> list[dic
     """Return a row for each node, with the columns HEADS."""
     rows = []
     for node in snapshot.nodes:
-        down = [f"{link.number} to {link.peer}" for link in node.links if not link.connected]
-        votes = f"{node.votes} of {node.expected_votes}, "
+        view, crm = known(node.membership), known(node.crm)  # the last column explains a gap
+        links = network.links if (network := known(node.network)) else ()
+        down = [f"{link.number} to {link.peer}" for link in links if not link.connected]
+        quorum = "quorum" if node.is_quorate else "no quorum"
         cells = (
             node.name,
-            ", ".join(node.members),
-            votes + ("quorum" if node.quorate else "no quorum") if node.corosync else "",
-            node.dc,
+            ", ".join(view.members) if view else "",
+            f"{view.votes} of {view.expected_votes}, {quorum}" if view and view.running else "",
+            crm.dc if crm else "",
             ", ".join(wording.vm_labels(node).values()),
-            ", ".join(vip for vip in vips if vip in node.addresses),
+            ", ".join(vip for vip in vips if node.name in snapshot.holders(vip)),
             ", ".join(down),
             "; ".join(
                 [

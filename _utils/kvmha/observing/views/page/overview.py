@@ -11,6 +11,13 @@ from kvmha.health.problems_vms import is_hidden
 from kvmha.health.status import Place, Status
 from kvmha.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
 from kvmha.notifications.history import merged
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Crm,
+    Host,
+    VmBackups,
+    known,
+)
 from kvmha.observing.views.page import wording
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.status.figures import Figures
@@ -53,6 +60,14 @@ class Overview:
     def notes(self) -> list[str]:
         """Return the notes of the status."""
         return list(self.status.notes)
+
+    def running(self) -> str:
+        """Count the VMs that run."""
+        return _count([self._runs(place) for place in self.status.vms])
+
+    def saved(self) -> str:
+        """Count the VMs that have a backup."""
+        return _count([self._is_saved(place.name) for place in self.status.vms])
 
     def hosts(self) -> list[Row]:
         """Return name, state, VMs, free memory, vCPUs and uptime."""
@@ -98,11 +113,11 @@ class Overview:
         node, figures = snapshot.node(name), self.figures.get(name)
         if name in snapshot.out_of_service:
             state = Cell("out of service", ODD)
-        elif lines := wording.notes(node, snapshot) or ([] if node.quorate else ["no quorum"]):
+        elif lines := wording.notes(node, snapshot) or ([] if node.is_quorate else ["no quorum"]):
             state = Cell("; ".join(lines), ODD if {*lines} <= {"standby", "maintenance"} else BAD)
         else:
-            state = Cell("online, DC" if node.dc == name else "online")
-        if not figures:
+            state = Cell("online, DC" if node.is_dc else "online")
+        if not figures or node.unknown(Aspect.HYPERVISOR):
             return Cell(name), state, Cell(), Cell("unknown"), Cell(), Cell()
         active = wording.vm_labels(node)
         vms = [vm for vm in self.spec.vms if vm.name in active]
@@ -116,7 +131,7 @@ class Overview:
             Cell(f"{len(active)}{uncounted}"),
             _free(sum(vm.memory for vm in vms), memory, when_full=ODD),
             Cell(f"{sum(vm.vcpus for vm in vms)} of {cpus}"),
-            Cell(age(node.uptime)),
+            Cell(age(host.uptime) if (host := known(node.host)) else "unknown"),
         )
 
     def _store(self, name: str, kind: str, nodes: Sequence[str]) -> Row:
@@ -127,7 +142,8 @@ class Overview:
             where = Cell(f"no response on {', '.join(failing)}", BAD)
         else:
             is_all = len(nodes) == len(self.spec.nodes)
-            where = Cell("all hosts" if is_all else ", ".join(nodes) or "no host")
+            nowhere = "unknown" if self.status.snapshot.unknown(Aspect.HOST) else "no host"
+            where = Cell("all hosts" if is_all else ", ".join(nodes) or nowhere)
         return Cell(name), Cell(kind), free, where
 
     def _state(self, place: Place) -> Cell:
@@ -136,7 +152,7 @@ class Overview:
             return Cell("RUNS TWICE", BAD)
         if snapshot.transition(place.resource):
             return Cell(place.state, ODD)
-        if any("failed" in node.troubles.get(place.resource, ()) for node in snapshot.trusted):
+        if any("failed" in it.troubles.get(place.resource, ()) for it in snapshot.views.values()):
             return Cell("failed", BAD)
         if place.nodes:
             answers = f", {guests.ANSWERS}" if guests.passes_monitor(snapshot, place.name) else ""
@@ -145,6 +161,18 @@ class Overview:
         if is_hidden(self.status, place) or not snapshot.has_marks:
             return Cell("unknown", BAD)
         return Cell("stopped") if snapshot.is_stopped(place.resource) else Cell("not running", BAD)
+
+    def _runs(self, place: Place) -> bool | None:
+        snapshot = self.status.snapshot
+        if place.nodes:
+            return True
+        may_be_anywhere = not snapshot.quorate_view and snapshot.unknown(Aspect.HYPERVISOR)
+        return None if may_be_anywhere or is_hidden(self.status, place) else False
+
+    def _is_saved(self, vm: str) -> bool | None:
+        if history := self.status.snapshot.backups_of(vm):
+            return bool(history.backups.good.time)
+        return False if self._has_read_folder(vm) else None
 
     def _backups(self, vm: str) -> tuple[Cell, Cell]:
         history = self.status.snapshot.backups_of(vm)
@@ -159,11 +187,10 @@ class Overview:
         if not vm or not self.spec.vm_backups.directory:
             return True  # kvmha has no backups of it
         filesystem, snapshot = self.spec.filesystem_of(vm), self.status.snapshot
-        hosts = snapshot.active_on(f"vm-{name}")  # only its host reports a running VM's history
         return any(
-            filesystem and filesystem.mount in node.mounts and not node.is_unobserved("backups")
+            node.has_mounted(filesystem.mount) and not node.unknown(Aspect.VM_BACKUPS)
             for node in snapshot.nodes
-            if not hosts or node.name in hosts
+            if filesystem and filesystem.mount not in node.failing_mounts
         )
 
     def _events(self) -> Iterator[tuple[float, str]]:
@@ -188,18 +215,28 @@ class Overview:
             if last.time:
                 words = f"Host {last.node} was fenced"
                 yield int(last.time), f"{words}.", FENCING, words
-        failed = {line: name for it in status.snapshot.nodes for line, name in it.failed.items()}
+        views = status.snapshot.each(Crm).values()
+        failed = {line: name for it in views for line, name in it.failed.items()}
         for failure in status.failures:
             text, _, when = failure.rpartition(", ")
             if time := timestamp(when):
                 name = failed.get(failure, "").removeprefix("vm-")
                 yield time, f"Failed: {text}.", VM_FAILED, f" {name} on "
-        for node in status.snapshot.nodes:
-            for vm, cut in node.power_cuts.items():
-                yield cut, f"VM {vm} did not shut down, and was forced off on {node.name}.", "", ""
-            for vm, history in node.backups.items():
+        for node, host in status.snapshot.each(Host).items():
+            for vm, cut in host.power_cuts.items():
+                yield cut, f"VM {vm} did not shut down, and was forced off on {node}.", "", ""
+        for read in status.snapshot.each(VmBackups).values():
+            for vm, history in read.backups.items():
                 for moment, text in _failed_attempts(vm, history):
                     yield moment, text, BACKUP_FAILED, f" of {vm} "
+
+
+def _count(answers: Sequence[bool | None]) -> str:
+    """Return ``2 of 3``. An unknown answer, None, is not counted as a no."""
+    yes, unknown = answers.count(True), answers.count(None)
+    if not unknown:
+        return f"{yes} of {len(answers)}"
+    return f"at least {yes} of {len(answers)}, {unknown} unknown" if yes else "unknown"
 
 
 def _last(attempts: Attempts, now: float) -> Cell:

@@ -8,8 +8,16 @@ from dataclasses import dataclass, field
 
 import drawsvg as draw
 
+from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Cut, Outcome, Partition
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Hypervisor,
+    Membership,
+    Network,
+    known,
+)
 from kvmha.observing.views.page import palette, wording
 from kvmha.observing.views.page.geometry import CARD, WIDTH, Box, Point, bend, half, ring
 from kvmha.observing.views.page.shapes import (
@@ -51,7 +59,7 @@ class Scene:
     @property
     def vms(self) -> frozenset[str]:
         """Return the names of all VMs."""
-        return frozenset(vm for node in self.snapshot.nodes for vm in node.domains)
+        return frozenset(vm for it in self.snapshot.each(Hypervisor).values() for vm in it.domains)
 
     def is_cut(self, node: str, peer: str) -> bool:
         """Tell whether no packet passes between two nodes."""
@@ -143,7 +151,7 @@ def _links(
     scene: Scene, node: ObservedNode, peer: ObservedNode, places: dict[str, Box], centre: Point
 ) -> tuple[list[Element], list[Element]]:
     """The lines between two nodes, one for each link, and the signs upon them."""
-    links = (link for member in scene.snapshot.nodes for link in member.links)
+    links = (link for network in scene.snapshot.each(Network).values() for link in network.links)
     numbers = sorted({link.number for link in links}) or [0]
     begin, end = places[node.name].port, places[peer.name].port
     is_cut = scene.is_cut(node.name, peer.name)
@@ -178,7 +186,8 @@ def _link(node: ObservedNode, peer: ObservedNode, number: int) -> str:
     states = [
         link.connected
         for end, other_end in ((node, peer), (peer, node))
-        for link in end.links
+        if (network := known(end.network))
+        for link in network.links
         if link.number == number and link.peer == other_end.name
     ]
     return "unknown" if not states else "up" if all(states) else "down"
@@ -187,14 +196,14 @@ def _link(node: ObservedNode, peer: ObservedNode, number: int) -> str:
 def _card(node: ObservedNode, scene: Scene, box: Box, rows: Sequence[Row]) -> Element:
     group = draw.Group(class_="node")
     group.append_title(f"{node.name}: {', '.join(_state(node, scene)) or 'healthy'}")
-    place = scene.place(node.members) if node.corosync else None
+    place = scene.place(node.require(Membership).members) if node.runs_corosync else None
     part = "lost" if place is None else f"part{place % len(palette.PARTITIONS)}"
     x, y = round(box.x, 1), round(box.y, 1)
     frame = draw.Rectangle(x, y, CARD, round(box.height, 1), rx=9, class_=f"card {part}")
     group.append(frame)
     left = x + 9
     if place is not None:
-        group.extend(badge(place, x + 15, y + 15, full=node.quorate))
+        group.extend(badge(place, x + 15, y + 15, full=node.is_quorate))
         left = x + 28
     room = x + CARD - left - 6
     names = [member.name for member in scene.snapshot.nodes]
@@ -211,12 +220,14 @@ def _second(node: ObservedNode, scene: Scene, x: float, y: float) -> list[Elemen
         if node.name in scene.fenced:
             return [icon("bolt", x + 14, y), text("fenced", 11, x + 23, y + 4, "bad")]
         return [text("silent", 11, x + 9, y + 4, "bad")]
-    if not node.corosync:
+    if isinstance(view := node.membership, Unknown):
+        return [text("quorum unknown", 11, x + 9, y + 4, "bad")]
+    if not view.running:
         return [text("corosync is down", 11, x + 9, y + 4, "bad")]
-    votes = f" {node.votes}/{node.expected_votes}" if node.expected_votes else ""
-    label = f"quorum{votes}" if node.quorate else f"no quorum{votes}"
-    shown = [text(label, 11, x + 9, y + 4, "good" if node.quorate else "bad")]
-    if node.dc == node.name:
+    votes = f" {view.votes}/{view.expected_votes}" if view.expected_votes else ""
+    label = f"quorum{votes}" if view.quorate else f"no quorum{votes}"
+    shown = [text(label, 11, x + 9, y + 4, "good" if view.quorate else "bad")]
+    if node.is_dc:
         shown += pill("DC", x + CARD - 18, y, "dc")
     return shown
 
@@ -236,8 +247,10 @@ def _state(node: ObservedNode, scene: Scene) -> list[str]:
     """What a card says of its node, beside what runs there; the first is the second line's."""
     if not node.answered:
         return ["fenced" if node.name in scene.fenced else "silent"]
-    votes = f" {node.votes} of {node.expected_votes}" if node.expected_votes else ""
-    first = f"{'' if node.quorate else 'no '}quorum{votes}" if node.corosync else "corosync is down"
+    first = "quorum unknown" if node.unknown(Aspect.MEMBERSHIP) else "corosync is down"
+    if (view := known(node.membership)) and view.running:
+        votes = f" {view.votes} of {view.expected_votes}" if view.expected_votes else ""
+        first = f"{'' if view.quorate else 'no '}quorum{votes}"
     back = "fenced and back" if node.name in scene.fenced else "restarted"
     states = [first, *([back] if node.name in scene.restarted else [])]
     return states + wording.notes(node, scene.snapshot, daemons=("pacemaker",))
@@ -248,7 +261,7 @@ def _things(node: ObservedNode, scene: Scene) -> list[Row]:
     for vm, label in wording.vm_labels(node).items():
         things.append(("vm", label, "twice" if vm in scene.doubles else "thing"))
     for vip in scene.vips:
-        if vip in node.addresses:
+        if node.name in scene.snapshot.holders(vip):
             things.append(("vip", vip, "twice" if vip in scene.doubles else "thing"))
     return things
 

@@ -4,9 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import Status
+from kvmha.observing.facts.aspects import (
+    Crm,
+    Hypervisor,
+    Membership,
+    known,
+)
 
 _OFF = "shut off"  # libvirt's word
 
@@ -17,6 +24,8 @@ def standing(snapshot: Snapshot) -> str:
     quorate = [partition for partition in snapshot.partitions if partition.quorate]
     answered = f"{len(snapshot.nodes) - len(silent)} of {counted(len(snapshot.nodes), 'node')}"
     quiet = f"; silent: {', '.join(silent)}" if silent else ""
+    if not snapshot.each(Membership):
+        return f"Quorum unknown: {answered} respond, and none has reported its members{quiet}."
     if not quorate:
         return f"No quorum: {answered} respond, no partition has quorum{quiet}."
     if len(quorate) > 1:
@@ -48,16 +57,18 @@ def outcome_text(outcome: Outcome) -> str:
 
 def vm_labels(node: ObservedNode) -> dict[str, str]:
     """Return the VMs that are active on ``node``, each as it is shown: its state where it waits."""
+    if isinstance(hypervisor := node.hypervisor, Unknown):
+        return {}  # ``notes`` has the reason
     return {
         vm: vm if state == "running" else f"{vm} ({state})"
-        for vm, state in sorted(node.domains.items())
+        for vm, state in sorted(hypervisor.domains.items())
         if state != _OFF
     }
 
 
 def doubles(snapshot: Snapshot, vips: Iterable[str]) -> frozenset[str]:
     """Return the VMs and addresses that are on more than one node."""
-    vms = {vm for node in snapshot.nodes for vm in node.domains}
+    vms = {vm for host in snapshot.each(Hypervisor).values() for vm in host.domains}
     twice = {vm for vm in vms if len(snapshot.hosts(vm)) > 1}
     return frozenset(twice | {vip for vip in vips if len(snapshot.holders(vip)) > 1})
 
@@ -66,11 +77,15 @@ def notes(
     node: ObservedNode, snapshot: Snapshot, daemons: Iterable[str] = ("corosync", "pacemaker")
 ) -> list[str]:
     """Return the ``daemons`` that are down on a node, its flags, and its errors."""
-    down = [name for name in daemons if not getattr(node, name)]
+    views: dict[str, Membership | Crm | None] = {
+        "corosync": known(node.membership),
+        "pacemaker": known(node.crm),
+    }
+    down = [name for name in daemons if (view := views[name]) and not view.running]
     lines = [f"{name} is down" for name in down] if node.answered else ["does not respond"]
-    all_flags = [other.flags.get(node.name, ()) for other in snapshot.nodes]
+    all_flags = [other.flags.get(node.name, ()) for other in snapshot.each(Crm).values()]
     lines += dict.fromkeys(flag for flags in all_flags for flag in flags)
-    return lines + [f"{part}: {why}" for part, why in node.errors.items()]
+    return lines + [f"{part}: {why}" for part, why in node.unread.items()]
 
 
 def counted(number: int, noun: str) -> str:
