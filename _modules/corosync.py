@@ -8,10 +8,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from kvmha.compat import system_corosync
+from kvmha.compat.system_adapters import adapters
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
-from kvmha.corosync import system_authkey as authkey
 from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync import system_running as running
 from kvmha.pillar import load_own, load_part
@@ -142,23 +143,6 @@ def running_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
 
 
 @user_errors
-def rotation(spec: dict[str, Any] | None = None) -> dict[str, bool]:
-    """Return, under ``live``, whether corosync can change its key at runtime. Changes nothing.
-
-    spec (dict)
-        Cluster configuration. Default: the pillar key ``kvmha``.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt '*' corosync.rotation
-    """
-    _member(spec)
-    return {"live": running.can_switch(Runner())}
-
-
-@user_errors
 def authkey_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return the planned change to this node's ``authkey``. Changes nothing.
 
@@ -196,28 +180,6 @@ def authkey_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
         salt ha-host1 corosync.authkey_apply
     """
     return node_key.apply_authkey(Runner(), _member(spec), _authkey(), expect).to_dict()
-
-
-@user_errors
-def authkey_proof(challenge: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
-    """Prove that this node has the cluster's ``authkey``. Changes nothing.
-
-    Returns a keyed digest under ``proof``, which is empty if the node has no key. The master
-    requests this proof before it gives the key to more nodes.
-
-    challenge (str)
-        Text to digest. Never reuse it.
-    spec (dict)
-        Cluster configuration. Default: the pillar key ``kvmha``.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt '*' corosync.authkey_proof 6f1c
-    """
-    _member(spec)
-    return {"proof": authkey.sign(corosync.AUTHKEY, str(challenge))}
 
 
 @user_errors
@@ -265,3 +227,6 @@ def _member(spec: Mapping[str, Any] | None) -> ClusterSpec:
             hint=f"check nodes[].minion; the cluster's minions are {', '.join(minions)}",
         )
     return cluster
+
+
+globals().update(adapters(globals(), system_corosync))

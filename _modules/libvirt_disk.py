@@ -4,6 +4,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+from kvmha.compat import system_libvirt_disk
+from kvmha.compat.system_adapters import adapters
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_rescan as rescan
@@ -12,7 +14,6 @@ from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
-from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_running_disks as running_disks
 from kvmha.vms import system_seed as seeds
 from kvmha.vms.firmware import system as firmware
@@ -109,47 +110,6 @@ def rescan_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
     return rescan.plan(cluster).carry_out(expect, lambda: rescan.apply(Runner(), cluster)).to_dict()
 
 
-@user_errors
-def delete_plan(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """List the leftover files of a removed VM; fail if one is in use here. Changes nothing.
-
-    :param str vm: Name of the VM.
-    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
-    :return: The plan.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt '*' libvirt_disk.delete_plan old1
-    """
-    return leftovers.plan(Runner(), load_own(__pillar__, spec), vm).to_dict()
-
-
-@user_errors
-def delete_apply(
-    vm: str, spec: dict[str, Any] | None = None, expect: str | None = None
-) -> dict[str, Any]:
-    """Permanently delete the leftover files of a removed VM.
-
-    Prefer ``salt-run kvmha.delete_disks``, which first checks all other nodes.
-
-    :param str vm: Name of the VM.
-    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
-    :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
-    :return: The applied plan.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt ha-host1 libvirt_disk.delete_apply old1 expect=0123456789abcdef
-    """
-    cluster = load_own(__pillar__, spec)
-    todo = leftovers.plan(Runner(), cluster, vm)
-    return todo.carry_out(expect, lambda: leftovers.apply(cluster, vm, todo)).to_dict()
-
-
 def _copies() -> bool:
     """The states of a deployment leave copies to its last step."""
     return PLANNED not in __pillar__
@@ -160,3 +120,6 @@ def _plan(spec: dict[str, Any] | None) -> Plan:
     runs = running_disks.any_runs(cluster)
     disks = [running_disks.plan(Blocks(Runner()), cluster, copies=_copies())] if runs else []
     return Plan.joined([firmware.plan(cluster), *disks, seeds.plan(cluster)])
+
+
+globals().update(adapters(globals(), system_libvirt_disk))

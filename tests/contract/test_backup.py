@@ -9,7 +9,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kvmha.config_backup import objects, system_restore
-from kvmha.config_backup.system import Here, collect, read
+from kvmha.config_backup.system import NodeConfig, collect, read
 from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
 from kvmha.core import files
@@ -130,10 +130,10 @@ def cluster(example):
     cib = {"properties": {"stonith-enabled": False}, "resources": resources}
     cib["constraints"] = [{"id": "b-last", "kind": "order", "first": "vm-a", "then": "vm-b"}]
     with started() as pid:
-        node, here = Inside(pid), Here(load(example("lab")), "ha-host1", "/none", {"fake"})
+        node, here = Inside(pid), NodeConfig(load(example("lab")), "ha-host1", "/none", {"fake"})
         resources_system.apply(node, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(node, 120)
-        yield node, here, {"cib": collect(node, here)["objects"]["cib"]}
+        yield node, here, {"cib": collect(node, here).objects["cib"]}
 
 
 def by_hand(node, *commands: str) -> None:
@@ -212,7 +212,7 @@ def vm_folder(example, changed, tmp_path, monkeypatch):
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {"type": "ocfs2"}})
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
     (tmp_path / "web1").mkdir()
-    return Here(spec, "ha-host1", str(tmp_path / "sbd")), tmp_path / "web1"
+    return NodeConfig(spec, "ha-host1", str(tmp_path / "sbd")), tmp_path / "web1"
 
 
 def test_no_installer_is_armed_again(vm_folder):

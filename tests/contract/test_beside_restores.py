@@ -16,7 +16,7 @@ from types import SimpleNamespace
 import pytest
 
 from kvmha.config_backup import system_restore as config_restore
-from kvmha.config_backup.system import Here
+from kvmha.config_backup.system import NodeConfig
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.deployment import system_waiting
@@ -121,7 +121,7 @@ def test_a_vm_gets_no_resource_before_its_restore_has_finished(site, monkeypatch
 
 
 def restore_xml(site, text: str) -> Plan:
-    here = Here(site.here.cluster, "ha-host1", "")
+    here = NodeConfig(site.here.cluster, "ha-host1", "")
     return config_restore.apply(site.here.runner, here, {"domain/web1": text})
 
 

@@ -6,7 +6,7 @@ import pytest
 from lxml.builder import E
 
 from kvmha.config_backup import system_restore as restore
-from kvmha.config_backup.system import Here
+from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused, StalePlan, TimedOut
 from kvmha.core.wait import eventually
@@ -159,7 +159,7 @@ def by_maintenance(node, spec, on_progress):
 
 
 def by_restore(node, spec, on_progress):
-    here = Here(spec, "ha-host1", "/none")
+    here = NodeConfig(spec, "ha-host1", "/none")
     saved = here.configuration(pacemaker.require_cib(node))
     for owner, name, value in [
         ("node", "rack", "a"),

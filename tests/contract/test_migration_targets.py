@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from kvmha.config_backup import system_restore as restore
-from kvmha.config_backup.system import Here as Backed
+from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan
@@ -167,7 +167,7 @@ def restoring(running, spec):
     wanted = desired.build(spec(avoid=["ha-host1"]), "external/sbd")
     begin_deployment(here.runner, wanted)
     resources.apply(Reading(here.runner.path), wanted, cib_file=str(here.runner.path))
-    node = Backed(here.cluster, "ha-host1", "/nowhere")
+    node = NodeConfig(here.cluster, "ha-host1", "/nowhere")
     saved = xml_text.text_of(node.configuration(pacemaker.require_cib(here.runner)))
     here.runner.path.write_text(before)
     return here.runner, node, {"cib": saved.replace("kvmha-target-vm-a", "kvmha-target-old")}

@@ -82,7 +82,10 @@ def restore_ban(site, vm):
     saved = site.cib().find("configuration")
     ban = E.rsc_location(id="saved", rsc=f"vm-{vm}", node="ha-host1", score="-INFINITY")
     saved.find("constraints").append(ban)
-    here, objects = backup.Here(site.here.cluster, "ha-host3", ""), {"cib": xml_text.text_of(saved)}
+    here, objects = (
+        backup.NodeConfig(site.here.cluster, "ha-host3", ""),
+        {"cib": xml_text.text_of(saved)},
+    )
     return restore.apply(site.runner, here, objects, "saved", on_progress=site.here.tell)
 
 

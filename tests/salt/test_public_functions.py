@@ -104,7 +104,11 @@ class Function:
 def functions() -> tuple[Function, ...]:
     """Return all public functions of execution modules and runners, with the adapters."""
     listed = []
-    adapters = [*ROOT.glob("_utils/kvmha/compat/system_kvmha_*.py")]
+    adapters = [
+        it
+        for path in ROOT.glob("_modules/*.py")
+        for it in ROOT.glob(f"_utils/kvmha/compat/system_{path.name}")
+    ]
     for path in sorted([*ROOT.glob("_modules/*.py"), *ROOT.glob("_runners/*.py"), *adapters]):
         is_runner = path.parent.name == "_runners"
         module = f"{RUNNER}kvmha" if is_runner else path.stem.removeprefix("system_")

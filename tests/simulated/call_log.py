@@ -8,9 +8,7 @@ from typing import Any
 
 PREFIX = "call "
 _CHANGING = re.compile(
-    r"state\.sls|kvmha_job\.(act|task)|.*apply|kvmha_cluster_wide\.(key|storage|disks)"
-    r"|kvmha_maintenance\.(stop_pacemaker|hold|start|update|reboot)"
-    r"|kvmha_adopt\.(shut_down|write_xml|add_resource|undefine|manage_resource)"
+    r"state\.sls|kvmha_job\.(act|task)|.*apply"
     r"|filesystem\.write_test_files"
 )
 _NOT_SHOWN = ("spec", "expect", "confirm", "sealed", "pillar", "item", "mark", "__kwarg__")

@@ -1,7 +1,8 @@
-"""What a simulated node answers. A method ``MODULE__FUNCTION`` stands in for that Salt function.
+"""The answers of a simulated node.
 
-Any function in ``REAL`` is the module's own code, whose programs end in ``Node.run``. The others
-would touch this machine: they start from an answer in ``recorded/``, or from the library's plans.
+A method ``FOLDER__FUNCTION`` stands in for that node function, and ``MODULE__FUNCTION`` for a Salt
+function, which would touch this machine. They start from an answer in ``recorded/``, or from the
+library's plans. Other node functions are real, and their programs end in ``Node.run``.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 import base64
 import functools
 import hashlib
+import hmac
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -35,6 +37,8 @@ from kvmha.migration.offers import (
     Offer,
 )
 from kvmha.operations.maintenance.system_standby import without_node
+from kvmha.operations.node_removal.system_node import Departure
+from kvmha.operations.patch.system_node import Updated
 from kvmha.pacemaker import system_archive
 from kvmha.pacemaker.cib import document
 from kvmha.pacemaker.transitions import Transition
@@ -54,10 +58,6 @@ from tests.simulated.corosync_settings import (
 )
 from tests.simulated.simulated_programs import output_of
 
-REAL = tuple(
-    f"kvmha_maintenance.{name}" for name in ("standby_", "stop_all_", "restart_vm_", "turns")
-)
-REAL += ("kvmha_adopt.other_changes", "kvmha_adopt.manage_resource")
 _STOP = Disruption.CLUSTER_STOP
 NOTHING = Plan().to_dict()
 Answer = dict[str, Any]
@@ -176,7 +176,7 @@ class Node:
             "errors": {},
             "node": self.kvmha_observe__node(),
             "is_able": is_able,
-            "cluster_wide": self.kvmha_cluster_wide__plan(),
+            "cluster_wide": self.cluster_wide__plan_changes().to_dict(),
             "plans": [
                 {} if step.is_partial or (step.is_once and not is_able) else self._plan(step)
                 for step in steps(self.spec)
@@ -212,23 +212,26 @@ class Node:
 
     # The cluster services
 
-    def kvmha_maintenance__stop_pacemaker(self, **_: Any) -> Answer:
+    def maintenance__stop_pacemaker(self) -> None:
         if self.host.pacemaker and (active := self.cluster.active_on(self.host.name)):
             raise Refused(f"{self.host.name} still runs {', '.join(active)}")
         self.cluster.stop_pacemaker(self.host.name)
-        return {"pacemaker": False}
 
-    def kvmha_maintenance__hold(self, **_: Any) -> Answer:
-        self.kvmha_maintenance__stop_pacemaker()
+    def maintenance__hold(self) -> None:
+        self.maintenance__stop_pacemaker()
         self.cluster.stop(self.host.name)
         self.host.held = True
-        return {"held": True}
 
-    def kvmha_maintenance__start(self, **_: Any) -> Answer:
+    def maintenance__start(self, **_: Any) -> None:
         self.host.held = False
         if not self.host.pacemaker:
             self.cluster.start(self.host.name)
-        return {"held": False}
+
+    def maintenance__plan_services(self) -> Plan:
+        return Plan()
+
+    def maintenance__plan_memory(self) -> Plan:
+        return Plan()
 
     def kvmha__restart_plan(self, **_: Any) -> Answer:
         name, running = self.host.name, self.host.running
@@ -236,14 +239,17 @@ class Node:
         impact = restarts.impact(self.spec, name, list(self.host.domains))
         return Plan(changes, name, impact=impact).to_dict() if changes else NOTHING
 
-    def kvmha__restart_apply(self, expect: str, **_: Any) -> Answer:
+    def rolling_restart__plan_restart(self) -> Plan:
+        return Plan.from_dict(self.kvmha__restart_plan())
+
+    def rolling_restart__restart_services(self, expect: str) -> None:
         def restart() -> None:
             self.cluster.stop(self.host.name)
             self.cluster.start(self.host.name)
             self.cluster.settle()
 
         act = functools.partial(without_node, Runner(), self.host.name, restart, print)
-        return Plan.from_dict(self.kvmha__restart_plan()).carry_out(expect, act).to_dict()
+        self.rolling_restart__plan_restart().carry_out(expect, act)
 
     # Packages
 
@@ -253,24 +259,27 @@ class Node:
             tuple(Change(Action.CREATE, name, None, "installed") for name in names)
         ).to_dict()
 
-    def kvmha_maintenance__updates_plan(self, **_: Any) -> Answer:
+    def patch__plan_updates(self) -> Plan:
         changes = [Change(Action.UPDATE, f"package:{name}", "1", "2") for name in self.host.updates]
         if self.host.needs_reboot:
             changes.append(Change(Action.RUN, "host:reboot", None, "/run/reboot-required exists"))
-        return Plan(tuple(changes)).to_dict()
+        return Plan(tuple(changes))
 
-    def kvmha_maintenance__update(self, **_: Any) -> Answer:
+    def patch__update(self) -> Updated:
         self._refuse_in_service()
         if self.host.update_fails:
             raise KvmhaError("Problem encountered upgrading packages")
         updates, self.host.updates = self.host.updates, []
         self.host.needs_reboot |= "kernel" in updates
-        return {"updated": len(updates), "reboot": self.host.needs_reboot}
+        return Updated(len(updates), self.host.needs_reboot)
 
-    def kvmha_maintenance__reboot(self, **_: Any) -> Answer:
+    def patch__reboot(self) -> str:
         self._refuse_in_service()
         self.cluster.reboot(self.host.name)
-        return {"boot": f"boot {self.host.boots}"}
+        return self.patch__boot_id()
+
+    def patch__boot_id(self) -> str:
+        return f"boot {self.host.boots}"
 
     def _refuse_in_service(self) -> None:
         if not self.host.held:
@@ -298,25 +307,32 @@ class Node:
     def corosync__authkey_plan(self, **_: Any) -> Answer:
         return self._key_plan().to_dict()
 
-    def corosync__rotation(self, **_: Any) -> Answer:
-        return {"live": True}
+    def key_rotation__can_switch(self) -> bool:
+        return True
 
-    def kvmha_cluster_wide__plan(self, **_: Any) -> Answer:
+    def cluster_key__prove_key(self, challenge: str) -> str:
+        return hmac.new(self._written.key, challenge.encode(), "sha256").hexdigest()
+
+    def cluster_wide__plan_changes(self) -> Plan:
         if not self.host.running:
-            return NOTHING
+            return Plan()
         changes = list(awaiting_stop(self._written, self.host.running, self.wanted))
         changes += self._key_plan().changes
         if self.host.switching:
             changes.append(Change(Action.RUN, cluster_wide.SWITCH, None, "activate the key", _STOP))
-        return Plan(tuple(changes)).to_dict()
+        return Plan(tuple(changes))
 
-    def kvmha_cluster_wide__key(self, step: str, **_: Any) -> Answer:
-        self.host.switching = bool(self.host.running) and step != "end"
-        if step == "write":
-            self.host.written = replace(self._written, key=self.wanted.key)
-        else:
-            self._reload()
-        return {"key": self._key_plan().base}
+    def key_rotation__write_key(self) -> str:
+        self.host.switching = bool(self.host.running)
+        self.host.written = replace(self._written, key=self.wanted.key)
+        return self._key_plan().base
+
+    def key_rotation__reload(self) -> None:
+        self._reload()
+
+    def key_rotation__end_switch(self) -> None:
+        self.host.switching = False
+        self._reload()
 
     def _reload(self) -> None:
         """All members read their own key, and their file unless that needs a restart."""
@@ -331,15 +347,13 @@ class Node:
         if is_new and self.host.running:
             self._reload()
 
-    def kvmha_cluster_wide__storage(self, addresses: list[str], **_: Any) -> Answer:
+    def cluster_wide__write_storage(self, **_: Any) -> None:
         if any(map(self.cluster.active_on, self.cluster.hosts)):
             raise Refused("resources did not stop")
-        return {"addresses": addresses}
 
-    def kvmha_cluster_wide__disks(self, addresses: list[str], **_: Any) -> Answer:
+    def cluster_wide__write_disks(self, **_: Any) -> None:
         if self.host.running or not self.host.held:
             raise Refused("the cluster services of this node are not stopped and masked")
-        return {"addresses": addresses}
 
     def state__sls(self, mods: str, pillar: Answer, **_: Any) -> Answer:
         """Salt renders the pillar anew for a state run, and merges ``pillar`` into it."""
@@ -364,17 +378,18 @@ class Node:
 
     # Nodes that leave
 
-    def kvmha_maintenance__leave_plan(self, **_: Any) -> Answer:
+    def node_removal__plan_departure(self, **_: Any) -> Departure:
         name = self.host.name
         change = Change(Action.RUN, f"cluster:{name}.leave", None, "leave", _STOP, (name,))
         todo = Plan((change,) if self.host.written else (), name)
         nowayout = self.host.nowayout if self.host.running else ""
         paused = sorted(self.host.paused & self.host.domains)
-        return todo.to_dict() | {"nowayout": nowayout, "paused": paused} | self.incidents()
+        return Departure(todo, nowayout, tuple(paused), {})
 
-    def kvmha_maintenance__leave_apply(self, **_: Any) -> Answer:
-        done = self.kvmha_maintenance__leave_plan()
-        self.kvmha_maintenance__hold()
+    def node_removal__depart(self, expect: str, **_: Any) -> Plan:
+        done = self.node_removal__plan_departure().plan
+        done.refuse_stale(expect)
+        self.maintenance__hold()
         self.host.held, self.host.written = False, None
         return done
 

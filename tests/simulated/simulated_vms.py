@@ -88,24 +88,24 @@ class NodeWithVms(Node):
 
     # The files of former VMs
 
-    def libvirt_disk__delete_plan(self, vm: str, **_: Any) -> Answer:
+    def vm_deletion__plan_deletion(self, vm: str) -> Plan:
         paths = [path for path in self.cluster.files if f"/{vm}/" in path and self.has_storage]
         loss = Disruption.DATA_LOSS
         changes = (
             Change(Action.DELETE, f"file:{path}", "1MiB", None, loss, (vm,)) for path in paths
         )
-        return Plan(tuple(changes)).to_dict()
+        return Plan(tuple(changes))
 
-    def libvirt_disk__delete_apply(self, vm: str, expect: str, **_: Any) -> Answer:
-        todo = Plan.from_dict(self.libvirt_disk__delete_plan(vm))
+    def vm_deletion__delete_files(self, vm: str, expect: str) -> Plan:
+        todo = self.vm_deletion__plan_deletion(vm)
         todo.refuse_stale(expect)
         for change in todo.changes:
             self.cluster.files.remove(change.address.removeprefix("file:"))
-        return todo.to_dict()
+        return todo
 
     # Adoption
 
-    def kvmha_adopt__observe(self, vm: str, **_: Any) -> Answer:
+    def adoption__observe(self, vm: str, **_: Any) -> Answer:
         host, seen = self.host, {}
         if vm in host.defined | host.domains:
             state = "running" if vm in host.domains else "shut off"
@@ -116,30 +116,31 @@ class NodeWithVms(Node):
         is_placed = self.has_storage and _xml_path(vm) in self.cluster.files
         return seen | {"placed": {"vmstore": _XML} if is_placed else {}}
 
-    def kvmha_adopt__list_reachable(self, paths: list[str], **_: Any) -> Answer:
+    def adoption__list_reachable(self, paths: list[str], **_: Any) -> Answer:
         known = _REACH["paths"] | {view.get("stable"): view for view in _REACH["paths"].values()}
         seen = (path for path in paths if self.has_storage or path.startswith("/dev/"))
         views = {path: {"there": False} for path in paths} | {path: known[path] for path in seen}
         return _REACH | {"paths": views}
 
-    def kvmha_adopt__shut_down(self, vm: str, **_: Any) -> Answer:
+    def adoption__shut_down(self, vm: str, **_: Any) -> None:
         self.cluster.shut_down(vm, self.host.name)
-        return {"off": vm}
 
-    def kvmha_adopt__write_xml(self, vm: str, **_: Any) -> Answer:
+    def adoption__write_xml(self, vm: str, **_: Any) -> str:
         if _xml_path(vm) not in self.cluster.files:
             self.cluster.files.append(_xml_path(vm))
-        return {"written": _xml_path(vm)}
+        return _xml_path(vm)
 
-    def kvmha_adopt__add_resource(self, **kwargs: Any) -> Answer:
-        done = real_modules.call(self, "kvmha_adopt.add_resource", **kwargs)
-        self.cluster.probe(kwargs["vm"])
+    def adoption__other_changes(self, vm: str) -> Plan:
+        return Plan.from_dict(real_modules.call(self, "kvmha_adopt.other_changes", vm))
+
+    def adoption__add_resource(self, vm: str, **kwargs: Any) -> tuple[Plan, Plan]:
+        done = real_modules.call(self, "kvmha_adopt.add_resource", vm, confirm=vm, **kwargs)
+        self.cluster.probe(vm)
         self.cluster.react()
-        return done
+        return Plan.from_dict(done), Plan.from_dict(done["left"])
 
-    def kvmha_adopt__undefine(self, vm: str, **_: Any) -> Answer:
+    def adoption__undefine(self, vm: str) -> None:
         self.host.defined.remove(vm)
-        return {"released": vm}
 
 
 def _as_raw(path: str) -> str:

@@ -33,7 +33,7 @@ from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
 from tests.simulated.simulated_imports import NodeWithImports
-from tests.simulated.simulated_node import REAL, Node
+from tests.simulated.simulated_node import Node
 from tests.simulated.simulated_notifications import NodeWithNotifications
 from tests.simulated.simulated_restores import NodeWithRestores
 from tests.simulated.simulated_snapshots import NodeWithSnapshots
@@ -54,12 +54,6 @@ class Minion(
     NodeWithVmBackups,
 ):
     """A node with all of its stand-ins."""
-
-    def kvmha__services_plan(self, **_: Any) -> dict[str, Any]:
-        return Plan().to_dict()
-
-    def kvmha_memory__plan(self, **_: Any) -> dict[str, Any]:
-        return Plan().to_dict()
 
 
 class Killed(BaseException):
@@ -244,8 +238,6 @@ def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
     if function == "state.sls":
         return node.state__sls(**kwargs)
     module_name, _, name = function.partition(".")
-    if function.startswith(REAL):
-        return real_modules.call(node, function, **kwargs)
     real = getattr(real_modules.salt_module(f"_modules/{module_name}"), name)
     signature = inspect.signature(real)
     signature.bind(**kwargs)
@@ -253,8 +245,7 @@ def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:
     if module_name == "kvmha_job" and kwargs.get("confirm") == kwargs["name"]:
         assert not node_calls.needs_node(node_calls.marked(name, kwargs["name"]))
     elif "confirm" in signature.parameters:
-        hit = kwargs["vm"] if module_name == "kvmha_adopt" else node.spec.cluster.name
-        refuse_unconfirmed(kwargs.get("confirm", ""), hit, function)
+        refuse_unconfirmed(kwargs.get("confirm", ""), node.spec.cluster.name, function)
     if module_name == "kvmha_job":
         answer = _step_of_job(node, name, kwargs["name"], kwargs["arguments"], kwargs["spec"])
         return answer | node.incidents() if name != "look" else answer

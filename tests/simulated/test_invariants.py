@@ -6,6 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.jobs.system_node_calls import request
+from kvmha.operations.maintenance.system_node import start
 from tests.simulated import scenario_player
 from tests.simulated.cluster_model import Violation
 from tests.simulated.scenario_player import interruptions, run
@@ -35,8 +37,9 @@ def test_a_node_that_starts_with_another_key(site_with) -> None:
     site = site_with(out=0)
     host = site.cluster.hosts["ha-host1"]
     host.written = replace(host.written, key=b"another")
+    entry, arguments = request(start, delay=True)
     with pytest.raises(Violation, match="split"):
-        site.world().cmd(["ha-host1"], "kvmha_maintenance.start", {"confirm": "alpha"})
+        site.world().cmd(["ha-host1"], entry, arguments | {"confirm": "alpha", "spec": ""})
 
 
 @pytest.mark.parametrize("typed", ["restart_vm web1 test=True", "restart_vm web1"])

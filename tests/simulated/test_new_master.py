@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import hmac
 import json
 import re
 import shutil
@@ -14,7 +13,7 @@ from tests.simulated.simulated_world import Killed, SimulatedWorld
 
 
 class World(SimulatedWorld):
-    """The master may lack the key. Nodes have ``leases`` or not, and tell their key."""
+    """The master may lack the key. Nodes have ``leases`` or not."""
 
     leases = False
 
@@ -24,14 +23,6 @@ class World(SimulatedWorld):
         return {"kvmha": self.document} | dict(zip(["kvmha_authkey"], keys, strict=False))
 
     def _reply(self, name, function, kwargs):
-        key = self.cluster.hosts[name].written.key
-        if function == "kvmha_backup.collect":
-            objects = {f"authkey/{name}": key.decode(errors="surrogateescape")}
-            sealed = self.keys.seal({"objects": objects, "errors": {}, "live": True})
-            return {"ret": {"sealed": sealed}, "retcode": 0}
-        if function == "corosync.authkey_proof":
-            proof = hmac.new(key, kwargs["challenge"].encode(), "sha256").hexdigest()
-            return {"ret": {"proof": proof}, "retcode": 0}
         reply = super()._reply(name, function, kwargs)
         if function == "kvmha_observe.plan":
             return reply | {"ret": reply["ret"] | {"leases": self.leases}}

@@ -11,15 +11,15 @@ from tests.simulated.simulated_world import Minion
 
 @pytest.mark.parametrize("is_deployed", [True, False])
 @pytest.mark.parametrize(
-    ("module", "address", "sls"),
+    ("function", "address", "sls"),
     [
-        ("kvmha_memory", "cib:node/ha-host1/utilization/memory", "memory"),
-        ("kvmha_agents", "file:/usr/lib/ocf/resource.d/kvmha/Retry", "configured"),
-        ("kvmha_notifications", f"file:{FOLDER}/library", "configured"),
+        ("maintenance__plan_memory", "cib:node/ha-host1/utilization/memory", "memory"),
+        ("kvmha_agents__plan", "file:/usr/lib/ocf/resource.d/kvmha/Retry", "configured"),
+        ("kvmha_notifications__plan", f"file:{FOLDER}/library", "configured"),
     ],
 )
 def test_it_gets_what_the_others_have_before_its_standby_ends(  # noqa: PLR0917
-    site_with, monkeypatch, module, address, sls, is_deployed
+    site_with, monkeypatch, function, address, sls, is_deployed
 ):
     def standin_plan(node, **_):
         is_due = node.host.name == "ha-host1" or not is_deployed
@@ -27,11 +27,11 @@ def test_it_gets_what_the_others_have_before_its_standby_ends(  # noqa: PLR0917
 
     site = site_with(out=0)
     monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
-    monkeypatch.setattr(Minion, f"{module}__plan", standin_plan, raising=False)
+    monkeypatch.setattr(Minion, function, standin_plan, raising=False)
     outcome = site.type("maintenance ha-host1 end=True confirm=ha-host1")
     assert outcome.status == 0, outcome.problems
-    stopped, started = "\n".join(site.cluster.log).split("kvmha_maintenance.start")
-    calls = started.partition("standby_apply")[0] if sls == "memory" else stopped
+    stopped, started = "\n".join(site.cluster.log).split("maintenance.system_node.start")
+    calls = started.partition("set_standby")[0] if sls == "memory" else stopped
     assert (f"ha-host1: state.sls mods=kvmha.node.{sls}" in calls) is is_deployed
 
 
@@ -43,7 +43,8 @@ def test_it_gets_the_boot_services_that_the_others_have(site_with, monkeypatch, 
 
     site = site_with(out=0)
     monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
-    for verb in ("plan", "apply"):
-        monkeypatch.setattr(Minion, f"kvmha__services_{verb}", standin, raising=False)
+    for verb in ("plan", "install"):
+        monkeypatch.setattr(Minion, f"maintenance__{verb}_services", standin, raising=False)
     assert site.type("maintenance ha-host1 end=True confirm=ha-host1").status == 0
-    assert ("call ha-host1: kvmha.services_apply" in site.cluster.log) is is_deployed
+    line = "call ha-host1: operations.maintenance.system_node.install_services"
+    assert (line in site.cluster.log) is is_deployed

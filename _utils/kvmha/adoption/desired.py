@@ -1,10 +1,11 @@
-"""From what the nodes of an existing cluster have to a pillar that describes exactly that."""
+"""Describe an existing cluster as a pillar, exactly as its nodes have it."""
 
 from __future__ import annotations
 
 import copy
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import yaml
@@ -12,20 +13,39 @@ import yaml
 from kvmha.core.errors import Problem, Refused
 from kvmha.spec.cluster import AS_FOUND
 
-Found = Mapping[str, Any]
 _SAME = {"corosync": "corosync.conf", "sbd": "SBD settings", "key": "authkey"}
 
 
+@dataclass(frozen=True)
+class Found:
+    """A node's ``name`` and the parts of a pillar; of its ``key`` only a fingerprint.
+
+    ``names`` are the nodes' by their ids, and ``addresses`` the links' by their names in
+    corosync.conf. ``defaults`` apply where that file is silent. ``failed`` are the resources that
+    have not recovered.
+    """
+
+    name: str
+    names: dict[str, str]
+    addresses: dict[str, str]
+    corosync: dict[str, Any]
+    defaults: dict[str, str]
+    key: str
+    sbd: dict[str, Any]
+    cib: dict[str, Any]
+    failed: tuple[str, ...] = ()
+
+
 def document(found: Mapping[str, Found]) -> dict[str, Any]:
-    """Return the pillar, with all parts ``as_found``, from each minion's ``adoption.system.read``.
+    """Return the pillar, with all parts ``as_found``, from each minion's report.
 
     Raises Refused, with all reasons, unless the minions are the nodes of one cluster.
     """
     first = next(iter(found.values()))
-    minions = {own["name"]: minion for minion, own in found.items()}
+    minions = {own.name: minion for minion, own in found.items()}
     if reasons := list(_objections(found, first, minions)):
         raise Refused("\n".join(reasons))
-    corosync = copy.deepcopy(first["corosync"])
+    corosync = copy.deepcopy(first.corosync)
     listed, totem = corosync.pop("nodelist"), corosync["totem"]
     name = totem.pop("cluster_name")
     nodes = [_node(entry, first, minions) for entry in listed]
@@ -39,10 +59,10 @@ def document(found: Mapping[str, Found]) -> dict[str, Any]:
         "as_found": list(AS_FOUND),
         "cluster": {"name": name},
         "nodes": nodes,
-        "corosync": first["defaults"] | corosync,
-        "fencing": {"sbd": first["sbd"]} if first["sbd"] else {},
+        "corosync": first.defaults | corosync,
+        "fencing": {"sbd": first.sbd} if first.sbd else {},
         "agents": "report",
-        "cib": first["cib"],
+        "cib": first.cib,
     }
 
 
@@ -51,27 +71,31 @@ def _objections(
 ) -> Iterator[str]:
     for key, title in _SAME.items():
         for own in found.values():
-            if own[key] != first[key]:
-                yield f"{own['name']} and {first['name']} differ in {title} (hint: align them)"
-    listed = first["corosync"].get("nodelist", ())
-    if not listed or not all(str(entry.get("nodeid")) in first["names"] for entry in listed):
+            if getattr(own, key) != getattr(first, key):
+                yield f"{own.name} and {first.name} differ in {title} (hint: align them)"
+    listed = first.corosync.get("nodelist", [])
+    sections = [first.corosync.get(name, {}) for name in ("totem", "quorum")]
+    if not isinstance(listed, list) or not all(isinstance(it, dict) for it in sections + listed):
+        yield f"{first.name}: invalid response: its corosync.conf has a value in place of a section"
+        return
+    if not listed or not all(str(entry.get("nodeid")) in first.names for entry in listed):
         yield "corosync.conf needs a nodelist, with the nodeid of each node (hint: crm_node --list)"
-    elif (names := {first["names"][str(entry["nodeid"])] for entry in listed}) != set(minions):
+    elif (names := {first.names[str(entry["nodeid"])] for entry in listed}) != set(minions):
         yield (
             f"the cluster's nodes are {', '.join(sorted(names))}, but these minions run on "
             f"{', '.join(sorted(minions))} (hint: list the minions of all nodes)"
         )
-    if "cluster_name" not in first["corosync"].get("totem", {}):
+    if "cluster_name" not in first.corosync.get("totem", {}):
         yield "corosync.conf has no totem.cluster_name"
 
 
 def _node(entry: dict[str, Any], first: Found, minions: Mapping[str, str]) -> dict[str, Any]:
-    """Return the item of ``nodes``; what it has no key for stays in ``entry``."""
-    number = entry.pop("nodeid")
-    name = first["names"][str(number)]
+    """Return the item of ``nodes``; other options stay in ``entry``."""
+    number = entry.pop("nodeid", None)
+    name = first.names[str(number)]
     entry.pop("name", None)
-    rings = [entry.pop(key) for key in sorted(entry) if key.startswith("ring")]
-    node = {"name": name, "id": number, "links": [first["addresses"][ring] for ring in rings]}
+    rings = [str(entry.pop(key)) for key in sorted(map(str, entry)) if key.startswith("ring")]
+    node = {"name": name, "id": number, "links": [first.addresses.get(ring) for ring in rings]}
     return node | ({"minion": minions[name]} if minions[name] != name else {})
 
 
@@ -101,14 +125,14 @@ def without_faults(pillar: dict[str, Any], problems: Iterable[Problem]) -> Itera
 
 
 def weaknesses(pillar: Mapping[str, Any]) -> Iterator[str]:
-    """Yield what the pillar describes and should be better, each with the edit that mends it."""
+    """Yield the pillar's weaknesses, each with the edit that mends it."""
     corosync = pillar["corosync"]
     if corosync["crypto_cipher"] == "none":
         yield "corosync does not encrypt: remove corosync.crypto_cipher and crypto_hash"
     if len(pillar["nodes"][0]["links"]) == 1:
         yield "one network failure would split the cluster: give each node a second link"
     for key in sorted({"two_node", "expected_votes"} & corosync.get("quorum", {}).keys()):
-        more = ", here and in corosync.conf" * (key == "expected_votes")  # else it is kept
+        more = ", here and in corosync.conf" if key == "expected_votes" else ""  # else it is kept
         yield f"quorum would not adapt to more nodes: remove corosync.quorum.{key}{more}"
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import socket
 from typing import Any
 
+from kvmha.adoption.desired import Found
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
@@ -14,12 +15,13 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync.desired import implied
 from kvmha.fencing import system_sbd as sbd
 from kvmha.host import format_sysconfig as sysconfig
+from kvmha.jobs.system_node_calls import Minion, looks
 from kvmha.pacemaker import desired_xml
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
 
-# What operators set for a while, and what VirtualDomain writes at each monitor: a pillar with these
+# Operators' temporary settings, and values that VirtualDomain's monitor writes: a pillar with these
 # would put them back at each deployment.
 _PASSING = (
     "constraints/*[starts-with(@id, 'cli-')] | .//nvpair[@name='target-role' or @name='is-managed']"
@@ -27,13 +29,10 @@ _PASSING = (
 )
 
 
-def read(runner: Runner, sbd_config: str) -> dict[str, Any]:
-    """Return this node's ``name`` and the parts of a pillar; of its ``key`` only a fingerprint.
-
-    ``names`` are the nodes' by their ids, ``addresses`` those of the links by what corosync.conf
-    calls them, ``defaults`` what corosync takes where that file is silent. ``failed`` are the
-    resources that have failed and not recovered.
-    """
+@looks
+def read(minion: Minion) -> Found:
+    """Return the cluster's configuration on a minion, which needs no pillar."""
+    runner = minion.runner
     text = pacemaker.query(runner)
     if text is None:
         raise KvmhaError(pacemaker.NOT_RUNNING_HERE, hint="start the cluster on all nodes")
@@ -42,17 +41,17 @@ def read(runner: Runner, sbd_config: str) -> dict[str, Any]:
         v for node in conf.get("nodelist", ()) for k, v in node.items() if k.startswith("ring")
     ]
     has_key, failures = corosync.AUTHKEY.exists(), pacemaker.status(runner)["failures"]
-    return {
-        "name": socket.gethostname(),
-        "names": {node.get("id"): node.get("uname") for node in root.iterfind("*/nodes/node")},
-        "addresses": {ring: _address(ring) for ring in rings},
-        "corosync": conf,
-        "defaults": _defaults(runner),
-        "key": node_key.fingerprint(corosync.AUTHKEY.read_bytes()) if has_key else "",
-        "sbd": _sbd(sbd_config) if sbd.runs(runner) else {},
-        "cib": desired_xml.export(_lasting(root), {}),
-        "failed": sorted({item["resource"] for item in failures if not item["recovered"]}),
-    }
+    return Found(
+        name=socket.gethostname(),
+        names={node.get("id"): node.get("uname") for node in root.iterfind("*/nodes/node")},
+        addresses={ring: _address(ring) for ring in rings},
+        corosync=conf,
+        defaults=_defaults(runner),
+        key=node_key.fingerprint(corosync.AUTHKEY.read_bytes()) if has_key else "",
+        sbd=_sbd(minion.platform.sbd_config) if sbd.runs(runner) else {},
+        cib=desired_xml.export(_lasting(root), {}),
+        failed=tuple(sorted({item["resource"] for item in failures if not item["recovered"]})),
+    )
 
 
 def _defaults(runner: Runner) -> dict[str, str]:

@@ -7,17 +7,19 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.adoption import desired as adoption
-from kvmha.config_backup.system_master import key_in
+from kvmha.adoption.system import read
+from kvmha.adoption.system_salt_differences import differences
+from kvmha.config_backup.system_master import fetch_key
 from kvmha.core import files, printable
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey
 from kvmha.health import answers
 from kvmha.health.pillar_warnings import warnings
 from kvmha.jobs.system_job import refuse
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.pillar import load
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
-from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.modules import own_path, refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import AS_FOUND, ClusterSpec
@@ -34,15 +36,17 @@ def apply(
         )
     pki.refuse_unverifiable(master.opts, minions)
     master.sync_minions(list(minions))
-    pillar, failed = _document(_ask(master, minions, "kvmha_adopt.cluster"))
-    for resource in failed:
+    nodes = Nodes.by_id(master, minions)
+    found = nodes.ask_each(minions, read)
+    pillar = adoption.document(found)
+    for resource in sorted({name for own in found.values() for name in own.failed}):
         hint = "see crm_mon --one-shot on a node; a deployment fails until this is fixed"
         master.progress(printable.line(f"warning: resource {resource} has failed (hint: {hint})"))
     faults = list(adoption.without_faults(pillar, _problems(pillar)))
     if left := _problems(pillar):
         refuse(["fix this with the cluster's current tools first:", *map(str, left)])
     cluster = load(pillar)
-    changes = _ask(master, minions, "kvmha_adopt.differences", spec=pillar)
+    changes = nodes.ask_each(minions, differences, pillar)
     pillar["as_found"] = [part for part in AS_FOUND if _lines(changes, part)]
     advice = [*faults, *adoption.weaknesses(pillar), *texts(warnings(cluster)), *_advice(changes)]
     advice = list(map(printable.line, advice))
@@ -52,7 +56,7 @@ def apply(
     refuse_unconfirmed(confirm, name, f"stores the key and the node list of {name} on this master")
     if path and files.read(path) not in (None, text):
         raise Refused(f"{path} already exists", hint="specify a new file")
-    _register(master, cluster, _ask(master, minions[:1], "kvmha_backup.collect", spec=pillar))
+    _register(master, cluster, minions[0], fetch_key(nodes, minions[0]))
     after = (
         "assign the file to the nodes and the master in the pillar's top.sls; then: salt-run "
         "kvmha.plan"
@@ -66,23 +70,6 @@ def apply(
     return {"written": path, "should be better": "\n".join(advice), "next": after}
 
 
-def _ask(master: Master, minions: Sequence[str], function: str, **kwargs: Any) -> dict[str, Any]:
-    returned = call_by_ids(
-        master.cmd, {name: name for name in minions}, function, kwargs, timeout=30
-    )
-    refuse(texts([*answers.silent(returned), *answers.broken(returned)]))
-    return returned
-
-
-def _document(found: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """Return the pillar, and the resources that have failed."""
-    try:
-        failed = {str(name) for own in found.values() for name in own["failed"]}
-        return adoption.document(found), sorted(failed)
-    except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"invalid response from the nodes: {error!r}") from None
-
-
 def _problems(pillar: dict[str, Any]) -> tuple[Problem, ...]:
     try:
         load(pillar)
@@ -91,14 +78,12 @@ def _problems(pillar: dict[str, Any]) -> tuple[Problem, ...]:
     return ()
 
 
-def _lines(changes: dict[str, Any], part: str) -> list[str]:
-    listed = (
-        Problem(node, str(line)) for node, own in changes.items() for line in own.get(part, ())
-    )
+def _lines(changes: dict[str, dict[str, list[str]]], part: str) -> list[str]:
+    listed = (Problem(node, line) for node, own in changes.items() for line in own.get(part, ()))
     return answers.grouped(listed, changes)
 
 
-def _advice(changes: dict[str, Any]) -> Iterator[str]:
+def _advice(changes: dict[str, dict[str, list[str]]]) -> Iterator[str]:
     titles = {
         "anyway": "the pillar cannot express these settings, so a deployment would change them:"
     }
@@ -111,10 +96,8 @@ def _advice(changes: dict[str, Any]) -> Iterator[str]:
             yield from (title, *(f"  {line}" for line in lines))
 
 
-def _register(master: Master, cluster: ClusterSpec, collected: dict[str, Any]) -> None:
+def _register(master: Master, cluster: ClusterSpec, minion: str, key: bytes) -> None:
     """Keep the nodes' own key, so that the first deployment hands out no other."""
-    ((minion, answer),) = collected.items()
-    key = key_in(master, cluster, cluster.name_of_minion(minion), answer)
     path, owner = master.folder_of(cluster) / "authkey", master.opts.get("user", "")
     known = members.read(master.config_folder).get(cluster.cluster.name)
     is_other = known not in (None, {node.minion_id for node in cluster.nodes})

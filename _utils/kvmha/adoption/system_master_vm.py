@@ -1,28 +1,25 @@
-"""Existing libvirt VMs taken under the cluster, without copying their disks.
-
-The steps are taken by the nodes, by their module ``kvmha_adopt``.
-"""
+"""Existing libvirt VMs taken under the cluster, without copying their disks."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from kvmha.adoption import system_node_vm as node_vm
+from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_job import Job, plan_of
+from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.maintenance.system_master import end_command
 from kvmha.pillar import load
-from kvmha.salt_adapter.call_minions import call_all_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
-
-_REACH = "kvmha_adopt.list_reachable"
 
 
 def apply(
@@ -54,7 +51,7 @@ def _work(job: Job, vm: str, node: str, *, live: bool) -> Work:
         confirm=vm,
         effect=f"hands {vm} over to the cluster, {how}",
         command=("adopt_vm", vm, f"from={case.host}", *(["live=True"] if live else [])),
-        backup=f"before adopting {vm}",
+        backup=partial(around_change, reason=f"before adopting {vm}"),
         notes=case.todo.notes,
         closing=lambda: case.todo.notes,
     )
@@ -65,18 +62,12 @@ def case_of(job: Job, name: str, node: str, *, live: bool) -> adopt.Case:
     document, cluster = job.master.document(None), job.cluster
     if not cluster.storage.filesystems:
         raise KvmhaError(f"{name} needs a cluster filesystem", hint="see storage.filesystems")
-    answers = job.call([member.name for member in cluster.nodes], "kvmha_adopt.observe", vm=name)
-    observed = {member: _to_observed(answer) for member, answer in answers.items()}
+    observed = job.ask_each([member.name for member in cluster.nodes], node_vm.observe, name)
     source = _host(name, node, observed)
-    text = answers[source].get("xml") or next(iter(answers[source]["placed"].values()))
+    text = observed[source].xml or next(iter(observed[source].placed.values()), "")
     root = domain.parse(text, where=f"the domain {name} on {source}")
-    nets = adopt.networks(root)
-    needs = {
-        "paths": [part.path for part in adopt.list_parts(root)],
-        "bridges": [network for kind, network in nets if kind == "bridge"],
-        "networks": [network for kind, network in nets if kind == "network"],
-    }
-    here = call_all_minions(job.master.cmd, cluster, _REACH, needs, nodes={source})[source]["paths"]
+    paths = {part.path: part.path for part in adopt.list_parts(root)}
+    here = _reach(job, [source], root, paths)[source].paths
     snippet = adopt.snippet(cluster, name, root, source, here)
     whole, known = adopt.with_vm(document, snippet)
     reasons = adopt.in_the_way(name, observed, source, live=live)
@@ -85,7 +76,8 @@ def case_of(job: Job, name: str, node: str, *, live: bool) -> adopt.Case:
             "the VM is not in the pillar, which sets unmanaged: remove, so the next deployment "
             f"would remove it (hint: add it to vms first: {snippet})"
         )
-    if unreachable := adopt.check(cluster, root, _reach_from_all(job, needs, here)):
+    stable = {path: it.stable or path for path, it in here.items()}  # /dev/sdc differs by host
+    if unreachable := adopt.check(cluster, root, _reach(job, list(observed), root, stable)):
         reasons += [
             f"{out} is in maintenance, without the shared storage (hint: {end_command(out)})"
             for out in job.snapshot.out_of_service
@@ -106,23 +98,16 @@ def _refuse(name: str, reasons: list[str]) -> None:
         raise Refused("\n  ".join([f"{name} is not adopted:", *reasons]))
 
 
-def _reach_from_all(
-    job: Job, needs: dict[str, Any], here: dict[str, dict[str, Any]]
-) -> dict[str, dict[str, Any]]:
-    """Return what every node has, asked by the names that last: /dev/sdc is another disk there."""
-    names = {path: view.get("stable") or path for path, view in here.items()}
-    paths = list(names.values())
-    answers = call_all_minions(job.master.cmd, job.cluster, _REACH, needs | {"paths": paths})
-    for answer in answers.values():
-        answer["paths"] = {path: answer["paths"][name] for path, name in names.items()}
-    return answers
-
-
-def _to_observed(answer: dict[str, Any]) -> adopt.Observed:
-    fields = adopt.Observed.__dataclass_fields__
-    facts = {key: value for key, value in answer.items() if key in fields}
-    lists = {key: tuple(facts.get(key, ())) for key in ("snapshots", "hosts")}
-    return adopt.Observed(**{**facts, **lists, "placed": bool(answer.get("placed"))})
+def _reach(job: Job, nodes: list[str], root: Any, names: dict[str, str]) -> dict[str, adopt.Reach]:
+    """Return the parts of the domain ``root`` on ``nodes``; ``names`` translates its paths."""
+    bridges = [name for kind, name in adopt.networks(root) if kind == "bridge"]
+    networks = [name for kind, name in adopt.networks(root) if kind == "network"]
+    answers = job.ask_each(nodes, node_vm.list_reachable, [*names.values()], bridges, networks)
+    missing = adopt.PathFacts()
+    return {
+        node: replace(it, paths={path: it.paths.get(name, missing) for path, name in names.items()})
+        for node, it in answers.items()
+    }
 
 
 def _host(name: str, node: str, observed: dict[str, adopt.Observed]) -> str:
@@ -142,32 +127,32 @@ def _host(name: str, node: str, observed: dict[str, adopt.Observed]) -> str:
 
 
 def _pending(job: Job, name: str, node: str) -> list[str]:
-    """Return what the cluster would change anyway: it is not to come along unseen."""
-    answer = job.call([node], "kvmha_adopt.other_changes", vm=name)[node]
+    """Return the undeployed changes, which must not come along unseen."""
     return [
         f"the cluster differs from the pillar: {change.text()} (hint: salt-run kvmha.deploy)"
-        for change in plan_of(node, answer).changes
+        for change in job.ask(node, node_vm.other_changes, name).changes
     ]
 
 
-def _order(function: str, job: Job, case: adopt.Case, **kwargs: Any) -> None:
-    """Have the VM's host do a step: what the user confirmed is confirmed to it."""
-    kwargs |= {"vm": case.vm.name, "confirm": case.vm.name}
-    function = f"kvmha_adopt.{function}"
-    call_all_minions(job.master.cmd, job.cluster, function, kwargs, nodes={case.host})
+def _undefine(job: Job, case: adopt.Case) -> None:
+    job.ask(case.host, node_vm.undefine, case.vm.name)
+
+
+def _manage(job: Job, case: adopt.Case) -> None:
+    job.ask(case.host, node_vm.manage_resource, case.vm.name)
 
 
 def _shut_down(job: Job, case: adopt.Case) -> None:
-    _order("shut_down", job, case, timeout=case.vm.stop_timeout / 1000)
+    job.ask(case.host, node_vm.shut_down, case.vm.name, timeout=case.vm.stop_timeout / 1000)
 
 
 def _write_xml(job: Job, case: adopt.Case) -> None:
-    _order("write_xml", job, case, item=case.snippet, spec=job.pillar)
+    job.ask(case.host, node_vm.write_xml, case.vm.name, item=case.snippet)
 
 
 def _add_resource(job: Job, case: adopt.Case) -> None:
     """Let the CIB have the resource; for a running VM unmanaged, until the cluster has seen it."""
-    _order("add_resource", job, case, item=case.snippet, spec=job.pillar, live=case.live)
+    job.ask(case.host, node_vm.add_resource, case.vm.name, item=case.snippet, live=case.live)
     if case.live:
         _until_it_runs(job, case)
 
@@ -177,8 +162,8 @@ _STEPS: dict[str, tuple[str, Callable[[Job, adopt.Case], None]]] = {
     "shutdown": ("shutting down", _shut_down),
     "xml": ("writing its domain XML", _write_xml),
     "resource": ("adding its resource", _add_resource),
-    "definition": ("undefining it in libvirt", partial(_order, "undefine")),
-    "managed": ("letting Pacemaker manage it", partial(_order, "manage_resource")),
+    "definition": ("undefining it in libvirt", _undefine),
+    "managed": ("letting Pacemaker manage it", _manage),
 }
 
 
@@ -186,7 +171,7 @@ def _until_it_runs(job: Job, case: adopt.Case) -> None:
     vm, host = case.vm.name, case.host
 
     def missing() -> str:
-        hosts = _to_observed(job.call([host], "kvmha_adopt.observe", vm=vm)[host]).hosts
+        hosts = job.ask(host, node_vm.observe, vm).hosts
         if case.live and hosts and hosts != (host,):
             return f"vm-{vm} is active on {', '.join(hosts)}, expected only on {host}"
         return "" if hosts else f"vm-{vm} is not reported as running (hint: see crm_mon -1r)"

@@ -10,12 +10,14 @@ from __future__ import annotations
 import functools
 import inspect
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from types import ModuleType
 from typing import Any, TypeVar
 
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.jobs.system_node_calls import Minion, NodeContext
 from kvmha.pillar import load_own
+from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import disruptive, user_errors
 from kvmha.salt_adapter.progress_events import tell
 
@@ -35,11 +37,29 @@ def disrupts(act: str, *, hits: str = "cluster") -> Callable[[F], F]:
     return mark
 
 
+@dataclass(frozen=True)
+class _MinionWithSpec(Minion):
+    """Released functions take a caller's ``spec``, which ``user_errors`` has checked."""
+
+    spec: Spec = None
+
+    @property
+    def document(self) -> Mapping[str, Any]:
+        return own_document(self.pillar, self.spec)
+
+
+def minion_of(salt: Salt, spec: Spec = None) -> Minion:
+    """Return the first argument of a function that needs no pillar."""
+    opts, pillar, functions = salt["__opts__"], salt["__pillar__"], salt["__salt__"]
+    grains, progress = salt["__grains__"], functools.partial(tell, functions, opts)
+    return _MinionWithSpec(Runner(), opts, pillar, grains, functions, tell=progress, spec=spec)
+
+
 def context(salt: Salt, spec: Spec = None) -> NodeContext:
     """Return the first argument of a node function; ``spec`` replaces the minion's document."""
-    cluster, opts = load_own(salt["__pillar__"], spec), salt["__opts__"]
-    on_progress = functools.partial(tell, salt["__salt__"], opts)
-    return NodeContext(Runner(), cluster, cluster.name_of_minion(opts["id"]), on_progress)
+    minion, cluster = minion_of(salt, spec), load_own(salt["__pillar__"], spec)
+    node = cluster.name_of_minion(minion.opts["id"])
+    return NodeContext(minion.runner, cluster, node, minion.tell, minion=minion)
 
 
 def adapters(salt: Salt, module: ModuleType) -> dict[str, Callable[..., Any]]:

@@ -1,4 +1,4 @@
-"""Reading on this node what describes the cluster."""
+"""Read the cluster's configuration on this node."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _SECONDS = 30.0
 
 
 @dataclass(frozen=True)
-class Here:
+class NodeConfig:
     """The node ``name`` of ``spec``; ``secrets`` are the names and values of its passwords."""
 
     spec: ClusterSpec
@@ -59,8 +59,17 @@ class Here:
         return configuration
 
 
-def collect(runner: Runner, here: Here) -> dict[str, Any]:
-    """Return ``objects``, the ``errors`` of those that cannot be read, and whether it is ``live``.
+@dataclass(frozen=True)
+class Collected:
+    """A node's ``objects``, the ``errors`` of unreadable ones, and whether its CIB is ``live``."""
+
+    objects: dict[str, str]
+    errors: dict[str, str]
+    live: bool
+
+
+def collect(runner: Runner, here: NodeConfig) -> Collected:
+    """Return this node's part of a backup.
 
     Without a running Pacemaker the CIB is the one on this node's disk.
     """
@@ -77,7 +86,7 @@ def collect(runner: Runner, here: Here) -> dict[str, Any]:
     if text := live or host.cib():
         objects["cib"] = xml_text.indented(here.configuration(text))
     existing = {name: text for name, text in objects.items() if text is not None}
-    return {"objects": existing, "errors": errors, "live": bool(live)}
+    return Collected(existing, errors, bool(live))
 
 
 def read(path: Path) -> str | None:

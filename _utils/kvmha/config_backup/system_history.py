@@ -7,7 +7,7 @@ from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.config_backup.system import Here
+from kvmha.config_backup.system import NodeConfig
 from kvmha.corosync import system as corosync
 from kvmha.host import system as host
 from kvmha.pacemaker import system_archive as archive
@@ -19,7 +19,7 @@ _FILES = {
 }
 
 
-def history(here: Here, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
+def history(here: NodeConfig, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
     """Return time and author for those of a plan's ``addresses`` of which they are known.
 
     Pacemaker records user, program and node. Of a file only the time of its last write is known.

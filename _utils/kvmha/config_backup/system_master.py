@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from kvmha.config_backup import objects as backup
+from kvmha.config_backup import system, system_node
 from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.salt_adapter.call_minions import call_minions
+from kvmha.core.unknown import Unknown
+from kvmha.jobs import system_node_calls as node_calls
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter.modules import own_path
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec, Node
 
 
 def store_of(master: Master) -> Store:
@@ -27,54 +30,45 @@ def store_of(master: Master) -> Store:
 def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
     """Return all objects as they are now, and a line for each that could not be read."""
     pillar, cluster = master.cluster(None)
-    answers = call_minions(
-        master.cmd,
-        cluster,
-        "kvmha_backup.collect",
-        {"spec": pillar},
-        timeout=10,
-        nodes=master.in_service(cluster),
-    )
-    parts, gaps = [], []
-    for node in (node for node in cluster.nodes if node.name in answers):
-        try:
-            parts.append(_part(master, keys, node, answers[node.name]))
-        except (KvmhaError, AttributeError, LookupError, TypeError) as error:
-            gaps.append(f"{node.name}: {error}")
+    nodes, parts, gaps = Nodes.of(master, pillar, cluster), [], []
+    answers = nodes.try_each(master.in_service(cluster), system_node.sealed_objects)
+    for node, sealed in answers.items():
+        part = sealed if isinstance(sealed, Unknown) else _unsealed(nodes, keys, node, sealed)
+        if isinstance(part, Unknown):
+            gaps.append(f"{node}: {part.reason}")
+        else:
+            parts.append(part)
     objects = {"pillar": json.dumps(master.document(None), indent=1, default=str) + "\n"}
-    for _, own, _ in sorted(parts, key=lambda part: not part[0]):  # a running node's CIB first
-        objects = own | objects
-    gaps += [
-        f"{name}: {why}" for *_, errors in parts for name, why in errors if name not in objects
-    ]
+    for part in sorted(parts, key=lambda part: not part.live):  # a running node's CIB first
+        objects = part.objects | objects
+    errors = (error for part in parts for error in part.errors.items())
+    gaps += [f"{name}: {why}" for name, why in errors if name not in objects]
     lines = [printable.line(f"not in the backup: {gap}") for gap in dict.fromkeys(gaps)]
     return dict(sorted(objects.items())), lines
 
 
-def _part(
-    master: Master, keys: Keys, node: Node, answer: dict[str, Any] | None
-) -> tuple[bool, dict[str, str], list[tuple[str, str]]]:
-    """Return whether Pacemaker runs on ``node``, the objects that it may speak for, its errors."""
-    if not answer or "error" in answer:
-        raise KvmhaError(answer["error"] if answer else "its minion does not respond")
-    content = keys.with_minion(master.opts, node.minion_id).unseal(answer["sealed"])
-    objects = {
-        name: str(text)
-        for name, text in content["objects"].items()
-        if backup.may_come_from(node.name, name)
-    }
-    return bool(content["live"]), objects, list(content["errors"].items())
+def _unsealed(nodes: Nodes, keys: Keys, node: str, sealed: str) -> system.Collected | Unknown:
+    """Return the part of ``node``, with only the objects that it may speak for."""
+    try:
+        content = keys.with_minion(nodes.master.opts, nodes.minions[node]).unseal(sealed)
+    except KvmhaError as error:
+        return Unknown(str(error))
+    part: system.Collected | Unknown = node_calls.result(system.collect, {"result": content})
+    if isinstance(part, Unknown):
+        return part
+    own = {name: text for name, text in part.objects.items() if backup.may_come_from(node, name)}
+    return replace(part, objects=own)
 
 
-def key_in(master: Master, cluster: ClusterSpec, node: str, answer: dict[str, Any]) -> bytes:
-    """Return corosync's key in the answer of ``node`` to ``kvmha_backup.collect``, if any."""
-    (source,) = (other for other in cluster.nodes if other.name == node)
-    _, objects, _ = _part(master, Keys.of_master(master.opts), source, answer)
-    return objects.get(f"authkey/{node}", "").encode(errors="surrogateescape")
+def fetch_key(nodes: Nodes, node: str) -> bytes:
+    """Return corosync's key on ``node``; empty if it has none."""
+    opts, sealed = nodes.master.opts, nodes.ask(node, system_node.sealed_key)
+    key = Keys.of_master(opts).with_minion(opts, nodes.minions[node]).unseal(sealed)
+    return str(key).encode(errors="surrogateescape")
 
 
 def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:
-    """Take a backup; return its name as ``backup``, and as ``problems`` what it lacks.
+    """Take a backup; return its name as ``backup``, and its gaps as ``problems``.
 
     A ``note`` says if that is an earlier one. There is none of hosts that never were a cluster.
     With ``prune``, the oldest make room.
@@ -83,17 +77,17 @@ def take(master: Master, reason: str = "on request", *, prune: bool = True) -> d
     objects, gaps = collect(master, store.keys)
     if "cib" not in objects:
         return {"backup": "", "problems": gaps}
-    reason += "; incomplete" * bool(gaps)
+    reason += "; incomplete" if gaps else ""
     earlier = store.names()
     name = store.add(objects, reason, master.cluster(None)[1].backups if prune else None)
-    note = "nothing has changed since this backup, so no new one was stored" * (name in earlier)
-    return {"backup": name, "note": note, "problems": gaps}
+    note = "nothing has changed since this backup, so no new one was stored"
+    return {"backup": name, "note": note if name in earlier else "", "problems": gaps}
 
 
 def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
-    """Take a backup for a job; return notes about what it lacks.
+    """Take a backup for a job; return notes about its gaps.
 
-    What cannot be read holds up nothing, since the job may be the repair. A master that cannot
+    An unreadable object holds up nothing, since the job may be the repair. A master that cannot
     write does: OSError.
     """
     try:
@@ -117,7 +111,9 @@ def diff(master: Master, old: str, new: str = "") -> dict[str, Any]:
     first, last = store.find(old), store.find(new) if new else "now"
     objects, gaps = (store.load(last), []) if new else collect(master, store.keys)
     changes = tuple(backup.diff(store.load(first), objects))
-    summary = f"{len(changes)} difference{'s' * (len(changes) != 1)} between {first} and {last}"
+    summary = (
+        f"{len(changes)} difference{'' if len(changes) == 1 else 's'} between {first} and {last}"
+    )
     return dict(printable.data(Plan(changes, notes=(*gaps, summary)).to_dict(), printable.line))
 
 

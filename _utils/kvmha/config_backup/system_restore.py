@@ -15,7 +15,7 @@ from lxml import etree
 from kvmha.config_backup import objects as backup
 from kvmha.config_backup import older_cib
 from kvmha.config_backup import system_lvm as lvm
-from kvmha.config_backup.system import Here, read
+from kvmha.config_backup.system import NodeConfig, read
 from kvmha.core import files, records, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
@@ -58,10 +58,10 @@ _MODES = {"authkey": 0o400, "domain": 0o600, "disks.json": 0o600}
 _BY_DEPLOYMENT = "put the old value into the pillar and deploy; or choose other objects with only="
 
 
-def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") -> Plan:
-    """Return what makes ``objects`` be as they were; ``only`` is the id of one in the CIB.
+def plan(runner: Runner, here: NodeConfig, objects: backup.Objects, only: str = "") -> Plan:
+    """Plan the restore of ``objects``; ``only`` is the id of one in the CIB.
 
-    Raises Refused, with all reasons, for what must not be written.
+    Raises Refused, with all reasons, if an object must not be written.
     """
     plans, reasons = [], []
     for name, text in objects.items():
@@ -81,16 +81,16 @@ def plan(runner: Runner, here: Here, objects: backup.Objects, only: str = "") ->
 
 def apply(
     runner: Runner,
-    here: Here,
+    here: NodeConfig,
     objects: backup.Objects,
     only: str = "",
     *,
     expect: str | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
 ) -> Plan:
-    """Do what ``plan`` says, and return what happened; raise StalePlan unless that is ``expect``.
+    """Apply ``plan``, and return the outcome; raise StalePlan unless its digest is ``expect``.
 
-    Files come first, as the CIB may start what needs them.
+    Files come first, as the CIB may start resources that need them.
     """
     approved = plan(runner, here, objects, only)
     approved.refuse_stale(expect)
@@ -146,7 +146,7 @@ def _is_intact(text: str | None, path: object) -> bool:
         return False
 
 
-def _file(runner: Runner, here: Here, name: str, text: str) -> Plan:
+def _file(runner: Runner, here: NodeConfig, name: str, text: str) -> Plan:
     kind, path = backup.kind_of(name), here.paths.get(name)
     if path is None:
         why = "its filesystem is not mounted, or the VM is not in the pillar"
@@ -205,7 +205,7 @@ def _refuse_other_sbd(spec: ClusterSpec, text: str) -> None:
 
 
 def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
-    """Refuse what no longer fits: shorter waits for fencing, disks without their mount."""
+    """Refuse outdated settings: shorter waits for fencing, disks without their mount."""
     derived = timeouts.derive(spec)
     waits = {"timeout": derived.stonith_timeout, "watchdog-timeout": derived.watchdog_fencing}
     needed = {
@@ -230,7 +230,7 @@ def _refuse_lost_disks(text: str) -> None:
         raise Refused(f"the VM could not start without {', '.join(lost)}", hint=hint)
 
 
-def _cib(runner: Runner, here: Here, saved: str, only: str, text: str) -> Proposal:
+def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> Proposal:
     marked = here.configuration(text)
     _restore(marked, saved, only)
     changes = tuple(versions.diff(here.configuration(text), marked))

@@ -1,4 +1,4 @@
-"""What bare hosts report, and what they have in common.
+"""The reports of bare hosts, and their common networks, disks and devices.
 
 A report is not trusted. The master renders the pillar with Jinja, comments included, so only
 addresses, numbers and plain names get from a report into the file. Free text is for the terminal.
@@ -10,11 +10,9 @@ import ipaddress
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
-from kvmha.core.serialize import from_dict
 from kvmha.core.values import rounded_size
 
 BY_ID = "/dev/disk/by-id"
@@ -50,6 +48,8 @@ class Address:
 @dataclass(frozen=True)
 class Host:
     """The report of one host; ``watchdogs`` maps each hardware watchdog to its kernel module."""
+
+    has_single_lines = True
 
     hostname: str
     platform: str
@@ -90,23 +90,22 @@ class SharedDisk:
         return ", ".join(details if self.has_wwid else [*details, "no WWID"])
 
 
-def parse(minion: str, report: Any) -> Host:
-    """Return the host that ``minion`` reports; KvmhaError for a malformed report."""
+def check(minion: str, host: Host) -> None:
+    """Raise KvmhaError unless the names and addresses in a report are safe in a pillar."""
+    names = (host.hostname, *host.watchdogs, *filter(None, host.watchdogs.values()))
+    faults = [f"{name!r} is not a valid name" for name in names if not NAME.fullmatch(str(name))]
+    faults += [f"{it.cidr!r} is no address" for it in host.addresses if not _is_address(it.cidr)]
+    if faults:
+        hint = f"see: salt {minion} kvmha_observe.inventory"
+        raise KvmhaError(f"{minion}: invalid report: {printable.short(faults[0])}", hint=hint)
+
+
+def _is_address(cidr: str) -> bool:
+    """Python accepts any text as the zone of an IPv6 address."""
     try:
-        host = from_dict(Host, printable.data(report, printable.line))
-        for name in (host.hostname, *host.watchdogs, *filter(None, host.watchdogs.values())):
-            if not NAME.fullmatch(name):
-                raise ValueError(f"{name!r} is not a valid name")
-        for address in host.addresses:
-            # Python accepts any text as the zone of an IPv6 address.
-            if "%" in str(ipaddress.ip_interface(address.cidr)):
-                raise ValueError(f"{address.cidr!r} has a zone")
-    except (AttributeError, TypeError, ValueError) as error:
-        raise KvmhaError(
-            f"{minion}: invalid report: {printable.short(str(error))}",
-            hint=f"see: salt {minion} kvmha_observe.inventory",
-        ) from None
-    return host
+        return "%" not in str(ipaddress.ip_interface(cidr))
+    except ValueError:
+        return False
 
 
 def stable_names(names: Iterable[str]) -> tuple[str, ...]:

@@ -19,12 +19,19 @@ from kvmha.first_pillar.inventory import BY_ID, SOFTDOG, Address, Disk, Host, st
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host.platforms import Platform
+from kvmha.jobs.system_node_calls import Minion, looks
 
 _READ_SECONDS = 60
 
 
+@looks
+def inspect_host(minion: Minion) -> Host:
+    """Return the inventory of a minion, which needs no pillar."""
+    return observe(minion.runner, minion.platform)
+
+
 def observe(runner: Runner, platform: Platform) -> Host:
-    """Return what this host has for a cluster. Changes nothing."""
+    """Return this host's inventory. Changes nothing."""
     return Host(
         hostname=os.uname().nodename,
         platform=platform.name,

@@ -11,14 +11,13 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, printable
-from kvmha.core.errors import KvmhaError, texts
+from kvmha.core.errors import KvmhaError
 from kvmha.first_pillar import desired, inventory, questions
 from kvmha.first_pillar.dialogue import Dialogue, Question
-from kvmha.health import answers
-from kvmha.jobs.system_job import refuse
+from kvmha.first_pillar.system import inspect_host
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
-from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.modules import own_path
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -73,11 +72,9 @@ def _prompt(text: str) -> str:
 def _inspect(master: Master, minions: list[str]) -> inventory.Hosts:
     show(f"\nInspecting {', '.join(minions)} ...")
     master.sync_minions(minions)
-    ids = {minion: minion for minion in minions}
-    reports = call_by_ids(master.cmd, ids, "kvmha_observe.inventory", {}, timeout=30)
-    refuse(texts([*answers.silent(reports), *answers.broken(reports)]))
-    hosts = {minion: inventory.parse(minion, report) for minion, report in reports.items()}
+    hosts = Nodes.by_id(master, minions).ask_each(minions, inspect_host)
     for minion, host in hosts.items():
+        inventory.check(minion, host)
         show(f"  {minion}: {printable.short(host.platform)}")
     return hosts
 

@@ -150,6 +150,11 @@ class Job:
         """Call a disruptive ``function``, which needs the cluster's name as its confirmation."""
         return self.call(nodes, function, **kwargs, confirm=self.cluster.cluster.name)
 
+    def announce(self, todo: Plan) -> None:
+        """Print the impact of a plan that is applied next."""
+        for line in todo.impact:
+            self.master.progress(f"  {line}")
+
     def node_for(self, vm: str) -> str:
         """Return the node that runs ``vm``, else the leader; Refused without quorum there."""
         hosts = self.snapshot.hosts(vm)

@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
-from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import Allowance, AllowanceLike, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
@@ -35,6 +34,11 @@ class Step:
     gate: str = ""
     if_failed: str = ""
 
+    @classmethod
+    def wait_for(cls, gate: str) -> Step:
+        """Return a step that only waits until ``gate`` is open."""
+        return cls(Plan(), lambda: None, gate=gate)
+
 
 @dataclass(frozen=True)
 class Work:
@@ -42,7 +46,7 @@ class Work:
 
     The user must type ``confirm``, if any, to cause ``effect`` ("stops db1").
     A job that needs ``allow`` as well has a ``command``: its runner function and arguments.
-    ``backup`` is the reason for a backup before the first step. ``notes`` and ``proceed`` end the
+    ``backup`` saves the configuration before the first step. ``notes`` and ``proceed`` end the
     preview, ``closing`` the result. ``seconds`` is the longest that the work may take, for a
     maintenance window.
     """
@@ -51,8 +55,7 @@ class Work:
     confirm: str = ""
     effect: str = ""
     command: Sequence[str] = ()
-    backup: str = ""
-    prunes_backups: bool = True
+    backup: Callable[[Master], Plan] | None = None
     notes: Sequence[str] = ()
     proceed: str = ""
     closing: Callable[[], Iterable[str]] = tuple
@@ -101,7 +104,7 @@ def run(
         return run(
             master, title, plan, confirm=confirm, test=False, allow=allow, node=node, light=light
         )
-    gaps = around_change(master, work.backup, prune=work.prunes_backups) if work.backup else Plan()
+    gaps = work.backup(master) if work.backup else Plan()
     try:
         with incidents.told_with_errors(master):
             done = perform(job, work.steps)

@@ -6,15 +6,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.config_backup.system_node import history
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
 from kvmha.deployment import system_plan
 from kvmha.jobs import system_lock as lock
-from kvmha.salt_adapter.call_minions import call_minions
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter.system_salt_master import Master
 
 _DEPLOYED, _SEEN = "deployed.json", "drift.json"
+_LATEST = 1e11  # epoch seconds: a node may send a number that is no date
 _ISO = "%Y-%m-%dT%H:%M:%SZ"
 
 
@@ -65,12 +68,9 @@ def check(master: Master) -> dict[str, Any]:
 def _differences(master: Master, plan: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
     """Yield each difference with the time and author that nodes know of it, else empty texts."""
     pillar, cluster = master.cluster(None)
-    kwargs = {"spec": pillar, "addresses": [item["address"] for item in plan["plan"]]}
-    answers = {}
-    if plan["plan"]:
-        nodes = master.in_service(cluster)
-        function = "kvmha_backup.history"
-        answers = call_minions(master.cmd, cluster, function, kwargs, timeout=10, nodes=nodes)
+    addresses = [item["address"] for item in plan["plan"]]
+    names = master.in_service(cluster) if addresses else []
+    answers = Nodes.of(master, pillar, cluster).try_each(names, history, addresses)
     for text, item in zip(plan["changed"], plan["plan"], strict=True):
         witnesses = [node for node in item["nodes"] if node in answers] or list(answers)
         known = [_entry(answers[node], item["address"]) for node in witnesses]
@@ -78,12 +78,11 @@ def _differences(master: Master, plan: Mapping[str, Any]) -> Iterator[tuple[str,
     yield from ((text, "", "") for text in plan["running"])
 
 
-def _entry(answer: Mapping[str, Any] | None, address: str) -> tuple[str, str]:
-    try:
-        moment, author = (answer or {})[address]
-        return utc(moment, _ISO), printable.line(str(author))
-    except (LookupError, OSError, OverflowError, TypeError, ValueError):
+def _entry(answer: Mapping[str, tuple[float, str]] | Unknown, address: str) -> tuple[str, str]:
+    if isinstance(answer, Unknown) or address not in answer:
         return "", ""
+    moment, author = answer[address]
+    return (utc(moment, _ISO), printable.line(author)) if 0 <= moment < _LATEST else ("", "")
 
 
 def text(result: Mapping[str, Any]) -> str:

@@ -8,13 +8,14 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
+from kvmha.core.unknown import Unknown
 from kvmha.corosync import system_authkey as authkey
 from kvmha.corosync import system_node_key as node_key
 from kvmha.deployment.cluster_plan import KEY
 from kvmha.deployment.survey import Answers
-from kvmha.health import answers
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.operations.cluster_key.system_node import prove_key
 from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.call_minions import call_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -94,10 +95,9 @@ def refuse_other_key(master: Master, cluster: ClusterSpec, planned: Answers) -> 
 
 def proofs(master: Master, pillar: str, cluster: ClusterSpec, challenge: str) -> dict[str, str]:
     """Return minion -> its proof of its key, as ``members.plan`` needs them."""
-    minions = {node.name: node.minion_id for node in cluster.nodes}
-    kwargs, seconds = {"challenge": challenge, "spec": pillar}, cluster.deadlines.answer / 1000
-    replies = call_minions(master.cmd, cluster, "corosync.authkey_proof", kwargs, timeout=seconds)
-    return {minions[node]: proof for node, proof in answers.values(replies, "proof")}
+    nodes = Nodes.of(master, pillar, cluster)
+    answers = nodes.try_each(nodes.minions, prove_key, challenge)
+    return {nodes.minions[node]: it for node, it in answers.items() if not isinstance(it, Unknown)}
 
 
 def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:

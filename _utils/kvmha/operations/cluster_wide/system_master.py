@@ -19,8 +19,10 @@ from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import perform
 from kvmha.jobs.system_states import require_states
+from kvmha.operations.cluster_wide import system_node
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.shutdown import system_master as shutdown
+from kvmha.operations.shutdown.system_node import plan_stop_all
 from kvmha.salt_adapter.system_salt_master import Master
 
 _TIMES = "outages.json"
@@ -40,13 +42,13 @@ class _Stop:
 
     @property
     def kind(self) -> str:
-        """What has to stop; everything, where the addresses are not known."""
+        """The extent of the stop; everything, where the addresses are not known."""
         is_all = cluster_wide.needs_restart(self.addresses) or not self.addresses
         return "services" if is_all else "resources"
 
 
 def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
-    """Return ``changes`` with what they mean for the VMs, and the reasons to refuse them."""
+    """Return ``changes`` with their effect on the VMs, and the reasons to refuse them."""
     todo = Plan(tuple(changes))
     if todo.disruption is not STOP:
         return todo, []
@@ -56,14 +58,14 @@ def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
         reasons += resets(job.snapshot, [node.name for node in job.cluster.nodes])
     last = _times(job).get(kind)
     length = f"{last} s, as last time" if last else f"{_USUAL[kind]} s, plus the guest's shutdown"
-    what = "cluster services" if kind == "services" else "shared storage"
+    part = "cluster services" if kind == "services" else "shared storage"
     impact = (
-        f"all VMs shut down in the order of their tiers, for a restart of the {what} on all nodes",
+        f"all VMs shut down in the order of their tiers, for a restart of the {part} on all nodes",
         *(f"{vm} is down for about {length}; then the guest boots" for vm in _running(job)),
         *_power_cuts(job),
     )
     # Whichever node a value belongs to, all are hit.
-    stop = Change(Action.RUN, cluster_wide.STOP, None, f"stop and start the {what}", STOP)
+    stop = Change(Action.RUN, cluster_wide.STOP, None, f"stop and start the {part}", STOP)
     listed = (*(replace(change, disruption=Disruption.NONE) for change in changes), stop)
     return Plan(listed, impact=impact), reasons
 
@@ -87,7 +89,7 @@ def _power_cuts(job: Job) -> list[str]:
 
 
 def _subject(job: Job) -> str:
-    """Return what must not change during a stop: only a running cluster can check such changes."""
+    """Return the names that are fixed during a stop: only a running cluster can check new ones."""
     names = [*(node.name for node in job.cluster.nodes), *job.cluster.fencing.disks]
     return f"cluster {job.cluster.cluster.name} with {', '.join(names)}"
 
@@ -120,7 +122,7 @@ def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
         if others := ", ".join(sorted(slots - ours)):
             yield f"{disk} has slots of {others} (hint: docs/how-to/fencing.md#with-sbd-disks)"
     try:
-        job.plan(job.leader(), "stop_all")
+        job.ask(job.leader(), plan_stop_all, stopped=True)
     except KvmhaError as error:
         yield str(error)
 
@@ -145,12 +147,12 @@ def as_state(master: Master, name: str, allow: str) -> dict[str, Any]:
 
 
 def plan(master: Master) -> dict[str, Any]:
-    """Return what is left of such changes in this deployment."""
+    """Return this deployment's remaining cluster-wide changes."""
     return master.run.deployment.cluster_wide.to_dict()
 
 
 def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
-    """Make them; return them with the outages as notes, and what else each minion has changed."""
+    """Make them; return them with the outages as notes, and each minion's other changes."""
     job, todo = Job.of(master), master.run.deployment.cluster_wide
     todo.refuse_stale(expect)
     try:
@@ -170,11 +172,11 @@ def _add_journals(job: Job, todo: Plan) -> None:
     for item in job.cluster.storage.filesystems:
         if f"gfs2:{item.device}{cluster_wide.JOURNALS}" in addresses:
             hosts = [node.name for node in job.snapshot.nodes if item.mount in node.mounts]
-            job.call(hosts[:1] or [job.leader()], "gfs2.apply", filesystem=item.name)
+            job.ask(hosts[0] if hosts else job.leader(), system_node.add_journals, item.name)
 
 
 def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
-    """Return a sentence on the outage of each VM, and what each minion has changed meanwhile."""
+    """Return a sentence on the outage of each VM, and each minion's other changes."""
     master, cluster, is_fresh = job.master, job.cluster, not shutdown.is_changing(job)
     addresses = tuple(change.address for change in todo.changes[:-1])
     stop = (
@@ -214,11 +216,11 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
     names, addresses = [node.name for node in job.cluster.nodes], list(stop.addresses)
     if any(node.pacemaker and node.quorate for node in job.snapshot.nodes):
         perform(job, [shutdown.stop_resources(job)])
-        job.order([job.leader()], "kvmha_cluster_wide.storage", addresses=addresses)
+        job.ask(job.leader(), system_node.write_storage, addresses)
     if stop.kind == "services":
         perform(job, [shutdown.stop_services(job, names)])
         job.master.progress("writing the new settings")
-        job.order(names[:1], "kvmha_cluster_wide.disks", addresses=addresses)
+        job.ask(names[0], system_node.write_disks, addresses)
         minions = [node.minion_id for node in job.cluster.nodes]
         return require_states(job.master, minions, "kvmha.node.configured")
     return {}

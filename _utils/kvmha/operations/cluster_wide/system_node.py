@@ -28,6 +28,7 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import settings
@@ -41,10 +42,39 @@ from kvmha.storage.ocfs2 import system as ocfs2
 from kvmha.storage.schema import Filesystem
 
 
+@looks
+def plan_changes(here: NodeContext) -> Plan:
+    """Return the pending cluster-wide changes, as this node sees them."""
+    return plan(here.runner, fitted(here), here.minion.pillar.get("kvmha_authkey"))
+
+
+@acts
+def add_journals(here: NodeContext, filesystem: str) -> None:
+    """Add the journals for new nodes to a GFS2 ``filesystem``."""
+    here.minion.salt["gfs2.apply"](filesystem, here.minion.document)
+
+
+@acts
+def write_storage(here: NodeContext, addresses: Collection[str]) -> None:
+    """Run ``change_storage`` for the changes at ``addresses``."""
+    change_storage(here.runner, fitted(here), addresses)
+
+
+@acts
+def write_disks(here: NodeContext, addresses: Collection[str]) -> None:
+    """Run ``change_disks`` for the changes at ``addresses``."""
+    change_disks(here.runner, fitted(here), addresses)
+
+
+def fitted(here: NodeContext) -> ClusterSpec:
+    """Return the cluster with the defaults of the installed corosync."""
+    return corosync.fitted(here.runner, here.cluster, here.minion.grains)
+
+
 def plan(runner: Runner, spec: ClusterSpec, key: str | None) -> Plan:
     """Return such changes, as far as this node sees them; none unless its corosync runs.
 
-    Raises Refused for what cannot be changed.
+    Raises Refused for a setting that cannot be changed.
     """
     running = corosync.running(runner)
     if not running.items or corosync_conf.is_placeholder(running):
@@ -174,7 +204,7 @@ def _add_slots(runner: Runner, spec: ClusterSpec, item: Filesystem) -> None:
 
 
 def change_disks(runner: Runner, spec: ClusterSpec, addresses: Collection[str]) -> None:
-    """Make those that need the cluster services of all nodes stopped; what is done is skipped."""
+    """Make those that need the cluster services of all nodes stopped, unless they are done."""
     if corosync.is_running(runner) or not services.is_masked("corosync"):
         raise Refused("the cluster services of this node are not stopped and masked")
     for disk in spec.fencing.disks:

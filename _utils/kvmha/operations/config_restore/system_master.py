@@ -7,6 +7,7 @@ from typing import Any
 
 from kvmha.config_backup import objects as backup
 from kvmha.config_backup import system_master as backups
+from kvmha.config_backup import system_node
 from kvmha.config_backup.system_seal import Keys
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
@@ -17,8 +18,6 @@ from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.salt_adapter.system_salt_master import Master
-
-_NOUN = "kvmha_backup.restore"
 
 
 def apply(
@@ -44,12 +43,12 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
     part = only.removeprefix("cib/") if only.startswith("cib/") else ""
 
     def sealed(node: str) -> str:
-        minion = next(other.minion_id for other in job.cluster.nodes if other.name == node)
         order = {"only": part, "objects": shares[node]}
-        return keys.with_minion(job.master.opts, minion).seal_order(order)
+        return keys.with_minion(job.master.opts, job.nodes.minions[node]).seal_order(order)
 
     def restore(node: str) -> Plan:
-        return job.apply(node, _NOUN, plans[node], sealed=sealed(node))
+        job.announce(plans[node])
+        return job.ask(node, system_node.restore, sealed(node), plans[node].digest)
 
     nodes = [node.name for node in job.cluster.nodes if node.name in shares]
     plans = _plans(job, {node: sealed(node) for node in nodes})
@@ -67,8 +66,8 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
         confirm=cluster,
         effect=f"restores the backup {name}",
         command=command,
-        backup="before a restore",
-        prunes_backups=False,  # an interrupted restore continues with its backup
+        # Nothing is pruned: an interrupted restore continues with its backup.
+        backup=partial(backups.around_change, reason="before a restore", prune=False),
         notes=notes,
         proceed=f"to proceed: {command_line(*command, f'confirm={cluster}')}",
         closing=lambda: [*notes, f"restored {name}; next, run: salt-run kvmha.status"],
@@ -79,7 +78,7 @@ def _plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
     plans, reasons = {}, []
     for node, text in sealed.items():
         try:
-            plans[node] = job.plan(node, _NOUN, sealed=text)
+            plans[node] = job.ask(node, system_node.plan_restore, text)
         except KvmhaError as error:
             reasons.append(str(error))
     refuse(reasons)
@@ -96,7 +95,8 @@ def _shares(
         kind, _, node = name.partition("/")
         if not backup.of_object(name, current.get(name), text):
             continue
-        unasked = f"to bring back removed volumes, add only={name}" * (kind == "lvm" and not only)
+        is_unasked = kind == "lvm" and not only
+        unasked = f"to bring back removed volumes, add only={name}" if is_unasked else ""
         if why := backup.BY_HAND.get(kind) or unasked or _left_out(job, name, text):
             notes.append(f"{name} differs, and is not restored: {why}")
             continue

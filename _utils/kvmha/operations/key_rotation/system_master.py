@@ -13,9 +13,11 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.deployment import restarts
 from kvmha.deployment.cluster_wide import SWITCH
 from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_job import Job, plan_of, refuse
+from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.operations.cluster_key import system_master as master_key
+from kvmha.operations.cluster_wide.system_node import plan_changes
+from kvmha.operations.key_rotation import system_node
 from kvmha.salt_adapter.system_salt_master import Master
 
 # Each node drops the old key when its own message comes back, without waiting for the others
@@ -24,7 +26,6 @@ _RISK = (
     "in rare cases corosync loses a node in the switch; that host is then fenced, and its VMs "
     "restart"
 )
-_STEP = "kvmha_cluster_wide.key"
 
 
 def apply(
@@ -59,7 +60,7 @@ def _work(job: Job, *, live: bool) -> Work:
         [Step(Plan((change,), impact=(_RISK,) if live else ()), rotate)],
         confirm=job.cluster.cluster.name,
         effect=f"changes the key: {_RISK}" if live else "creates a new key",
-        backup="before a new key",
+        backup=partial(backups.around_change, reason="before a new key"),
         notes=notes,
         closing=lambda: notes,
     )
@@ -78,15 +79,13 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
         yield "corosync does not encrypt, so it has no key"
     elif not (is_ours or begun):
         yield "the key comes from the pillar (hint: change kvmha_authkey there first)"
-    if all(
-        change.address != SWITCH for change in begun.changes
-    ):  # else a node may be waiting for it
+    if SWITCH not in (it.address for it in begun.changes):  # else a node may be waiting for it
         yield from job.problems("quorate")
         yield from (f"{node} is out of service" for node in job.snapshot.out_of_service)
     for change in begun.changes:
         if not change.address.startswith("corosync:authkey"):
             yield f"deploy this first: {change.text()}"
-    if live and not all(own.get("live") for own in job.call(nodes, "corosync.rotation").values()):
+    if live and not all(job.ask_each(nodes, system_node.can_switch).values()):
         yield "this corosync version loads a new key only at startup (hint: omit live=True)"
 
 
@@ -95,20 +94,18 @@ def _switch(job: Job) -> None:
     members = job.snapshot.partitions[0].members
     nodes = [node.name for node in job.snapshot.nodes if node.corosync]
     job.master.progress("writing corosync's key on all nodes")
-    keys = job.order([node.name for node in job.cluster.nodes], _STEP, step="write")
-    if len({str(answer.get("key")) for answer in keys.values()}) > 1:
+    keys = job.ask_each([node.name for node in job.cluster.nodes], system_node.write_key)
+    if len(set(keys.values())) > 1:
         raise KvmhaError("the nodes' pillars have different values of kvmha_authkey")
     job.master.progress("switching over")
-    job.order([node for node in nodes if node in members][:1], _STEP, step="reload")
-    job.order(nodes, _STEP, step="end")
+    job.ask_each([node for node in nodes if node in members][:1], system_node.reload)
+    job.ask_each(nodes, system_node.end_switch)
     job.wait("quorate")
 
 
 def _outstanding(job: Job) -> Plan:
-    """Return what the nodes have to take together, by the key that the master has now."""
-    nodes = job.cluster.nodes
-    minions = [node.minion_id for node in nodes]
-    job.master.cmd(minions, "saltutil.refresh_pillar", kwarg={"wait": True}, timeout=30)
-    answers = job.call([node.name for node in nodes], "kvmha_cluster_wide.plan")
-    changes = Plan.joined(plan_of(node, answer) for node, answer in answers.items()).changes
+    """Return the pending cluster-wide changes, with the master's current key."""
+    nodes = [node.name for node in job.cluster.nodes]
+    job.nodes.replies(nodes, "saltutil.refresh_pillar", {"wait": True})
+    changes = Plan.joined(job.ask_each(nodes, plan_changes).values()).changes
     return Plan(tuple({change.address: change for change in changes}.values()))

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
+from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
-from kvmha.deployment.node_steps import MEMORY
 from kvmha.deployment.stages import before_start, steps
 from kvmha.health import sickness
 from kvmha.health.problems import problems as problems_of
@@ -24,17 +25,16 @@ from kvmha.host.desired_runtime import UPKEEP
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.absence import needs_start_delay
-from kvmha.jobs.system_job import Job, plan_of, refuse
+from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
 from kvmha.migration.moves import moves
+from kvmha.operations.maintenance import system_node
 from kvmha.operations.vm_tasks.system_node import make_way, vacate
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.tasks.record import cancellation, gives_way, is_task
-
-_SERVICES = "kvmha.services"
 
 
 def apply(
@@ -74,7 +74,7 @@ def _begin(job: Job, node: str) -> Work:
         confirm=node,
         effect=f"begins the maintenance of {node}",
         command=("maintenance", node),
-        backup=f"before the maintenance of {node}",
+        backup=partial(around_change, reason=f"before the maintenance of {node}"),
         closing=closing,
     )
 
@@ -84,7 +84,7 @@ def _end(job: Job, node: str) -> Work:
         return Work(notes=[f"{node} is not in maintenance"])
     job.leave_out(set(job.away()) - {node})  # a host that is down must not keep this one out
     if any(other.pacemaker and other.quorate for other in job.snapshot.nodes):
-        back = job.plan(job.leader(), "standby", hosts=[node], reason="")
+        back = job.ask(job.leader(), system_node.plan_standby, [node], reason="")
     else:
         back = _regaining_quorum(job, node)
     ended = (cancellation(vm, work) for _, vm, work in _in_the_way(job, back))
@@ -102,7 +102,7 @@ def _end(job: Job, node: str) -> Work:
 
 
 def end_command(node: str) -> str:
-    """Return what to type to end the maintenance of ``node``."""
+    """Return the command that ends the maintenance of ``node``."""
     return command_line("maintenance", node, "end=True", f"confirm={node}")
 
 
@@ -113,7 +113,7 @@ def foreign_vms(job: Job, node: str) -> list[str]:
 
 
 def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
-    """Return what takes ``node`` out of service; raise Refused with all that speaks against it.
+    """Return the steps that take ``node`` out of service; raise Refused with all obstacles.
 
     A host that is down already, and was fenced, is only marked: deployments then go on without it.
     """
@@ -125,15 +125,12 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
         reasons += [*job.undeployed_votes(), *obstacles(job, node)]
         reasons += texts(problems_of(job.cluster, combined(job.cluster, job.snapshot), ("key",)))
     try:
-        todo = job.plan(job.leader(without=[node]), "standby", hosts=[node], reason=reason)
+        todo = job.ask(job.leader(without=[node]), system_node.plan_standby, [node], reason)
         if is_member and not job.snapshot.is_parked(node):
             reasons += failing_moves(job, todo, waited_for=observed.jobs)
     except KvmhaError as error:
         reasons.append(str(error))
     refuse(reasons)
-
-    def hold() -> None:
-        job.order([node], "hold")
 
     has_vms = any(node in hosts for hosts in job.snapshot.places.values())
     title = f"{node}: {'moving its VMs away, and ' if has_vms else ''}leaving the shared storage"
@@ -143,12 +140,12 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     text = "stop and mask Pacemaker and corosync; SBD releases the watchdog"
     stop = Plan(() if observed.held else (Change(Action.RUN, f"cluster:{node}.stop", None, text),))
     title = f"{node}: stopping the cluster services"
-    leave = Step(stop, hold, title, "vms" if is_member else "")
+    leave = Step(stop, lambda: job.ask(node, system_node.hold), title, "vms" if is_member else "")
     return [*_ending_jobs(job, node), empty, leave]
 
 
 def busy_vms(job: Job, node: str) -> tuple[str, ...]:
-    """Return a sentence for each VM with a job on ``node``, and what becomes of that."""
+    """Return a sentence for each VM with a job on ``node``, and the job's fate."""
     return tuple(
         cancellation(vm, work)
         if is_task(work)
@@ -174,7 +171,7 @@ def _ending_jobs(job: Job, node: str) -> list[Step]:
 
 
 def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
-    """Return why the cluster is not fit to do without ``node``; less where that is under way."""
+    """Return the reasons why ``node`` cannot leave. Skip health checks if it is in standby."""
     unfit = []
     if not job.snapshot.is_parked(node):
         unfit += job.problems(gate) + excuses.blamed(job.master, job.snapshot)
@@ -202,13 +199,13 @@ def failing_moves(job: Job, todo: Plan, waited_for: Collection[str] = ()) -> lis
 
 
 def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:
-    """Return what brings ``node`` back: the settings it ``missed``, its start, and ``back``."""
+    """Return the steps that bring ``node`` back: ``missed`` settings, its start, and ``back``."""
 
     def start() -> None:
         delay = needs_start_delay(job.snapshot, node)
         after = ", after any SBD start delay" if delay else ""
         job.master.progress(f"{node}: starting the cluster services{after}")
-        job.order([node], "start", delay=delay)
+        job.ask(node, system_node.start, delay=delay)
 
     change = Change(Action.RUN, f"cluster:{node}.start", None, "start corosync, SBD and Pacemaker")
     starts = Plan(() if job.snapshot.node(node).pacemaker else (change,))
@@ -221,7 +218,7 @@ def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:
 
 
 def _regaining_quorum(job: Job, node: str) -> Plan:
-    """Return what follows when the vote of ``node`` gives the others their quorum back."""
+    """Return the fencings that follow when the vote of ``node`` restores the quorum."""
     if not any(other.pacemaker for other in job.snapshot.nodes):
         hint = f"salt-run kvmha.start confirm={job.cluster.cluster.name}"
         raise Refused("the cluster runs on no node", hint=hint)
@@ -233,7 +230,7 @@ def _regaining_quorum(job: Job, node: str) -> Plan:
 
 
 def _catch_up(job: Job, node: str) -> None:
-    """Apply what ``node`` has missed. The new snapshot shows whether it is being fenced."""
+    """Apply the settings that ``node`` has missed. The new snapshot shows if it is being fenced."""
     missed, job.snapshot = _missed(job, node)
     if missed:
         job.master.progress(f"{node}: bringing its settings up to date")
@@ -246,9 +243,10 @@ def _catch_up(job: Job, node: str) -> None:
 
 def _install_services(job: Job, node: str) -> Plan:
     """Give the running ``node`` the services that it lacks, such as those for the boot."""
-    todo, others = job.plan(node, _SERVICES), set(job.master.in_service(job.cluster)) - {node}
-    is_deployed = todo and any(not job.plan(name, _SERVICES) for name in sorted(others))
-    return job.apply(node, _SERVICES, todo) if is_deployed else Plan()
+    todo = job.ask(node, system_node.plan_services)
+    others = sorted(set(job.master.in_service(job.cluster)) - {node})
+    is_deployed = todo and any(not job.ask(name, system_node.plan_services) for name in others)
+    return job.ask(node, system_node.install_services, todo.digest) if is_deployed else Plan()
 
 
 def _record_memory(job: Job, node: str) -> Plan:
@@ -258,7 +256,7 @@ def _record_memory(job: Job, node: str) -> Plan:
     """
 
     def due(name: str) -> tuple[Change, ...]:
-        return plan_of(name, job.call([name], MEMORY.function)[name]).changes
+        return job.ask(name, system_node.plan_memory).changes
 
     hosts = job.master.in_service(job.cluster)
     if not due(node) or all(any(it.old is None for it in due(name)) for name in hosts):
@@ -270,18 +268,19 @@ def _record_memory(job: Job, node: str) -> Plan:
 def _standby(job: Job, node: str, reason: str) -> Plan:
     """Begin or end the standby. VMs may have moved since the preview, so it is planned again."""
     leader = job.leader(without=[node])
-    todo = job.plan(leader, "standby", hosts=[node], reason=reason)
+    todo = job.ask(leader, system_node.plan_standby, [node], reason)
     todo.refuse_above(job.allowed, job.command)
     for host, vm, _ in () if reason else _in_the_way(job, todo):
         job.ask(host, make_way, vm)
     if not reason and (reasons := failing_moves(job, todo)):
         text = f"{node} stays in standby, because VMs would move to it:"
         raise Refused("\n".join([text, *reasons]), hint=f"fix that, then: {job.command}")
-    return job.apply(leader, "standby", todo, hosts=[node], reason=reason)
+    job.announce(todo)
+    return job.ask(leader, system_node.set_standby, [node], reason, todo.digest)
 
 
 def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
-    """Return the settings that the others got while ``node`` was away, and what all see now.
+    """Return the settings that the others got while ``node`` was away, and a new snapshot.
 
     Raises Refused where the others lack them, too: the node would join with other settings.
     """

@@ -7,10 +7,12 @@ from __future__ import annotations
 
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
 from kvmha.fencing.system_watchdog import nowayout
 from kvmha.health.stopping import reset
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
+from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.tasks import system as tasks
 
 _UNITS = ("corosync", "pacemaker")  # sbd and corosync-qdevice come and go with corosync
@@ -49,3 +51,14 @@ def release(runner: Runner) -> None:
     """Let the cluster services be started again; systemd reads all units anew."""
     runner.run(["systemctl", "unmask", *_UNITS])
     tasks.admit()
+
+
+def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:
+    """Wait until this node, ``name``, has joined; TimedOut after ``deadlines.membership``."""
+
+    def missing() -> str:
+        node = pacemaker.status(runner)["nodes"].get(name, {})
+        is_there = node.get("online") and not node.get("pending")
+        return "" if is_there else f"{name} is not online in Pacemaker"
+
+    eventually(missing, timeout=spec.deadlines.membership / 1000)

@@ -1,4 +1,4 @@
-"""Emptying nodes, or the whole cluster, and using them again: planned by Pacemaker's scheduler."""
+"""Change the standby of nodes, or stop all resources, as planned by Pacemaker's scheduler."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ class Switch:
 
 
 def standby(nodes: Sequence[str], reason: str) -> list[Switch]:
-    """Return what puts ``nodes`` into standby for one of REASONS; an empty ``reason`` ends that.
+    """Return the switches for a standby of ``nodes`` for one of REASONS; no ``reason`` ends it.
 
-    By the reason the next run knows what a killed one began.
+    The reason tells the next run which job was killed.
     """
     if reason and reason not in REASONS:
         raise KvmhaError(f"reason: {reason!r} is unknown", hint=", ".join(REASONS))
@@ -46,7 +46,7 @@ def standby(nodes: Sequence[str], reason: str) -> list[Switch]:
 
 
 def stop_all(on: bool) -> list[Switch]:
-    """Return what stops all resources in the order of their constraints, or lets them start."""
+    """Return the switch that stops all resources in order, or lets them start."""
     return [Switch("stop-all-resources", on)]
 
 
@@ -60,7 +60,7 @@ def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
 
 
 def plan_turns(runner: Runner, nodes: Sequence[str]) -> dict[str, Plan]:
-    """Return what moves when each of ``nodes`` in turn goes into standby and comes back."""
+    """Return the moves when each of ``nodes`` in turn goes into standby and comes back."""
     text, turns = pacemaker.require_cib(runner), {}
     for node in nodes:
         leave = _propose(runner, standby([node], "patch"), text)

@@ -11,22 +11,29 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core import records
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.unknown import Unknown
 from kvmha.deployment import restarts
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.stopping import reset
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_health import observe
-from kvmha.jobs.system_job import Job, plan_of
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_nodes import Nodes, is_silent
 from kvmha.jobs.system_runner import Step, perform, preview
 from kvmha.jobs.system_silence import still_silent
 from kvmha.operations.maintenance.system_master import failing_moves, obstacles
-from kvmha.operations.node_removal.system_node import NODE
+from kvmha.operations.maintenance.system_node import plan_standby, set_standby
+from kvmha.operations.node_removal.system_node import (
+    Departure,
+    depart,
+    former_ids,
+    plan_departure,
+)
 from kvmha.operations.vm_tasks.system_node import listed
 from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.call_minions import call_by_ids
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.tasks.record import RUNNING, busy, is_blocking
@@ -48,7 +55,7 @@ class _Removal:
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return what is to be done to the nodes that have left the pillar; mostly nothing."""
+    """Plan the removal of the nodes that have left the pillar, if any."""
     pillar, cluster = master.cluster(spec)
     if not former_minions(master, cluster):
         return Plan().to_dict()
@@ -56,14 +63,14 @@ def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 
 def of_snapshot(master: Master, pillar: str, cluster: ClusterSpec, snapshot: Snapshot) -> Plan:
-    """Return the same by what the nodes see; raise Refused where ``nodes`` cannot change so."""
+    """Return the same from ``snapshot``; raise Refused where ``nodes`` cannot change so."""
     return preview(_steps(Job(master, pillar, cluster, snapshot)))
 
 
 def apply(
     master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says. Nodes stop one at a time, so that the rest always has quorum."""
+    """Apply ``plan``. Nodes stop one at a time, so that the rest always has quorum."""
     job = Job.of(master, spec)
     steps = _steps(job)
     preview(steps).refuse_stale(expect)
@@ -76,11 +83,7 @@ def _removal(job: Job) -> _Removal:
     present = {name for node in job.snapshot.nodes for name in node.members}
     removal.running = sorted(present - {node.name for node in job.cluster.nodes})
     if minions and any(node.pacemaker for node in job.snapshot.nodes):
-        removal.ids = {
-            change.address.removeprefix(NODE): str(change.old)
-            for change in job.plan(job.leader(), "forget").changes
-            if change.address.startswith(NODE)
-        }
+        removal.ids = job.ask(job.leader(), former_ids)
     silent = job.master.run.silent
     fenced = {name for name in removal.ids if is_fenced(job.snapshot, name)}
     if fenced:  # only the minion of a host that answers can tell its node's name
@@ -88,14 +91,14 @@ def _removal(job: Job) -> _Removal:
         silent |= still_silent(job.master, dead - silent)
     asked = [minion for minion in minions if removal.ids and minion not in silent]
     reasons = []
-    for minion, answer in _call(job, asked, "leave_plan").items() if asked else ():
-        if answer is None:
+    for minion, answer in _departures(job, asked).items():
+        if is_silent(answer):
             silent.add(minion)
-        elif "changes" in answer and str(answer.get("base")) in removal.ids:
-            removal.leaves[minion] = plan_of(minion, answer)
-            if driver := answer.get("nowayout"):
-                reasons.append(reset(answer["base"], driver))
-            reasons += _paused(job, answer["base"], answer.get("paused", ()))
+        elif not isinstance(answer, Unknown) and (name := answer.plan.base) in removal.ids:
+            removal.leaves[minion] = answer.plan
+            incidents.remember_answer(job.master, minion, {"power_cuts": answer.power_cuts})
+            reasons += [reset(name, answer.nowayout)] if answer.nowayout else []
+            reasons += _paused(job, name, answer.paused)
     reasons += [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
     reasons += _tasks(job, removal.running)
     reasons = reasons or [
@@ -104,9 +107,7 @@ def _removal(job: Job) -> _Removal:
     if reasons:
         raise Refused("\n".join(dict.fromkeys(reasons)))
     if removal.running:
-        removal.standby = job.plan(
-            job.leader(), "standby", hosts=removal.running, reason="maintenance"
-        )
+        removal.standby = job.ask(job.leader(), plan_standby, removal.running, "maintenance")
         if reasons := failing_moves(job, removal.standby):
             raise Refused("\n".join(reasons))
     return removal
@@ -117,7 +118,8 @@ def _steps(job: Job) -> list[Step]:
     hosts, standby = removal.running, removal.standby
 
     def empty() -> Plan:
-        return job.apply(job.leader(), "standby", standby, hosts=hosts, reason="maintenance")
+        job.announce(standby)
+        return job.ask(job.leader(), set_standby, hosts, "maintenance", standby.digest)
 
     title = f"removal: moving the VMs away from {', '.join(hosts)}"
     steps = [Step(Plan(standby.changes, impact=standby.impact), empty, title)] if hosts else []
@@ -131,10 +133,8 @@ def _steps(job: Job) -> list[Step]:
 
 def _leave(job: Job, minion: str, leave: Plan, *, is_running: bool) -> Step:
     def act() -> None:
-        options = {"expect": leave.digest, "migration_user": job.cluster.libvirt.migration.user}
-        answer = _call(job, [minion], "leave_apply", **options)[minion]
-        if not answer or "error" in answer:
-            raise KvmhaError(f"{leave.base}: {answer['error'] if answer else 'no response'}")
+        cluster, user = job.cluster.cluster.name, job.cluster.libvirt.migration.user
+        _former(job, [minion]).ask(minion, depart, cluster, leave.digest, user)
 
     cost = Disruption.CLUSTER_STOP if is_running else Disruption.NONE
     changes = (replace(change, disruption=cost, hits=(leave.base,)) for change in leave.changes)
@@ -235,16 +235,18 @@ def former_minions(master: Master, cluster: ClusterSpec) -> list[str]:
     return sorted(known - {node.minion_id for node in cluster.nodes})
 
 
-def _call(job: Job, minions: list[str], function: str, **kwargs: Any) -> dict[str, Any]:
-    """Ask minions that are no nodes any more, and may have no pillar."""
-    kwargs["cluster"], seconds = job.cluster.cluster.name, job.cluster.deadlines.answer / 1000
-    names = {minion: minion for minion in minions}
-    answers = call_by_ids(
-        job.master.cmd, names, f"kvmha_maintenance.{function}", kwargs, timeout=seconds
-    )
-    for minion, answer in answers.items():
-        incidents.remember_answer(job.master, minion, answer)
-    return answers
+def _former(job: Job, minions: list[str]) -> Nodes:
+    """Return ``minions`` that are no nodes any more, and may have no pillar."""
+    return replace(job.nodes, minions={minion: minion for minion in minions}, pillar="")
+
+
+def _departures(job: Job, minions: list[str]) -> dict[str, Departure | Unknown]:
+    """Ask them for their plans. No deployment has given them the master's version of kvmha."""
+    nodes, cluster = _former(job, minions), job.cluster.cluster.name
+    answers = nodes.try_each(minions, plan_departure, cluster)
+    failed = [name for name, it in answers.items() if isinstance(it, Unknown) and not is_silent(it)]
+    job.master.sync_minions(failed)
+    return answers | nodes.try_each(failed, plan_departure, cluster)
 
 
 def retired_ids(job: Job) -> dict[str, str]:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import platform
+from collections.abc import Mapping
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -15,11 +18,14 @@ from kvmha.core.wait import eventually
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.fencing import system_sbd as sbd
+from kvmha.fencing.system_watchdog import nowayout
 from kvmha.health.snapshot import HALTED
+from kvmha.health.system_incidents import power_cuts
 from kvmha.host import system_boot as boot
 from kvmha.host import system_runtime as runtime
 from kvmha.host import system_services as services
 from kvmha.host import system_timer
+from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.monitoring.desired import METRICS
 from kvmha.notifications import system as notifications
 from kvmha.operations.maintenance import system_services
@@ -43,8 +49,38 @@ _COPIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
 # --- on the node that leaves -------------------------------------------------------------------
 
 
+@dataclass(frozen=True)
+class Departure:
+    """The ``plan`` of a host that leaves, and its facts, which no snapshot has any more.
+
+    ``nowayout`` is the driver of SBD's watchdog if that would reset the host when SBD stops.
+    """
+
+    has_single_lines = True
+
+    plan: Plan
+    nowayout: str
+    paused: tuple[str, ...]
+    power_cuts: Mapping[str, int]
+
+
+@looks
+def plan_departure(minion: Minion, cluster: str) -> Departure:
+    """Plan the removal of this host, which may have no pillar, from ``cluster``."""
+    todo = plan_leave(cluster, platform.node())
+    return Departure(todo, nowayout(), tuple(paused(minion.runner)), power_cuts())
+
+
+@acts
+def depart(minion: Minion, cluster: str, expect: str | None, migration_user: str) -> Plan:
+    """Apply that plan, whose digest is ``expect``; Refused while resources are active here."""
+    todo = plan_leave(cluster, platform.node())
+    todo.carry_out(expect, lambda: leave(minion.runner, todo.base, migration_user))
+    return todo
+
+
 def plan_leave(cluster: str, name: str) -> Plan:
-    """Return what takes this host, ``name``, out of ``cluster``; empty where it is not in it.
+    """Plan the removal of this host, ``name``, from ``cluster``; empty where it is not in it.
 
     ``base`` of the plan is ``name``.
     """
@@ -125,8 +161,14 @@ def _keep_quorum(runner: Runner, name: str) -> None:
 # --- on a node that stays ----------------------------------------------------------------------
 
 
+@looks
+def former_ids(here: NodeContext) -> dict[str, str]:
+    """Return name -> id of the nodes that Pacemaker has, and the pillar has not."""
+    return {node.get("uname"): node.get("id") for node in _former(here.runner, here.cluster)}
+
+
 def plan_forget(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Return what Pacemaker and SBD's disks still have of nodes that ``spec`` does not have."""
+    """Plan the removal of former nodes from Pacemaker and from SBD's disks."""
     changes = []
     for node in _former(runner, spec):
         name = node.get("uname")
@@ -139,7 +181,7 @@ def plan_forget(runner: Runner, spec: ClusterSpec) -> Plan:
 
 
 def forget(runner: Runner, spec: ClusterSpec) -> None:
-    """Do what ``plan_forget`` says.
+    """Apply ``plan_forget``.
 
     Raises Refused unless the cluster has quorum and knows that these nodes are down. A cluster that
     has just started fences them first: that is waited for, up to ``deadlines.membership``.
@@ -217,5 +259,5 @@ def _slots_of(spec: ClusterSpec, name: str) -> list[str]:
     disks = []
     for disk in spec.fencing.disks:
         with suppress(KvmhaError):
-            disks += [disk] * (name in sbd.read_header(disk)[1])
+            disks += [disk] if name in sbd.read_header(disk)[1] else []
     return disks

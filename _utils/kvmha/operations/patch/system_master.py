@@ -7,18 +7,21 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
+from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import texts
 from kvmha.core.plan import Action, Change, Placement, Plan
 from kvmha.core.values import age
 from kvmha.health import sickness
 from kvmha.health.stopping import resets
-from kvmha.jobs.system_job import Job, plan_of, refuse
+from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_nodes import is_silent
 from kvmha.jobs.system_runner import Step, Work, in_sequence, perform, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.window import next_time
 from kvmha.operations.maintenance import system_master as maintenance
-from kvmha.operations.patch.system_node import REBOOT
+from kvmha.operations.maintenance.system_node import plan_turns
+from kvmha.operations.patch.system_node import REBOOT, boot_id, plan_updates, reboot, update
 from kvmha.salt_adapter.system_salt_master import Master
 
 _REASON = "patch"
@@ -66,7 +69,7 @@ def _work(job: Job, until: str, end: datetime | None) -> Work:
         confirm=job.cluster.cluster.name,
         effect=f"updates and may reboot {', '.join(turns)}",
         command=("patch", f"until={until}") if until else ("patch",),
-        backup="before package updates",
+        backup=partial(around_change, reason="before package updates"),
         notes=[_WINDOW.format(end)] if end else [],
     )
 
@@ -81,7 +84,7 @@ def _turns(job: Job) -> dict[str, Plan]:
         if not snapshot.node(name).answered:
             _wait_for_boot(job, name, before=None)
     job.master.progress("checking all hosts for updates")
-    updates = {name: plan_of(name, plan) for name, plan in job.call(names, "updates_plan").items()}
+    updates = job.ask_each(names, plan_updates)
     hosts = list(dict.fromkeys([*begun, *filter(updates.get, names)]))
     if not hosts:
         return {}
@@ -98,11 +101,9 @@ def _turns(job: Job) -> dict[str, Plan]:
         refuse(texts(sickness.harmed(job.cluster, job.snapshot, hosts, later=True)))
     maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
     leader = job.leader()
-    moves = job.call([leader], "turns", hosts=hosts)[leader].get("plans", ())
-    return {
-        name: _turn(name, updates[name], plan_of(leader, moved), maintenance.busy_vms(job, name))
-        for name, moved in zip(hosts, moves, strict=True)
-    }
+    moves = job.ask(leader, plan_turns, hosts)
+    refuse([f"{leader}: invalid response: no plan for {it}" for it in hosts if it not in moves])
+    return {it: _turn(it, updates[it], moves[it], maintenance.busy_vms(job, it)) for it in hosts}
 
 
 def _turn(node: str, updates: Plan, moves: Plan, busy: tuple[str, ...]) -> Plan:
@@ -126,17 +127,17 @@ def _needs_reboot(updates: Plan) -> bool:
 
 
 def _patch(job: Job, node: str) -> tuple[str, Mapping[str, Placement]]:
-    """Take ``node`` out, update it and bring it back; return a summary, and what has moved."""
+    """Take ``node`` out, update it and bring it back; return a summary, and the moves."""
     _wait_for_replicas(job, node)
     out = perform(job, maintenance.leave_steps(job, node, _REASON))  # refuses new problems
     job.master.progress(f"{node}: installing updates")
-    answer = job.order([node], "update")[node]
-    if answer.get("reboot"):
+    updated = job.ask(node, update)
+    if updated.needs_reboot:
         job.master.progress(f"{node}: rebooting")
-        _wait_for_boot(job, node, job.order([node], "reboot")[node].get("boot"))
+        _wait_for_boot(job, node, job.ask(node, reboot))
     back = perform(job, maintenance.return_steps(job, node, Plan(), Plan()))
-    reboot = "rebooted" if answer.get("reboot") else "no reboot needed"
-    summary = f"packages updated: {answer.get('updated')}, {reboot}"
+    outcome = "rebooted" if updated.needs_reboot else "no reboot needed"
+    summary = f"packages updated: {updated.packages}, {outcome}"
     return summary, in_sequence([out, back]).placement
 
 
@@ -154,7 +155,8 @@ def _wait_for_replicas(job: Job, node: str) -> None:
 
 def _wait_for_boot(job: Job, node: str, before: str | None) -> None:
     def missing() -> str:
-        is_back = job.activity([node])[node].get("boot", before) != before
+        now = job.nodes.try_each([node], boot_id)[node]
+        is_back = not is_silent(now) if before is None else isinstance(now, str) and now != before
         return "" if is_back else f"{node} is not back from its reboot"
 
     job.master.progress(f"  waiting for {node} to respond")

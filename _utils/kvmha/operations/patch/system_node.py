@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
@@ -11,11 +12,21 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
+from kvmha.host import system_packages as packages
 from kvmha.host import system_services as services
+from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.vms.libvirt.system_client import Libvirt
 
 REBOOT = "host:reboot"
 _FLAGS = ("run/reboot-needed", "run/reboot-required")  # of libzypp, and of Debian's packages
+
+
+@dataclass(frozen=True)
+class Updated:
+    """The number of updated ``packages``."""
+
+    packages: int
+    needs_reboot: bool
 
 
 def plan(installed: Mapping[str, str], offered: Mapping[str, str], root: Path = Path("/")) -> Plan:
@@ -31,8 +42,9 @@ def plan(installed: Mapping[str, str], offered: Mapping[str, str], root: Path = 
     return Plan((*changes, *(Change(Action.RUN, REBOOT, None, why) for why in reasons[:1])))
 
 
-def boot_id() -> str:
-    """Return what the kernel chooses anew at each boot."""
+@looks
+def boot_id(_minion: Minion) -> str:
+    """Return the ID that the kernel chooses at each boot."""
     return (files.read("/proc/sys/kernel/random/boot_id") or "").strip()
 
 
@@ -44,7 +56,30 @@ def refuse_in_service(runner: Runner, name: str) -> None:
         raise Refused(f"{name} still runs {', '.join(active)}", hint="virsh shutdown NAME there")
 
 
-def reboot(runner: Runner) -> None:
-    """Reboot in a few seconds, when the minion has answered."""
+@looks
+def plan_updates(here: NodeContext) -> Plan:
+    """Refresh the package lists, and return the updates."""
+    salt, limit = here.minion.salt, here.cluster.deadlines.packages
+    offered = packages.in_time(limit, lambda: salt["pkg.list_upgrades"](refresh=True))
+    return plan(salt["pkg.list_pkgs"](), offered)
+
+
+@acts
+def update(here: NodeContext) -> Updated:
+    """Install all updates on a node in maintenance."""
+    refuse_in_service(here.runner, here.node)
+    salt, limit, options = here.minion.salt, here.cluster.deadlines.packages, {}
+    if here.minion.grains["os_family"] == "Debian":
+        packages.mend_dpkg(here.runner)
+        options["dist_upgrade"] = True  # a new kernel is a new package there
+    changed = packages.in_time(limit, lambda: salt["pkg.upgrade"](refresh=False, **options))
+    return Updated(len(changed), needs_reboot=bool(plan({}, {})))
+
+
+@acts
+def reboot(here: NodeContext) -> str:
+    """Reboot a node in maintenance once its minion has answered; return the current boot ID."""
+    refuse_in_service(here.runner, here.node)
     timer = ["--on-active=5s", "--timer-property=AccuracySec=1s"]
-    runner.run(["systemd-run", "--quiet", "--collect", *timer, "systemctl", "reboot"])
+    here.runner.run(["systemd-run", "--quiet", "--collect", *timer, "systemctl", "reboot"])
+    return boot_id(here.minion)

@@ -9,6 +9,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
+from kvmha.core.unknown import Unknown
 from kvmha.deployment import restarts
 from kvmha.health import gates, sickness
 from kvmha.health.stopping import resets
@@ -16,18 +17,20 @@ from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.jobs.system_runner import Step, perform
 from kvmha.jobs.system_states import leader_of_run
 from kvmha.migration.moves import Move, moves
 from kvmha.migration.system_master import check_moves
-from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
+from kvmha.operations.maintenance.system_node import plan_standby
+from kvmha.operations.rolling_restart import system_node
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return whose cluster services have to restart to take their settings, and what that stops.
+    """Return the nodes whose cluster services must restart for new settings, and the impact.
 
     Where *cluster_stop* is not allowed, notes name the nodes and the command. Without SBD disks
     the plan ends with the time that the cluster waits for a lost node, where it may be shorter.
@@ -51,23 +54,15 @@ def apply(
     if turns:
         _restart(Job.of(master, spec), {node: nodes[node] for node in turns})
     if restarts.shortens(todo):
-        shorter = {"spec": pillar, "part": "fencing", "shorten_wait": True}
-        shorter["allow"] = allowance(master.pillar).to_dict()
-        leader = leader_of_run(master, pillar, cluster)
-        call_all_minions(master.cmd, cluster, "pacemaker.apply", shorter, nodes={leader})
+        leader, allow = leader_of_run(master, pillar, cluster), allowance(master.pillar).to_dict()
+        Nodes.of(master, pillar, cluster).ask(leader, system_node.shorten_wait, allow)
     return replace(todo, impact=()).to_dict()
 
 
 def _plans(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict[str, Plan]]:
     """Return the plan of the cluster, and those of its nodes."""
-    answers = call_all_minions(
-        master.cmd,
-        cluster,
-        "kvmha.restart_plan",
-        {"spec": pillar},
-        nodes=master.in_service(cluster),
-    )
-    nodes = {node: Plan.from_dict(answer) for node, answer in answers.items()}
+    names = master.in_service(cluster)
+    nodes = Nodes.of(master, pillar, cluster).ask_each(names, system_node.plan_restart)
     return of_nodes(master, pillar, cluster, nodes), nodes
 
 
@@ -97,15 +92,11 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
 
 
 def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
-    """Return what the CIB lacks; nothing where it cannot be seen: the stage of fencing tells."""
+    """Return the CIB's fencing changes; none if unknown, which the stage of fencing reports."""
     leader = leader_of_run(master, pillar, cluster)
-    kwargs = {"spec": pillar, "part": "fencing", "shorten_wait": True}
-    seconds = cluster.deadlines.answer / 1000
-    answers = call_minions(
-        master.cmd, cluster, "pacemaker.plan", kwargs, timeout=seconds, nodes={leader}
-    )
-    answer = answers[leader]
-    return Plan.from_dict(answer) if answer and "changes" in answer else Plan()
+    nodes = Nodes.of(master, pillar, cluster)
+    answer = nodes.try_each([leader], system_node.plan_shorter_wait)[leader]
+    return Plan() if isinstance(answer, Unknown) else answer
 
 
 def _restart(job: Job, nodes: dict[str, Plan]) -> None:
@@ -132,10 +123,7 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
     def restart(node: str) -> None:
         if reasons := _harmed(job, [node]):  # the turns before have moved VMs
             raise KvmhaError("\n".join([f"{node} was not restarted:", *reasons]))
-        order = {"spec": job.pillar, "expect": nodes[node].digest}
-        call_all_minions(
-            master.cmd, cluster, "kvmha.restart_apply", order, nodes={node}, timeout=limit
-        )
+        job.ask(node, system_node.restart_services, nodes[node].digest)
         master.wait(missing, timeout=limit, interval=2)
 
     steps = [
@@ -143,8 +131,8 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
     ]
     with incidents.told_with_errors(master):
         perform(job, steps)
-    if cluster.corosync.quorum.device.model:  # what had to wait for the longer watchdog
-        job.call([node.name for node in cluster.nodes], "corosync.apply")
+    if cluster.corosync.quorum.device.model:  # its settings had to wait for the longer watchdog
+        job.ask_each([node.name for node in cluster.nodes], system_node.update_corosync)
 
 
 def _harmed(job: Job, nodes: Collection[str]) -> list[str]:
@@ -158,7 +146,7 @@ def _failing_migrations(job: Job, node: str) -> list[str]:
     if not vms:
         return []
     try:
-        standby = job.plan(job.leader(), "standby", hosts=[node], reason="maintenance")
+        standby = job.ask(job.leader(), plan_standby, [node], "maintenance")
         planned = [move for move in moves(standby, snapshot) if move.is_live and move.vm in vms]
     except KvmhaError:  # a VM that has no other host prevents a standby, but not a restart
         planned = [
@@ -171,7 +159,7 @@ def _failing_migrations(job: Job, node: str) -> list[str]:
 
 
 def _check_gates(job: Job) -> tuple[list[str], list[str]]:
-    """Return what keeps the gate of membership closed, and what keeps the others closed."""
+    """Return the problems at the gate of membership, and those at the other gates."""
     away = gates.gate("quorate").problems(job.cluster, job.snapshot)
     others = gates.gate("vms").problems(job.cluster, job.snapshot)  # looks at all
     return texts(away), texts(problem for problem in others if problem not in away)

@@ -1,15 +1,14 @@
-"""The cluster services of this node: what they run with, and their restart."""
+"""The cluster services of this node: their active settings, and their restart."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.core.wait import eventually
 from kvmha.corosync import desired as corosync_desired
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
@@ -17,7 +16,8 @@ from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import restarts
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.desired_sbd import WATCHDOG
-from kvmha.operations.maintenance.system_services import refuse_reset
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.operations.maintenance.system_services import refuse_reset, wait_online
 from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import migration_time
@@ -29,7 +29,7 @@ from kvmha.vms.libvirt.system_client import Libvirt
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     """Return the settings that a restart of the cluster on this node, ``name``, would bring.
 
-    One program, and one more where there is any. ``impact`` tells what that means for the VMs here.
+    One program, and one more where there is any. ``impact`` has the effect on the VMs here.
     """
     changes = outstanding(runner, spec)
     if not changes:
@@ -39,7 +39,7 @@ def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
 
 
 def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tuple[Change, ...]:
-    """Return what the cluster services on this node would read at their next start."""
+    """Return the new settings that the cluster services would read at their next start."""
     environment = started_with.variables(root / "proc")
     device = watchdog.device(spec.fencing.sbd, root) if spec.fencing.sbd else ""
     if watchdog.is_same(device, fed := environment.get(WATCHDOG, ""), root):
@@ -62,7 +62,7 @@ def apply(
 ) -> Plan:
     """Stop Pacemaker, corosync and with it sbd; ``start`` them; wait until all is settled.
 
-    Pacemaker moves what runs here to other nodes before it stops. Raises KvmhaError, with nothing
+    Pacemaker moves the resources to other nodes before it stops. Raises KvmhaError, with nothing
     stopped, where the node could not join the others again, and TimedOut when it does not.
     """
     if any(map(restarts.takes_all, todo.changes)):
@@ -85,12 +85,34 @@ def apply(
     return Plan(todo.changes, todo.base, placement=moved.placement)
 
 
-def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:
-    """Wait until this node, ``name``, has joined; TimedOut after ``deadlines.membership``."""
+@looks
+def plan_restart(here: NodeContext) -> Plan:
+    """Return the settings that wait for a restart of this node's cluster services."""
+    cluster = corosync.fitted(here.runner, here.cluster, here.minion.grains)
+    return plan(here.runner, cluster, here.node)
 
-    def missing() -> str:
-        node = pacemaker.status(runner)["nodes"].get(name, {})
-        is_there = node.get("online") and not node.get("pending")
-        return "" if is_there else f"{name} is not online in Pacemaker"
 
-    eventually(missing, timeout=spec.deadlines.membership / 1000)
+@acts
+def restart_services(here: NodeContext, expect: str) -> None:
+    """Apply that plan, whose digest is ``expect``."""
+    here.minion.salt["kvmha.restart_apply"](here.minion.document, expect)
+
+
+@acts
+def update_corosync(here: NodeContext) -> None:
+    """Apply the corosync settings that had to wait for the restarts, unless they disrupt."""
+    here.minion.salt["corosync.apply"](here.minion.document)
+
+
+@looks
+def plan_shorter_wait(here: NodeContext) -> Plan:
+    """Plan the fencing settings that are safe once all nodes run with the pillar's watchdog."""
+    planned = here.minion.salt["pacemaker.plan"](here.minion.document, "fencing", shorten_wait=True)
+    return Plan.from_dict(planned)
+
+
+@acts
+def shorten_wait(here: NodeContext, allow: Mapping[str, str]) -> None:
+    """Apply that plan, within ``allow``."""
+    minion = here.minion
+    minion.salt["pacemaker.apply"](minion.document, "fencing", allow=allow, shorten_wait=True)

@@ -9,8 +9,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
+from kvmha.config_backup.system_master import around_change
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
@@ -22,8 +24,9 @@ from kvmha.jobs.absence import dead, is_down, needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
+from kvmha.operations.maintenance import system_node as maintenance_node
 from kvmha.operations.maintenance.system_master import busy_vms, end_command
-from kvmha.operations.shutdown.system_node import stop_waiting
+from kvmha.operations.shutdown.system_node import plan_stop_all, stop_all, stop_waiting
 from kvmha.operations.vm_tasks.system_node import vacate
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -73,7 +76,7 @@ def _stop(job: Job) -> Work:
         notes=_skipped(absent),
         confirm=name,
         effect="shuts down all VMs and stops the cluster",
-        backup="before a cluster stop",
+        backup=partial(around_change, reason="before a cluster stop"),
         closing=closing,
     )
 
@@ -131,14 +134,15 @@ def _fence(job: Job, absent: Collection[str]) -> Step:
 
 def stop_resources(job: Job) -> Step:
     """Return the step that cancels all tasks, and stops all resources."""
-    todo = job.plan(job.leader(), "stop_all")
+    todo = job.ask(job.leader(), plan_stop_all, stopped=True)
     busy = [node.name for node in job.snapshot.nodes if node.jobs]
     ended = (line for node in busy for line in busy_vms(job, node))
 
     def act() -> Plan:
         with suppress(KvmhaError):  # power may be running out, and the unmount kills the rest
             job.ask_each(busy, vacate, "for the stop of the cluster", force=True)
-        done = job.apply(job.leader(), "stop_all", todo)
+        job.announce(todo)
+        done = job.ask(job.leader(), stop_all, todo.digest, stopped=True)
         return Plan(done.changes, placement=done.placement)
 
     shown = replace(todo, impact=(*ended, *todo.impact))
@@ -149,8 +153,8 @@ def stop_services(job: Job, nodes: Collection[str]) -> Step:
     """Return the step that stops and masks the cluster services of the idle ``nodes``."""
 
     def act() -> None:
-        job.order(nodes, "stop_pacemaker")
-        job.order(nodes, "hold")
+        job.ask_each(nodes, maintenance_node.stop_pacemaker)
+        job.ask_each(nodes, maintenance_node.hold)
 
     text = f"stop and mask Pacemaker and corosync on {', '.join(nodes)}"
     change = Change(Action.RUN, "cluster:stop", None, text, Disruption.CLUSTER_STOP)
@@ -162,11 +166,11 @@ def start_services(job: Job) -> Step:
     nodes = map(job.snapshot.node, job.master.in_service(job.cluster))
     names = [node.name for node in nodes if node.held or not node.pacemaker]
     if not names:
-        return Step(Plan(), Plan, gate="quorate")
+        return Step.wait_for("quorate")
 
     def act() -> None:
         delay = any(needs_start_delay(job.snapshot, name) for name in names)
-        job.order(names, "start", delay=delay)
+        job.ask_each(names, maintenance_node.start, delay=delay)
 
     text = f"start the cluster services on {', '.join(names)}"
     change = Change(Action.RUN, "cluster:services", None, text)
@@ -178,8 +182,9 @@ def start_resources(job: Job, gate: str = "") -> Step:
 
     def act() -> Plan:
         leader = job.leader()
-        todo = job.plan(leader, "stop_all", stopped=False)
-        done = job.apply(leader, "stop_all", todo, stopped=False)
+        todo = job.ask(leader, plan_stop_all, stopped=False)
+        job.announce(todo)
+        done = job.ask(leader, stop_all, todo.digest, stopped=False)
         return Plan((change,), placement=done.placement)
 
     change = Change(Action.RUN, "cluster:start", None, "start storage and VMs")
@@ -198,7 +203,7 @@ def _leave_out_dead(job: Job) -> list[str]:
     absent = [it for it in job.away() if it in known and not job.snapshot.node(it).answered]
     job.leave_out(absent)
     half = f"a deployment stopped the cluster, and was interrupted (hint: {restarts.COMMAND})"
-    reasons = [half] * is_changing(job)
+    reasons = [half] if is_changing(job) else []
     for node in (node for node in job.snapshot.nodes if node.name not in absent):
         if job.snapshot.reason_of(node.name):
             reasons.append(f"{node.name} is in maintenance (hint: {end_command(node.name)})")

@@ -1,10 +1,11 @@
-"""A node's part in starting the cluster without one of its hosts."""
+"""A node's part in stopping and starting the cluster."""
 
 from __future__ import annotations
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext, acts
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.operations.maintenance import system_standby as standby
 
 
 def cancel_wait_for_all(runner: Runner) -> None:
@@ -17,3 +18,15 @@ def stop_waiting(here: NodeContext) -> Plan:
     """Do the same for the master."""
     cancel_wait_for_all(here.runner)
     return Plan()
+
+
+@looks
+def plan_stop_all(here: NodeContext, *, stopped: bool) -> Plan:
+    """Plan the stop of all resources, or their start."""
+    return standby.plan(here.runner, standby.stop_all(stopped))
+
+
+@acts
+def stop_all(here: NodeContext, expect: str | None, *, stopped: bool) -> Plan:
+    """Apply that plan, whose digest is ``expect``, and wait until Pacemaker is idle."""
+    return standby.apply(here.runner, standby.stop_all(stopped), expect, here.tell)

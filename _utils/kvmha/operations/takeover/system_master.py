@@ -1,4 +1,4 @@
-"""A master learns from the nodes what the former master kept. No node is changed."""
+"""Rebuild the former master's records from the nodes. No node is changed."""
 
 from __future__ import annotations
 
@@ -76,8 +76,7 @@ def _key(job: Job, nodes: Answers) -> Iterator[Step]:
     (source, wanted), *_ = held.items()
 
     def fetch() -> None:
-        answer = job.call([source], "kvmha_backup.collect")[source]
-        key = backups.key_in(master, cluster, source, answer)
+        key = backups.fetch_key(job.nodes, source)
         if node_key.fingerprint(key) != wanted:
             raise KvmhaError(f"{source}: {AUTHKEY} has changed or cannot be read")
         path = master.folder_of(cluster) / "authkey"

@@ -9,11 +9,11 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_job import Job, plan_of, refuse
+from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.operations.vm_deletion.system_node import delete_files, plan_deletion
 from kvmha.salt_adapter.system_salt_master import Master
 
-_NOUN = "libvirt_disk.delete"
 _DELETED = "deleted_vms.json"  # on the master, so that a repeated command knows their names
 
 
@@ -60,13 +60,13 @@ def _work(job: Job, vms: Sequence[str]) -> Work:
 
 def _step(job: Job, vm: str) -> Step:
     """Return the deletion by the node that sees most of the files."""
-    answers = job.call(job.master.in_service(job.cluster), f"{_NOUN}_plan", vm=vm)
-    plans = {node: plan_of(node, answer) for node, answer in answers.items()}
+    plans = job.ask_each(job.master.in_service(job.cluster), plan_deletion, vm)
     node = max(plans, key=lambda node: len(plans[node].changes))
 
     def delete() -> Plan:
         job.master.keep(job.cluster, _DELETED, _deleted(job) | {vm: float(job.master.world.now())})
-        return job.apply(node, _NOUN, plans[node], vm=vm)
+        job.announce(plans[node])
+        return job.ask(node, delete_files, vm, plans[node].digest)
 
     return Step(plans[node], delete)
 

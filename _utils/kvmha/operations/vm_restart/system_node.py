@@ -47,7 +47,7 @@ def plan_restart(here: NodeContext, vm: str, to: str, force: bool) -> Plan:
 
 
 @acts
-def restart(here: NodeContext, vm: str, to: str, force: bool, expect: str) -> Plan:
+def restart(here: NodeContext, vm: str, to: str, force: bool, expect: str | None) -> Plan:
     """Restart ``vm``, if its plan still has the digest ``expect``."""
     todo = plan_restart(here, vm, to, force)
     todo.refuse_stale(expect)

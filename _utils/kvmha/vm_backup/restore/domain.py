@@ -16,7 +16,7 @@ from lxml import etree
 from kvmha.core.errors import KvmhaError
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vms.adopt.desired import snippet
+from kvmha.vms.adopt.desired import PathFacts, snippet
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import generation
 from kvmha.vms.domain import hardware as domain_hardware
@@ -254,7 +254,7 @@ def entry(
 ) -> dict[str, Any]:
     """Return the item of the pillar's ``vms`` for a domain that has its ``place``."""
     paths = domain.disk_files(root)
-    sizes = {paths[disk.target]: {"size": disk.size} for disk in disks}
+    sizes = {paths[disk.target]: PathFacts(size=disk.size) for disk in disks}
     item = snippet(spec, root.findtext("name"), root, "", sizes)
     item.pop("prefer", None)
     if cards := root.findall("devices/interface"):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import copy
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.core import values
@@ -45,7 +45,7 @@ class Part:
 
 @dataclass(frozen=True)
 class Observed:
-    """What one node has of the domain, as ``kvmha_adopt.observe`` returns it.
+    """The domain as one node sees it; ``placed`` has its XML on each cluster filesystem.
 
     ``state`` is virsh's word, empty where the node does not know the domain; ``persistent``
     tells whether it is defined there. ``resource`` is the state of the cluster's resource:
@@ -58,7 +58,7 @@ class Observed:
     autostart: bool = False
     saved: bool = False
     snapshots: tuple[str, ...] = ()
-    placed: bool = False
+    placed: Mapping[str, str] = field(default_factory=dict)
     resource: str = ""
     hosts: tuple[str, ...] = ()
 
@@ -66,6 +66,33 @@ class Observed:
     def runs(self) -> bool:
         """Whether the domain is active on the node."""
         return bool(self.state) and self.state not in OFF
+
+
+@dataclass(frozen=True)
+class PathFacts:
+    """A file or a ``block`` device on one node.
+
+    A file has a raw ``length`` beside its image's ``size``, and it ``refers`` to its backing file.
+    ``stable`` is the name by which all nodes find a device.
+    """
+
+    there: bool = False
+    block: bool = False
+    size: int = 0
+    length: int = 0
+    refers: str = ""
+    serial: str = ""
+    stable: str = ""
+
+
+@dataclass(frozen=True)
+class Reach:
+    """The parts of a domain that a node has; it ``lacks`` these packages for UEFI or a TPM."""
+
+    paths: Mapping[str, PathFacts]
+    bridges: tuple[str, ...]
+    networks: tuple[str, ...]
+    lacks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -130,7 +157,7 @@ def networks(root: Any) -> list[tuple[str, str]]:
 
 
 def snippet(
-    spec: ClusterSpec, name: str, root: Any, host: str, paths: Mapping[str, Mapping[str, Any]]
+    spec: ClusterSpec, name: str, root: Any, host: str, paths: Mapping[str, PathFacts]
 ) -> dict[str, Any]:
     """Return the item of ``vms`` for the domain ``root`` that ``host`` has.
 
@@ -162,17 +189,18 @@ def snippet(
     return {key: value for key, value in item.items() if value not in ([], {})}
 
 
-def check(spec: ClusterSpec, root: Any, reach: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Return what keeps the domain ``root`` from running on every node, each with a next step.
-
-    ``reach`` is node -> answer of ``kvmha_adopt.list_reachable``.
-    """
-    problems = adopt_firmware.problems(spec, root, reach)
+def check(spec: ClusterSpec, root: Any, reach: Mapping[str, Reach]) -> list[str]:
+    """Return the reasons why the domain ``root`` cannot run on every node, with next steps."""
+    problems = adopt_firmware.problems(spec, root, {node: it.lacks for node, it in reach.items()})
     for part in list_parts(root):
         if part.role != "nvram" or not adopt_firmware.store_moves(spec, root):
             problems += _unreachable(spec, part, reach)
     for kind, name in networks(root):
-        lacking = [node for node, answer in reach.items() if name not in answer[f"{kind}s"]]
+        lacking = [
+            node
+            for node, it in reach.items()
+            if name not in (it.bridges if kind == "bridge" else it.networks)
+        ]
         if lacking:
             problems.append(
                 f"{kind} {name} is missing on {', '.join(lacking)} (hint: create it there)"
@@ -263,11 +291,9 @@ def adopted_xml(spec: ClusterSpec, vm: Vm, root: Any) -> Any:
     return domain_desired.complete(spec, vm, root, {})
 
 
-def _unreachable(
-    spec: ClusterSpec, part: Part, reach: Mapping[str, Mapping[str, Any]]
-) -> Iterator[str]:
-    views = {node: answer["paths"].get(part.path, {}) for node, answer in reach.items()}
-    lacking = [node for node, view in views.items() if not view.get("there")]
+def _unreachable(spec: ClusterSpec, part: Part, reach: Mapping[str, Reach]) -> Iterator[str]:
+    views = {node: answer.paths.get(part.path, PathFacts()) for node, answer in reach.items()}
+    lacking = [node for node, view in views.items() if not view.there]
     mounts = tuple(f"{filesystem.mount}/" for filesystem in spec.storage.filesystems)
     if not part.path.startswith("/"):
         yield (
@@ -284,21 +310,21 @@ def _unreachable(
             f"{part.role}: {part.path} is missing on {', '.join(lacking)} (hint: move it to "
             f"{' or '.join(mounts)} or to a SAN disk, then update the path with virsh edit)"
         )
-    elif part.format != "raw" and any(view.get("refers") for view in views.values()):
+    elif part.format != "raw" and any(view.refers for view in views.values()):
         yield (
             f"{part.role}: {part.path} refers to another file (hint: shut the VM down and flatten "
             f"the image: qemu-img rebase -f {part.format} -b '' {part.path})"
         )
-    elif part.shared and any(not view.get("block") for view in views.values()):
+    elif part.shared and any(not view.block for view in views.values()):
         if not part.path.startswith(mounts):
             yield (
                 f"{part.role}: {part.path} is a local file on each node (hint: move it to "
                 f"{' or '.join(mounts)}, then update the path with virsh edit)"
             )
     elif part.shared:
-        sizes = {view.get("size") for view in views.values()}
-        serials = {view.get("serial") for view in views.values()}
-        stable = next(iter(views.values())).get("stable", "")
+        sizes = {view.size for view in views.values()}
+        serials = {view.serial for view in views.values()}
+        stable = next(iter(views.values())).stable
         if len(sizes) > 1 or len(serials) > 1 or not stable:
             yield (
                 f"{part.role}: {part.path} does not appear to be the same SAN disk on all nodes "
@@ -320,17 +346,17 @@ def stable_name(path: str, names: Sequence[str]) -> str:
     return ""
 
 
-def _disk(disk: Any, folder: str, paths: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
+def _disk(disk: Any, folder: str, paths: Mapping[str, PathFacts]) -> dict[str, Any]:
     source = disk.find("source")
     path = source.get("file") or source.get("dev") or ""
-    view = paths.get(path, {})
-    length = "length" if _format(disk) == "raw" and "length" in view else "size"
-    item: dict[str, Any] = {"size": values.size(view.get(length) or 1)}
+    view = paths.get(path, PathFacts())
+    length = view.length if _format(disk) == "raw" else 0
+    item: dict[str, Any] = {"size": values.size(length or view.size or 1)}
     bus = disk.find("target").get("bus", "virtio")
     item |= {"bus": bus} if bus != "virtio" else {}
     if disk.get("type") == "block":
         volume = _VOLUME.match(path)
-        place = {"volume": volume[1]} if volume else {"device": view.get("stable") or path}
+        place = {"volume": volume[1]} if volume else {"device": view.stable or path}
         return {**place, **item, "existing": True}
     form = _format(disk)
     return {"file": path.removeprefix(folder), **item} | ({"format": form} if form != "raw" else {})

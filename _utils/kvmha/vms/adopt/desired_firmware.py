@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kvmha.core import values
@@ -36,7 +36,9 @@ def store_moves(spec: ClusterSpec, root: Element) -> bool:
     return any(firmware.store_name(root, folder) for folder in folders)
 
 
-def problems(spec: ClusterSpec, root: Element, reach: Mapping[str, Mapping[str, Any]]) -> list[str]:
+def problems(
+    spec: ClusterSpec, root: Element, lacks: Mapping[str, Mapping[str, Sequence[str]]]
+) -> list[str]:
     """Return why the firmware or TPM of ``root`` would not be there after a failover."""
     mounts = tuple(f"{filesystem.mount}/" for filesystem in spec.storage.filesystems)
     local = [
@@ -50,8 +52,8 @@ def problems(spec: ClusterSpec, root: Element, reach: Mapping[str, Mapping[str, 
         f"{_WORDS[feature]} is missing on {node} (hint: salt {minions.get(node, node)} "
         f"pkg.install pkgs='[{', '.join(packages)}]')"
         for feature in firmware.features(root)
-        for node, answer in reach.items()
-        if (packages := answer.get("lacks", {}).get(feature))
+        for node, missing in lacks.items()
+        if (packages := missing.get(feature))
     ]
 
 

@@ -18,6 +18,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms import system_images as images
 from kvmha.vms.adopt import desired as adopt
+from kvmha.vms.adopt.desired import Observed, PathFacts, Reach
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt import format_virsh
@@ -27,25 +28,25 @@ _ALIASES = "/dev/disk/by-id"
 _VIRSH = ["virsh", "-c", SYSTEM]
 
 
-def observe(runner: Runner, name: str) -> dict[str, Any]:
-    """Return what this node's libvirt has of domain ``name``; nothing where it has none.
+def observe(runner: Runner, name: str) -> Observed:
+    """Return the domain ``name`` as this node's libvirt has it, if at all.
 
     ``xml`` is that of its next start, without secrets.
     """
     domain = Libvirt(runner).domains().get(name)
     if domain is None:
-        return {}
+        return Observed()
     info = format_virsh.info(runner.run([*_VIRSH, "dominfo", name]).stdout)
     persistent = info.get("Persistent") == "yes"
     snapshots = runner.run([*_VIRSH, "snapshot-list", "--name", name]).stdout.split()
-    return {
-        "xml": xml(runner, name, inactive=persistent),
-        "state": domain.state,
-        "persistent": persistent,
-        "autostart": info.get("Autostart") == "enable",
-        "saved": info.get("Managed save") == "yes",
-        "snapshots": snapshots,
-    }
+    return Observed(
+        xml=xml(runner, name, inactive=persistent),
+        state=domain.state,
+        persistent=persistent,
+        autostart=info.get("Autostart") == "enable",
+        saved=info.get("Managed save") == "yes",
+        snapshots=tuple(snapshots),
+    )
 
 
 def xml(runner: Runner, name: str, *, inactive: bool, secrets: bool = False) -> str:
@@ -60,21 +61,21 @@ def reach(
     paths: Sequence[str],
     bridges: Sequence[str],
     networks: Sequence[str],
-) -> dict[str, Any]:
+) -> Reach:
     """Return which of the paths, bridges and networks this node has.
 
     Nobody looks where no part of a domain may be.
     """
     active = Libvirt(runner).active("network")
     existing = {folder.parent.name for folder in Path("/sys/class/net").glob("*/bridge")}
-    return {
-        "paths": {
-            path: _path(runner, path) if adopt.may_be_at(spec, path) else {"there": False}
+    return Reach(
+        paths={
+            path: _path(runner, path) if adopt.may_be_at(spec, path) else PathFacts()
             for path in paths
         },
-        "bridges": [name for name in bridges if name in existing],
-        "networks": [name for name in networks if name in active],
-    }
+        bridges=tuple(name for name in bridges if name in existing),
+        networks=tuple(name for name in networks if name in active),
+    )
 
 
 def shut_down(
@@ -133,46 +134,46 @@ def manage(runner: Runner, resource: str) -> None:
     transition(runner, plain(runner, f"manage {resource}", unmark))
 
 
-def _path(runner: Runner, path: str) -> dict[str, Any]:
+def _path(runner: Runner, path: str) -> PathFacts:
     try:
         mode = Path(path).stat().st_mode
     except OSError:
         return _volume(runner, path)
     is_file = stat.S_ISREG(mode) and not path.startswith("/dev/")
     if not (stat.S_ISBLK(mode) or is_file):
-        return {"there": False}  # a folder, say, is no disk
+        return PathFacts()  # a folder, say, is no disk
     if is_file:
         image = images.inspect(path)
         length = images.inspect(path, format="raw")
-        return {
-            "there": True,
-            "block": False,
-            "size": image.size if image else 0,
-            "length": length.size if length else 0,
-            "refers": image.refers if image else "",
-        }
+        return PathFacts(
+            there=True,
+            block=False,
+            size=image.size if image else 0,
+            length=length.size if length else 0,
+            refers=image.refers if image else "",
+        )
     real = Path(path).resolve()
     folder = Path(_ALIASES)
     links = folder.iterdir() if folder.is_dir() else ()
     names = [str(link) for link in links if link.resolve() == real]
     device = identity.device(path)
-    return {
-        "there": True,
-        "block": True,
-        "size": disk_io.size(path),
-        "serial": device["serial"],
-        "stable": adopt.stable_name(path, names),
-    }
+    return PathFacts(
+        there=True,
+        block=True,
+        size=disk_io.size(path),
+        serial=device["serial"],
+        stable=adopt.stable_name(path, names),
+    )
 
 
-def _volume(runner: Runner, path: str) -> dict[str, Any]:
+def _volume(runner: Runner, path: str) -> PathFacts:
     """Return what LVM knows of a volume that is not active here, being active elsewhere."""
     if adopt.stable_name(path, ()) != path or path.startswith("/dev/disk/"):
-        return {"there": False}
+        return PathFacts()
     try:
         volume = lvm.foresee(runner).volume(path.removeprefix("/dev/"))
     except KvmhaError:
         volume = None
     if volume is None:
-        return {"there": False}
-    return {"there": True, "block": True, "size": volume.size, "serial": "", "stable": path}
+        return PathFacts()
+    return PathFacts(there=True, block=True, size=volume.size, stable=path)

@@ -1,0 +1,82 @@
+"""The adapters of the module ``kvmha_adopt``: see ``system_adapters``."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kvmha.adoption import system, system_salt_differences
+from kvmha.adoption import system_node_vm as node_vm
+from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts, minion_of
+from kvmha.core.serialize import to_dict
+from kvmha.vms.adopt.desired import PathFacts
+
+
+def cluster(salt: Salt) -> Answer:
+    """Changes nothing. Example: ``cluster``."""
+    return dict(to_dict(system.read(minion_of(salt))))
+
+
+def differences(salt: Salt, spec: Spec = None) -> Answer:
+    """Changes nothing. Example: ``differences``."""
+    minion = minion_of(salt, spec)
+    return system_salt_differences.differences(minion, minion.document)
+
+
+def observe(salt: Salt, vm: str, spec: Spec = None) -> Answer:
+    """Changes nothing. Example: ``observe web9``."""
+    seen = to_dict(node_vm.observe(context(salt, spec), vm))
+    keys = seen if seen["state"] else ("resource", "hosts", "placed")
+    return {key: seen[key] for key in keys if key != "resource" or seen[key]}
+
+
+def list_reachable(salt: Salt, paths: list[str], bridges: list[str], networks: list[str]) -> Answer:
+    """Changes nothing. Example: ``list_reachable '[/srv/vmstore/web9/disk.raw]' '[br0]' '[]'``."""
+    reach = node_vm.list_reachable(context(salt), paths, bridges, networks)
+    return {**to_dict(reach), "paths": {path: _keys(it) for path, it in reach.paths.items()}}
+
+
+def other_changes(salt: Salt, vm: str, spec: Spec = None) -> Answer:
+    """Changes nothing. Example: ``other_changes web9``."""
+    return node_vm.other_changes(context(salt, spec), vm).to_dict()
+
+
+@disrupts("adds a cluster resource for {vm}", hits="vm")
+def add_resource(
+    salt: Salt, vm: str, item: dict[str, Any], live: bool = False, spec: Spec = None
+) -> Answer:
+    """Example: ``add_resource web9 '{name: web9, ...}' confirm=web9``."""
+    done, left = node_vm.add_resource(context(salt, spec), vm, item, live=live)
+    return done.to_dict() | {"left": left.to_dict()}
+
+
+@disrupts("writes the XML of {vm} to its shared filesystem", hits="vm")
+def write_xml(salt: Salt, vm: str, item: dict[str, Any], spec: Spec = None) -> Answer:
+    """Example: ``write_xml web9 '{name: web9, ...}' confirm=web9``."""
+    return {"written": node_vm.write_xml(context(salt, spec), vm, item)}
+
+
+@disrupts("shuts {vm} down", hits="vm")
+def shut_down(salt: Salt, vm: str, timeout: float) -> Answer:
+    """Example: ``shut_down web9 180 confirm=web9``."""
+    node_vm.shut_down(minion_of(salt), vm, timeout)
+    return {"off": vm}
+
+
+@disrupts("undefines {vm} in libvirt on this node", hits="vm")
+def undefine(salt: Salt, vm: str) -> Answer:
+    """Example: ``undefine web9 confirm=web9``."""
+    node_vm.undefine(context(salt), vm)
+    return {"released": vm}
+
+
+@disrupts("hands {vm} over to the cluster, which may stop or move it", hits="vm")
+def manage_resource(salt: Salt, vm: str) -> Answer:
+    """Example: ``manage_resource web9 confirm=web9``."""
+    node_vm.manage_resource(minion_of(salt), vm)
+    return {"managed": vm}
+
+
+def _keys(path: PathFacts) -> Answer:
+    own = ("serial", "stable") if path.block else ("length", "refers")
+    keys = ("there", "block", "size", *own) if path.there else ("there",)
+    return {key: getattr(path, key) for key in keys}

@@ -1,0 +1,72 @@
+"""A node's steps when a host leaves service or returns. ``expect`` is the digest of a plan."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvmha.core.plan import Plan
+from kvmha.fencing.system_start_delay import start_delay
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.operations.maintenance import system_services as services
+from kvmha.operations.maintenance import system_standby as standby
+from kvmha.pacemaker import system_room
+
+
+@looks
+def plan_standby(here: NodeContext, hosts: Sequence[str], reason: str) -> Plan:
+    """Plan the standby of ``hosts``, or without a ``reason`` its end."""
+    return standby.plan(here.runner, standby.standby(hosts, reason))
+
+
+@acts
+def set_standby(here: NodeContext, hosts: Sequence[str], reason: str, expect: str | None) -> Plan:
+    """Apply that plan. Wait for the moves even if it is empty: a killed run may have begun them."""
+    return standby.apply(here.runner, standby.standby(hosts, reason), expect, here.tell)
+
+
+@looks
+def plan_turns(here: NodeContext, hosts: Sequence[str]) -> dict[str, Plan]:
+    """Return the moves for each of ``hosts`` if they leave service one after the other."""
+    return standby.plan_turns(here.runner, hosts)
+
+
+@acts
+def stop_pacemaker(here: NodeContext) -> None:
+    """Stop Pacemaker but not corosync; Refused while resources are active here."""
+    services.stop_pacemaker(here.runner, here.node)
+
+
+@acts
+def hold(here: NodeContext) -> None:
+    """Stop and mask the cluster services; Refused while resources are active here."""
+    services.hold(here.runner, here.node)
+
+
+@acts
+def start(here: NodeContext, *, delay: bool) -> None:
+    """Unmask and start the cluster services, and wait until this node is online.
+
+    SBD's start ``delay`` may be skipped only if nobody is fencing this node.
+    """
+    with start_delay(here.runner, skip=not delay):
+        services.release(here.runner)
+        here.minion.salt["kvmha.services_apply"](here.minion.document)
+    services.wait_online(here.runner, here.cluster, here.node)
+
+
+@looks
+def plan_services(here: NodeContext) -> Plan:
+    """Return the services that this node lacks."""
+    return Plan.from_dict(here.minion.salt["kvmha.services_plan"](here.minion.document))
+
+
+@acts
+def install_services(here: NodeContext, expect: str) -> Plan:
+    """Apply that plan."""
+    return Plan.from_dict(here.minion.salt["kvmha.services_apply"](here.minion.document, expect))
+
+
+@looks
+def plan_memory(here: NodeContext) -> Plan:
+    """Return the change of this node's capacity in the CIB."""
+    return system_room.plan(here.runner, here.cluster, here.node, system_room.ordinary_memory())
