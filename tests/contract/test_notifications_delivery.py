@@ -13,8 +13,8 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.health.gates import GATES
+from kvmha.health.problems import status
 from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.status import status
 from kvmha.notifications import desired, schema, system, system_watcher
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.schema import Mail, Notifications

@@ -10,7 +10,7 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.health import system, system_gather
-from kvmha.health.status import status
+from kvmha.health.problems import status
 from kvmha.host import system_uplinks
 from kvmha.notifications.system_uplinks import conditions
 from kvmha.pillar import load

@@ -12,6 +12,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.values import rounded_size, size
 from kvmha.health.facts import HostFacts
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import Configuration, known
 from kvmha.pacemaker.resources import placement
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
@@ -92,20 +93,24 @@ def notes(
 
 def of_status(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the ``notes`` of a running cluster, and its hosts that Pacemaker gives no VM."""
-    for view in snapshot.trusted[:1]:
+    hosts = snapshot.each(Configuration)
+    for observer, view in list(snapshot.views.items())[:1]:
         listed = [node.name for node in spec.nodes if node.name in view.online]
-        yield from notes(spec, {name: snapshot.node(name).memory for name in listed}, snapshot)
-        for name in listed:
-            if view.room.needs and name not in view.room.capacities:
+        if hosts.keys() >= set(listed):
+            yield from notes(spec, {name: hosts[name].memory for name in listed}, snapshot)
+        for name in listed if observer in hosts else ():
+            if (room := hosts[observer].room).needs and name not in room.capacities:
                 text = "takes no VM until its memory is recorded"
                 yield Problem(name, text, "salt-run kvmha.deploy", "MEMORY_UNRECORDED")
 
 
 def shortage(snapshot: Snapshot, resource: str) -> str:
     """Return why Pacemaker has no memory for ``resource``; empty if memory is not the cause."""
-    for view in (node for node in snapshot.trusted if node.quorate):
-        hosts = (name for name in view.online if not view.flags.get(name))
-        return view.room.shortage(resource, view.resources, hosts)
+    for node in snapshot.trusted:
+        if node.is_quorate and (configuration := known(node.configuration)):
+            view = snapshot.views[node.name]
+            hosts = (name for name in view.online if not view.flags.get(name))
+            return configuration.room.shortage(resource, view.resources, hosts)
     return ""
 
 

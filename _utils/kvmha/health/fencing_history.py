@@ -18,6 +18,7 @@ from typing import Any
 from kvmha.core.values import timestamp
 from kvmha.fencing.schema import SBD
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import Crm, Events
 from kvmha.spec.cluster import ClusterSpec
 
 WATCHDOG = "watchdog"
@@ -67,8 +68,10 @@ def merge(spec: ClusterSpec, old: FencingHistory, snapshot: Snapshot) -> dict[st
 
     Every node of ``spec`` is in it, one that was never fenced with the time 0.0.
     """
-    events = [it for node in snapshot.nodes for it in (*node.fencing_history, *node.past_fencings)]
-    logged = [event for node in snapshot.nodes for event in node.fenced if event["ok"]]
+    records = snapshot.each(Events).values()
+    events = [event for crm in snapshot.each(Crm).values() for event in crm.fencing_history]
+    events += [event for it in records for event in it.past_fencings]
+    logged = [event for it in records for event in it.fenced if event["ok"]]
     return {
         node.name: _proven(spec, _latest(spec, node.name, old.get(node.name), events), logged)
         for node in spec.nodes

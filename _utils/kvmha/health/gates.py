@@ -1,6 +1,6 @@
-"""Gates: which aspects of a cluster have to be well after a stage of the main job.
+"""Gates: the checks that have to pass after a stage of the main job.
 
-What that means is judged as for the status, see ``kvmha.health.problems``.
+They are those of the status, see ``kvmha.health.problems``.
 """
 
 from __future__ import annotations
@@ -9,10 +9,12 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from kvmha.core.errors import KvmhaError, Problem
-from kvmha.health.problems import problems
+from kvmha.health import guests
+from kvmha.health.problems import needs_of, problems
 from kvmha.health.problems_vms import NOT_DEPLOYED
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.pacemaker.retries import GIVEN_UP
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
@@ -20,28 +22,33 @@ from kvmha.vms import stop_time
 
 @dataclass(frozen=True)
 class Gate:
-    """Names from ``problems.ASPECTS``, and the time until the gate is given up."""
+    """Names from ``problems.CHECKS``, and the time until the gate is given up."""
 
-    aspects: tuple[str, ...]
+    checks: tuple[str, ...]
     deadline: Callable[[ClusterSpec], int]
     waits_for: str
     is_validation: bool = False
 
     @property
+    def needs(self) -> frozenset[Aspect]:
+        """The aspects to ask for; a validation also reports on the guests."""
+        return needs_of(self.checks) | (guests.NEEDS if self.is_validation else frozenset())
+
+    @property
     def is_thorough(self) -> bool:
         """Whether nodes have to look at what takes longer to see."""
-        return "examination" in self.aspects
+        return "examination" in self.checks
 
     def problems(self, spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
-        """Return what keeps the gate closed: what is wrong, where, and what to do.
+        """Return the problems that keep the gate closed.
 
         The problem of a single VM counts only at a gate for VMs, and unless the VM is excused.
         """
         return tuple(
             problem
-            for problem in problems(spec, combined(spec, snapshot), self.aspects)
+            for problem in problems(spec, combined(spec, snapshot), self.checks)
             if not problem.resource
-            or ("vms" in self.aspects and not snapshot.is_excused(problem.resource))
+            or ("vms" in self.checks and not snapshot.is_excused(problem.resource))
         )
 
     def problems_among(

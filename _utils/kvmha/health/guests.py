@@ -1,4 +1,4 @@
-"""What is known of the guest inside a VM: whether it answered, and whether it lost its power.
+"""The guest inside a VM: whether it answered, and whether it lost its power.
 
 A guest has answered when it wrote to its serial line between two looks, or when Pacemaker's checks
 of its ``monitor`` pass. QEMU's CPU time proves nothing: it also grows with a blank disk.
@@ -10,12 +10,24 @@ from collections.abc import Iterable, Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Change
+from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    Aspect,
+    Configuration,
+    Crm,
+    Hypervisor,
+    Restarts,
+    Storage,
+)
 from kvmha.pacemaker.cib.marks import STOPPED
 from kvmha.spec.cluster import ClusterSpec
 
 ANSWERS, UNCHECKED = "guest answers", "guest not checked"
+# The aspects for a verdict.
+NEEDS = BASIC | {Aspect.CONFIGURATION, Aspect.STORAGE, Aspect.RESTARTS, Aspect.SERIAL}
 
 
 def with_serial(spec: ClusterSpec) -> list[str]:
@@ -30,13 +42,22 @@ def passes_monitor(snapshot: Snapshot, vm: str) -> bool:
     monitor also passes while storage stalls, or the device for its check comes at the next start.
     """
     resource = snapshot.resource_of(vm)
-    hosts = map(snapshot.node, snapshot.active_on(resource))
-    pending = (line for node in snapshot.nodes for line in node.pending.get(vm, ()))
+    pending = (line for it in snapshot.each(Restarts).values() for line in it.pending.get(vm, ()))
     return (
-        any(vm in host.monitored and host.domains.get(vm) == "running" for host in hosts)
+        any(_is_monitored(snapshot.node(host), vm) for host in snapshot.active_on(resource))
         and not snapshot.transition(resource)
-        and not any(resource in node.troubles or node.unreachable for node in snapshot.nodes)
+        and not any(resource in crm.troubles for crm in snapshot.each(Crm).values())
+        and not any(storage.unreachable for storage in snapshot.each(Storage).values())
         and not any(Change.from_text(line).at.element in ("channel", "serial") for line in pending)
+    )
+
+
+def _is_monitored(host: ObservedNode, vm: str) -> bool:
+    doubts = filter(host.was_asked, (Aspect.STORAGE, Aspect.RESTARTS))
+    return (
+        not host.unknown(Aspect.CONFIGURATION, Aspect.HYPERVISOR, *doubts)
+        and vm in host.require(Configuration).monitored
+        and host.require(Hypervisor).domains.get(vm) == "running"
     )
 
 
@@ -65,7 +86,11 @@ def summary(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> list[str]:
 
 
 def _off(snapshot: Snapshot, vm: str) -> str:
-    return "stopped on purpose" if snapshot.is_stopped(snapshot.resource_of(vm)) else "not running"
+    if hosts := snapshot.unconfirmed(resource := snapshot.resource_of(vm)):
+        return f"on {', '.join(hosts)}, by Pacemaker"
+    if not snapshot.views and (reasons := snapshot.unknown(Aspect.HYPERVISOR)):
+        return f"in an unknown state ({reasons[0]})"
+    return "stopped on purpose" if snapshot.is_stopped(resource) else "not running"
 
 
 def stopped_by_pillar(spec: ClusterSpec, dc: ObservedNode) -> list[dict[str, str]]:
@@ -82,6 +107,13 @@ def state(snapshot: Snapshot, vm: str, serial: str) -> str:
     if transition := snapshot.transition(snapshot.resource_of(vm)):
         return transition.brief(snapshot.time)
     hosts = snapshot.hosts(vm)
+    if not hosts and (unseen := snapshot.unconfirmed(resource := snapshot.resource_of(vm))):
+        if any(map(snapshot.is_unclean, unseen)):
+            return "unknown: its host awaits fencing"
+        has_failed = any(
+            "failed" in it.troubles.get(resource, ()) for it in snapshot.views.values()
+        )
+        return f"{'failed' if has_failed else 'running'}, by Pacemaker"
     if not hosts or hosts == snapshot.paused(vm):
         return "paused" if hosts else ""
     return f"running, {ANSWERS if passes_monitor(snapshot, vm) else serial or UNCHECKED}"
@@ -100,7 +132,7 @@ def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Pro
     for vm in with_serial(spec):
         is_expected = not now.is_stopped(f"vm-{vm}") and not now.is_excused(f"vm-{vm}")
         if is_expected and not _has_written(before, now, vm):
-            beat, hosts = now.heartbeat(vm), now.hosts(vm)
+            beat, hosts = now.heartbeat(vm), now.hosts(vm) or now.unconfirmed(f"vm-{vm}")
             text = (
                 f"the heartbeat is not advancing (last value: {'none' if beat is None else beat})"
             )
@@ -111,11 +143,12 @@ def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Pro
 def _unread(snapshot: Snapshot, hosts: Iterable[str]) -> str:
     """Return why one of ``hosts`` could not read heartbeats; nothing if all could."""
     for node in map(snapshot.node, hosts):
-        if reason := node.errors.get("heartbeats") if node.answered else "no response":
+        if isinstance(node.serial, Unknown):
+            reason = node.serial.reason if node.answered else "no response"
             return f"the heartbeat cannot be read on {node.name}: {reason}"
     return ""
 
 
 def power_cut(host: str, time: int) -> str:
-    """Return what to say after the name of a VM that ``host`` has forced off."""
+    """Return the words after the name of a VM that ``host`` has forced off."""
     return f"did not shut down: its power was cut on {host} at {utc(time)}"

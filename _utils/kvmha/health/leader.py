@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 
 from kvmha.health.snapshot import ObservedNode
+from kvmha.observing.facts.aspects import known
 from kvmha.spec.cluster import ClusterSpec
 
 
@@ -19,5 +20,6 @@ def leader(
 
 
 def seen_by(spec: ClusterSpec, observed: ObservedNode) -> str:
-    """Return the leader as one node sees the cluster."""
-    return leader([node.name for node in spec.nodes], observed.online, observed.flags)
+    """Return the leader as one node sees the cluster; the first node if it cannot see it."""
+    names, crm = [node.name for node in spec.nodes], known(observed.crm)
+    return leader(names, crm.online, crm.flags) if crm else names[0]

@@ -1,78 +1,127 @@
-"""What is wrong with a cluster now, and what is worth knowing though it is not.
+"""The problems of a cluster, and the notes that are worth knowing beside them.
 
-All who judge a cluster do it here: the status, a deployment's gates, drills. Each looks at the
-aspects that matter to it. ``docs/reference/status-codes.md`` says what each code means.
+All who judge a cluster do it here: the status, a deployment's gates, drills. Each runs the
+checks that matter to it. ``docs/reference/status-codes.md`` says what each code means.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
-from kvmha.core.errors import Problem
+from kvmha.core.errors import Problem, texts
 from kvmha.core.printable import short
-from kvmha.health import capacity, guests, queueing
+from kvmha.core.unknown import Unknown
+from kvmha.health import capacity, failover_result, fencing_history, guests
 from kvmha.health import problems_backups as backups
 from kvmha.health import problems_cluster as cluster
 from kvmha.health import problems_storage as storage
-from kvmha.health import problems_units as units
-from kvmha.health import problems_uplinks as uplinks
 from kvmha.health import problems_vms as vms
-from kvmha.health.problems_notifications import undelivered
-from kvmha.health.snapshot import ADOPTED, EVERYTHING, SCHEDULED, slots_of, storage_at
+from kvmha.health.snapshot import (
+    ObservedNode,
+    Snapshot,
+)
+from kvmha.health.status import Status, combined
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    Aspect,
+    Comparison,
+    Examination,
+    Failovers,
+    MinionState,
+    Storage,
+)
 from kvmha.spec.cluster import ClusterSpec
-
-if TYPE_CHECKING:
-    from kvmha.health.status import Status
 
 
 @dataclass(frozen=True)
-class Aspect:
-    """Functions that judge, and the keys of ``ObservedNode.errors`` without which they cannot."""
+class Check:
+    """Functions that judge. The check fails while an aspect that it ``needs`` is unknown.
+
+    The aspects that it ``uses`` add detail, or excuse a problem.
+    """
 
     judges: tuple[Callable[[ClusterSpec, Status], Iterator[Problem]], ...]
-    needs: tuple[str, ...] = ()
+    needs: tuple[Aspect, ...] = ()
+    uses: tuple[Aspect, ...] = ()
 
 
 # In the order in which problems are told: the worst first.
-ASPECTS = {
-    "twice": Aspect((vms.twice,)),
-    "answers": Aspect((cluster.silent,), (EVERYTHING, "pillar")),
-    "held": Aspect((cluster.held,)),
-    "key": Aspect((cluster.switching,), ("key",)),
-    "erased": Aspect((cluster.erased,)),
-    "membership": Aspect((cluster.membership, cluster.pacemaker), ("corosync", "pacemaker")),
-    "nodelist": Aspect((cluster.unlisted,)),
-    "fencing": Aspect((cluster.fencing,), ("sbd",)),
-    "reserve": Aspect((cluster.links,), ("links",)),
-    "uplinks": Aspect((uplinks.links_down,)),
-    "past": Aspect((cluster.fencing_failed,)),
-    "disks": Aspect((storage.disks,), ("disks",)),
-    "storage": Aspect((storage.unreachable, storage.storage), ("mounts", "lockspaces")),
-    "paths": Aspect((storage.failed_paths,)),
-    "space": Aspect((storage.full,)),
-    "labels": Aspect((storage.labels,)),
-    "vms": Aspect((vms.places,), ("libvirt", "addresses", SCHEDULED, ADOPTED)),
-    "adopted": Aspect((vms.adopted_down,)),
-    "resources": Aspect((vms.resources,)),
-    "units": Aspect((units.failed,)),
-    "backups": Aspect((backups.of_directory, backups.of_vms)),
-    "examination": Aspect(
-        (storage.test_files, cluster.files, cluster.faults),
-        ("files", "test files", "crm_verify", "fencing devices"),
+CHECKS = {
+    "twice": Check((vms.twice,), (Aspect.HYPERVISOR, Aspect.HOST)),
+    "answers": Check((cluster.silent,), (Aspect.MINION,)),
+    "held": Check((cluster.held,), (Aspect.HOST,)),
+    "key": Check((cluster.switching,), (Aspect.AUTHKEY,)),
+    "erased": Check((cluster.erased,)),
+    "membership": Check((cluster.membership, cluster.pacemaker), (Aspect.MEMBERSHIP, Aspect.CRM)),
+    "nodelist": Check((cluster.unlisted,)),
+    "fencing": Check((cluster.fencing,), (Aspect.CRM, Aspect.WATCHDOG, Aspect.SBD_DISKS)),
+    "reserve": Check((cluster.links,), (Aspect.NETWORK,)),
+    "uplinks": Check((cluster.uplinks,), (Aspect.NETWORK,)),
+    "past": Check((cluster.fencing_failed,), uses=(Aspect.EVENTS,)),
+    "disks": Check((storage.disks,), (Aspect.DEVICES,), (Aspect.WATCHDOG,)),
+    "storage": Check(
+        (storage.unreachable, storage.storage), (Aspect.HOST, Aspect.STORAGE, Aspect.FILESYSTEMS)
     ),
-    "messages": Aspect((undelivered,)),
-    "drift": Aspect((cluster.drift,)),
+    "paths": Check((storage.failed_paths,), (Aspect.REDUNDANCY,)),
+    "space": Check((storage.full,), (Aspect.FILESYSTEMS,)),
+    "labels": Check((storage.labels,), (Aspect.LABELS,)),
+    "vms": Check(
+        (vms.places,),
+        (Aspect.CRM, Aspect.HYPERVISOR, Aspect.HOST, Aspect.SCHEDULE, Aspect.ADOPTION),
+        (Aspect.TASKS, Aspect.MOVES, Aspect.CATALOGUES, Aspect.CONFIGURATION, Aspect.OVERRIDES),
+    ),
+    "adopted": Check((vms.adopted_down,), (Aspect.ADOPTION,)),
+    "resources": Check((vms.resources,), (Aspect.CRM,), (Aspect.ADOPTION,)),
+    "units": Check((cluster.units,), (Aspect.SERVICES,)),
+    "backups": Check((backups.of_directory, backups.of_vms), (Aspect.VM_BACKUPS,)),
+    "examination": Check(
+        (storage.test_files, cluster.files, cluster.faults), (Aspect.EXAMINATION,)
+    ),
+    "messages": Check((cluster.undelivered,), (Aspect.EVENTS,)),
+    "drift": Check((cluster.drift,), (Aspect.COMPARISON,)),
 }
+# A filesystem that does not answer explains why these are unknown.
+_ON_FILESYSTEMS = (
+    *(Aspect.SERIAL, Aspect.LABELS, Aspect.MOVES, Aspect.FAILOVERS),
+    *(Aspect.VM_BACKUPS, Aspect.TASKS, Aspect.CATALOGUES),
+)
+
+
+def needs_of(checks: Iterable[str]) -> frozenset[Aspect]:
+    """Return the aspects to ask for before these ``checks``, names of CHECKS."""
+    return BASIC.union(*(CHECKS[name].needs + CHECKS[name].uses for name in checks))
+
+
+def status(
+    spec: ClusterSpec,
+    snapshot: Snapshot,
+    proofs: fencing_history.FencingHistory | None = None,
+    deleted: Mapping[str, str] | None = None,
+) -> Status:
+    """Return the status of the cluster of ``spec``; ``proofs`` is the ledger as it was kept."""
+    observed = replace(combined(spec, snapshot, proofs), deleted=deleted or {})
+    verdict = problems(spec, observed)
+    remarks = (
+        *notes(spec, observed),
+        *vms.unlisted(spec, observed),
+        *_failover_doubts(spec, snapshot),
+    )
+    return replace(
+        observed,
+        problems=tuple(texts(verdict)),
+        notes=tuple(texts(remarks)),
+        problem_codes=tuple(problem.code for problem in verdict),
+        note_codes=tuple(note.code for note in remarks),
+    )
 
 
 def problems(
-    spec: ClusterSpec, status: Status, aspects: Collection[str] | None = None
+    spec: ClusterSpec, status: Status, checks: Collection[str] | None = None
 ) -> tuple[Problem, ...]:
-    """Return what is wrong, the worst of a kind first; nothing for a cluster that is well.
+    """Return the problems, the worst of a kind first; nothing for a cluster that is well.
 
-    With ``aspects``, names of ASPECTS, only what is wrong with those. Nodes that are out of service
+    With ``checks``, names of CHECKS, only the problems of those. Nodes that are out of service
     are not judged.
     """
     if out := status.snapshot.out_of_service:
@@ -80,26 +129,25 @@ def problems(
         status = replace(status, snapshot=replace(status.snapshot, nodes=nodes))
     listed = [
         problem
-        for name, aspect in ASPECTS.items()
-        if aspects is None or name in aspects
-        for judge in aspect.judges
+        for name, check in CHECKS.items()
+        if checks is None or name in checks
+        for judge in check.judges
         for problem in judge(spec, status)
     ]
-    needs = None if aspects is None else {key for name in aspects for key in ASPECTS[name].needs}
-    return tuple(dict.fromkeys([*listed, *_unobserved(spec, status, needs)]))
+    needs = None if checks is None else {key for name in checks for key in CHECKS[name].needs}
+    return tuple(dict.fromkeys([*listed, *_unobserved(status.snapshot, needs)]))
 
 
 def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
-    """Return what is no fault by itself: operators' marks, past failures, fencing never proven."""
+    """Return remarks that are no faults: operators' marks, past failures, fencing never proven."""
     marks = [
         Problem("", str(mark.get("text")), code=str(mark.get("code", "")))
-        for node in status.snapshot.nodes
-        for mark in node.marks
+        for mark in status.snapshot.marks
     ]
     return (
         *cluster.disks_spared(spec, status),
         *storage.fewer_paths(status),
-        *queueing.notes(spec, status.snapshot),
+        *storage.not_queued(spec, status.snapshot),
         *storage.filling(status),
         *dict.fromkeys(marks),
         *vms.past_failures(status),
@@ -122,25 +170,48 @@ def _unproven(status: Status) -> Iterator[Problem]:
 
 def _locks_on_one_link(status: Status) -> Iterator[Problem]:
     several = any(link.number for link in status.links)
-    names = [node.name for node in status.snapshot.nodes if node.locks_over == "tcp"]
+    names = [name for name, it in status.snapshot.each(Storage).items() if it.locks_over == "tcp"]
     if several and names:
         text = "DLM uses TCP on link 0 only: shared storage hangs if that link fails"
         hint = "switch to SCTP: see docs/how-to/filesystems.md"
         yield Problem("", text, hint, "LOCKS_ON_ONE_LINK")
 
 
-def _unobserved(
-    spec: ClusterSpec, status: Status, needs: Collection[str] | None
-) -> Iterator[Problem]:
-    """Yield what could not be seen: all of it, or of ``needs``."""
-    disks = {slots_of(disk) for disk in spec.fencing.disks}  # fencing tells these
-    for node in status.snapshot.nodes:
-        known = disks | set(map(storage_at, node.failing_mounts))
-        if node.failing_mounts:
-            known |= {"heartbeats", "labels", "moves", "proofs", "test files"}  # read from there
-            known |= {"backups", "jobs", "snapshots"}
-        for subject, reason in node.errors.items():
-            if subject not in known and (needs is None or subject in needs):
-                what = "the node" if subject == EVERYTHING else subject
-                text = f"cannot check {what}"
-                yield Problem(node.name, f"{text}: {short(reason, 500)}", code="UNOBSERVED")
+def _unobserved(snapshot: Snapshot, needs: Collection[Aspect] | None) -> Iterator[Problem]:
+    """Yield the unknown aspects among ``needs``, or among all that were asked for."""
+    for node in snapshot.nodes:
+        unread: Iterable[tuple[str, str]] = _unread(node, needs) if node.answered else ()
+        if node.failure and (needs is None or Aspect.MINION in needs or (needs and node.answered)):
+            unread = [("the node", node.failure)]
+        for label, reason in unread:
+            text = f"cannot check {label}: {short(reason, 500)}"
+            yield Problem(node.name, text, code="UNOBSERVED")
+
+
+def _unread(node: ObservedNode, needs: Collection[Aspect] | None) -> Iterator[tuple[str, str]]:
+    """Yield label and reason; unreadable disks and filesystems have problems of their own."""
+    for aspect in filter(node.was_asked if needs is None else needs.__contains__, Aspect):
+        match getattr(node, aspect.value):
+            case Unknown(reason):
+                if needs is not None or not (aspect in _ON_FILESYSTEMS and node.failing_mounts):
+                    yield aspect.labels[0], reason
+            case MinionState(pillar_error=reason) if reason:
+                yield "pillar", reason
+            case Comparison(uncompared=parts):
+                yield from ((f"drift of {part}", reason) for part, reason in parts.items())
+            case Examination(unexamined=parts):
+                explained = "test files" if node.failing_mounts else ""
+                yield from (item for item in parts.items() if item[0] != explained)
+
+
+def _failover_doubts(spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
+    """Return whether the proof of a failover is old or missing; nothing where it cannot be read."""
+    name = failover_result.vm_to_prove(spec)
+    filesystem = next((spec.filesystem_of(vm) for vm in spec.vms if vm.name == name), None)
+    read = [
+        failovers
+        for node, failovers in snapshot.each(Failovers).items()
+        if filesystem and snapshot.node(node).has_mounted(filesystem.mount)
+    ]
+    proofs = {vm: proof for it in read for vm, proof in it.proofs.items()}
+    return failover_result.doubts(spec, proofs) if read else ()

@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
 from kvmha.core.printable import short
 from kvmha.core.values import age
+from kvmha.health.status import Status
+from kvmha.observing.facts.aspects import VmBackups
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, PROOF, History
-
-if TYPE_CHECKING:
-    from kvmha.health.status import Status
 
 _COMMANDS = {BACKUP: "backup_vm", PROOF: "prove_backup"}
 _FAILED = {BACKUP: "BACKUP_FAILED", PROOF: "PROOF_FAILED"}
@@ -22,16 +20,18 @@ _OVERDUE = {BACKUP: "BACKUP_OVERDUE", PROOF: "PROOF_OVERDUE"}
 
 def of_directory(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the nodes that cannot write to ``vm_backups.directory``."""
-    for node in status.snapshot.nodes:
-        if node.backups_error and spec.vm_backups.directory:
-            text = f"cannot write backups: {short(node.backups_error, 300)}"
+    for node, state in status.snapshot.each(VmBackups).items():
+        if state.backups_error and spec.vm_backups.directory:
+            text = f"cannot write backups: {short(state.backups_error, 300)}"
             hint = "mount the NAS there, writable for root; backups go on within five minutes"
-            yield Problem(node.name, text, hint, "BACKUP_DIRECTORY_UNUSABLE")
+            yield Problem(node, text, hint, "BACKUP_DIRECTORY_UNUSABLE")
 
 
 def of_vms(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the problems in the histories that the nodes have read."""
-    since = max((node.backups_since for node in status.snapshot.nodes), default=0.0)
+    since = max(
+        (state.backups_since for state in status.snapshot.each(VmBackups).values()), default=0.0
+    )
     for vm in spec.vms:
         if history := status.snapshot.backups_of(vm.name):
             yield from of_vm(spec, vm.name, history, status.snapshot.time, since)

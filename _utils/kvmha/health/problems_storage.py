@@ -1,10 +1,9 @@
-"""What is wrong with disks, volumes and filesystems."""
+"""The problems of disks, volumes and filesystems."""
 
 from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
@@ -13,13 +12,22 @@ from kvmha.core.values import age
 from kvmha.health.disks import check_disks, check_initiators
 from kvmha.health.facts import HostDisks
 from kvmha.health.snapshot import Snapshot
+from kvmha.health.status import Status
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Devices,
+    Examination,
+    Filesystems,
+    Labels,
+    Redundancy,
+    Storage,
+    Watchdog,
+)
 from kvmha.pacemaker.resources.lvm import base
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import paths
 from kvmha.spec.volumes import used_by_a_vm, volumes
-
-if TYPE_CHECKING:
-    from kvmha.health.status import Status
+from kvmha.storage.multipath.paths import data_disks, not_queueing
 
 FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
 
@@ -29,51 +37,70 @@ def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
     Of a disk of SBD's that is gone, fencing tells as soon as sbd runs.
     """
-    known = set(paths(spec))  # a node whose pillar is another one may have looked at others
-    nodes = [node for node in status.snapshot.nodes if known <= node.disks.keys()]
-    facts = {node.name: HostDisks(node.disks, node.initiator) for node in nodes}
-    told = {(node.name, path) for node in nodes if node.sbd for path in spec.fencing.disks}
+    wanted = set(paths(spec))  # a node whose pillar is another one may have looked at others
+    facts = {
+        node: HostDisks(it.disks, it.initiator)
+        for node, it in status.snapshot.each(Devices).items()
+        if wanted <= it.disks.keys()
+    }
+    watched = [node for node, it in status.snapshot.each(Watchdog).items() if it.sbd]
+    told = set(itertools.product(watched, spec.fencing.disks))
     yield from check_disks(spec, facts, without=told)
     yield from check_initiators(spec, facts)
 
 
 def unreachable(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the storage that storage-watch cannot read on a host."""
-    for node in status.snapshot.nodes:
-        for name, loss in node.unreachable.items():
+    for node, state in status.snapshot.each(Storage).items():
+        for name, loss in state.unreachable.items():
             text = f"storage {name} is unreachable for {age(loss.seconds)} ({loss.state})"
             hint = "check the SAN paths, and run dmesg on the node"
-            yield Problem(node.name, text, hint, "STORAGE_UNREACHABLE")
+            yield Problem(node, text, hint, "STORAGE_UNREACHABLE")
 
 
 def failed_paths(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the multipath maps that have a failed path, or no path at all."""
-    for node in status.snapshot.nodes:
-        for item in node.paths.values():
+    for node, maps in status.snapshot.each(Redundancy).items():
+        for item in maps.paths.values():
             if item.failed or not item.active:
                 total = item.active + item.failed
                 text = f"multipath map {item.name} has {item.active} of {total} paths up"
-                yield Problem(node.name, text, "run multipath -ll on the node", "PATH_DOWN")
+                yield Problem(node, text, "run multipath -ll on the node", "PATH_DOWN")
 
 
 def fewer_paths(status: Status) -> Iterator[Problem]:
     """Yield the maps with fewer paths than on another host: a dead path leaves its map in time."""
-    nodes = status.snapshot.nodes
-    for node in nodes:
-        for wwid, item in node.paths.items():
-            most = max(other.paths[wwid].active for other in nodes if wwid in other.paths)
+    nodes = status.snapshot.each(Redundancy)
+    for node, maps in nodes.items():
+        for wwid, item in maps.paths.items():
+            most = max(other.paths[wwid].active for other in nodes.values() if wwid in other.paths)
             if item.active and not item.failed and item.active < most:
                 count = f"{item.active} path{'s' * (item.active != 1)}"
                 text = f"multipath map {item.name} has {count}, but {most} on another host"
-                yield Problem(node.name, text, "run multipath -ll on the node", "PATHS_FEWER")
+                yield Problem(node, text, "run multipath -ll on the node", "PATHS_FEWER")
+
+
+def not_queued(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield the data disks whose map does not queue. One without paths may have stopped by now."""
+    maps = snapshot.each(Redundancy)
+    for path in data_disks(spec):
+        wwids = {
+            node: disk.wwid
+            for node, devices in snapshot.each(Devices).items()
+            if node in maps and (disk := devices.disks.get(path))
+            if (found := maps[node].paths.get(disk.wwid)) and found.active and not found.queues
+        }
+        if wwids:
+            message, hint = not_queueing(spec, path, min(wwids.values()))
+            yield Problem(", ".join(wwids), message, hint, "DISK_NOT_QUEUEING")
 
 
 def labels(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the SELinux labels that keep libvirt from its files."""
-    for node in status.snapshot.nodes:
-        for text in node.mislabelled.values():
+    for node, found in status.snapshot.each(Labels).items():
+        for text in found.mislabelled.values():
             hint = f"{DEPLOY} corrects it while the VMs run"
-            yield Problem(node.name, f"wrong SELinux label: {text}", hint, "LABEL_WRONG")
+            yield Problem(node, f"wrong SELinux label: {text}", hint, "LABEL_WRONG")
 
 
 def full(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -91,7 +118,11 @@ def filling(status: Status) -> Iterator[Problem]:
 
 
 def _used(status: Status) -> dict[str, float]:
-    return {mount: share for node in status.snapshot.nodes for mount, share in node.used.items()}
+    return {
+        mount: share
+        for it in status.snapshot.each(Filesystems).values()
+        for mount, share in it.used.items()
+    }
 
 
 def _space(mount: str, share: float, code: str) -> Problem:
@@ -111,10 +142,10 @@ def storage(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     up = {
         node.name
         for node in status.snapshot.nodes
-        if node.pacemaker and node.quorate and not status.snapshot.is_parked(node.name)
+        if node.runs_pacemaker and node.is_quorate and not status.snapshot.is_parked(node.name)
     }
     for store in status.stores:
-        away = ", ".join(sorted(up - set(store.nodes))) if store.shared else ""
+        away = ", ".join(sorted(up - {*store.nodes, *store.unknown})) if store.shared else ""
         if away and store.is_lock:
             text = f"{store.name} ({store.kind}) is not joined on {away}"
             yield Problem("", text, code="LOCKS_MISSING")
@@ -128,7 +159,7 @@ def storage(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 def _single(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the filesystems that are not on one node, no more and no less, as they have to be."""
     kinds = {filesystem.mount: filesystem for filesystem in spec.storage.filesystems}
-    is_seen = all(node.answered for node in status.snapshot.nodes)
+    is_seen = not status.snapshot.unknown(Aspect.HOST)
     for store in status.stores:
         if store.is_lock or store.shared:
             continue
@@ -165,13 +196,13 @@ def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Pr
 def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield where a node reads another file on a shared filesystem than the node that wrote it."""
     shared = {filesystem.name for filesystem in spec.storage.filesystems if filesystem.is_shared}
-    nodes = [node for node in status.snapshot.nodes if node.test_files]
+    nodes = {node: it.test_files for node, it in status.snapshot.each(Examination).items()}
     for reader, writer in itertools.permutations(nodes, 2):
-        for name in sorted(shared & reader.test_files.keys() & writer.test_files.keys()):
-            read = reader.test_files[name].get(writer.name)
-            if read != writer.test_files[name].get(writer.name):
-                text = f"{name} lacks the file that {writer.name} wrote"
+        for name in sorted(shared & nodes[reader].keys() & nodes[writer].keys()):
+            read = nodes[reader][name].get(writer)
+            if read != nodes[writer][name].get(writer):
+                text = f"{name} lacks the file that {writer} wrote"
                 if read:
-                    text = f"the test file on {name} differs from what {writer.name} wrote"
+                    text = f"the test file on {name} differs from what {writer} wrote"
                 hint = f"check dmesg on both nodes for dlm and {name}"
-                yield Problem(reader.name, text, hint, "STORAGE_INCOHERENT")
+                yield Problem(reader, text, hint, "STORAGE_INCOHERENT")

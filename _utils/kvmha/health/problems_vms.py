@@ -1,27 +1,25 @@
-"""What is wrong with virtual machines, addresses and resources."""
+"""The problems of virtual machines, addresses and resources."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import restart_command
 from kvmha.health import capacity
 from kvmha.health.snapshot import Snapshot
+from kvmha.health.status import Place, Status
+from kvmha.observing.facts.aspects import Adoption, Catalogues, Hypervisor, Restarts, Tasks, known
 from kvmha.pacemaker.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.snapshots import listing
 from kvmha.vms.tasks.record import DISK_MOVE
 
-if TYPE_CHECKING:
-    from kvmha.health.status import Place, Status
-
 NOT_DEPLOYED = "NOT_DEPLOYED"
 
 
 def twice(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield what runs in two places at once: the worst that can be."""
+    """Yield the VMs, addresses and quorums that exist twice."""
     for vm in status.vms:
         if len(vm.nodes) > 1:
             text = f"{vm.name} RUNS ON {' AND '.join(vm.nodes)}: risk of data corruption"
@@ -39,7 +37,7 @@ def twice(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield VMs and addresses that are in transition, nowhere, paused, or misplaced."""
-    if not any(node.pacemaker for node in status.snapshot.nodes):
+    if not any(node.runs_pacemaker for node in status.snapshot.nodes):
         return
     for place in (*status.vms, *status.addresses):
         label = f"address {place.address}" if place.address else place.name
@@ -47,7 +45,7 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem("", transition.text(label), "", "IN_TRANSITION", place.resource)
         elif is_hidden(status, place) or len(place.nodes) > 1:
             continue
-        elif not any(place.resource in node.resources for node in status.snapshot.nodes):
+        elif not status.snapshot.has_resource(place.resource):
             if place.nodes or not status.snapshot.is_excused(place.resource):
                 yield _without_resource(status, place, label)
         elif not place.nodes and not place.believed:
@@ -68,21 +66,23 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 def _is_held_by_move(status: Status, place: Place) -> bool:
     """A copy that is under way is no problem: other jobs go on beside it."""
     host = status.snapshot.node(place.nodes[0])
-    is_copied = DISK_MOVE in host.jobs.get(place.name, "")
-    return place.name in host.moving and (not is_copied or bool(status.snapshot.paused(place.name)))
+    moves, tasks = known(host.moves), known(host.tasks)
+    is_copied = tasks is not None and DISK_MOVE in tasks.jobs.get(place.name, "")
+    is_moving = moves is not None and place.name in moves.moving
+    return is_moving and (not is_copied or bool(status.snapshot.paused(place.name)))
 
 
 def _paused(status: Status, place: Place) -> Problem:
     host = status.snapshot.node(place.nodes[0])
     text = f"{place.name} is paused on {place.nodes[0]}"
     hint = f"run virsh resume {place.name} there"
-    if place.name in host.io_paused:
+    if place.name in host.require(Hypervisor).io_paused:
         text += ": its storage is full or gives errors"
         hint = "free some space or repair the storage; it then resumes by itself"
-    if host.domains[place.name] == "pmsuspended":
+    if host.require(Hypervisor).domains[place.name] == "pmsuspended":
         text = f"{place.name} is asleep on {place.nodes[0]}"
         hint = f"run virsh dompmwakeup {place.name} there, and turn off sleep in the guest"
-    usage = host.vm_snapshots.get(place.name)
+    usage = read.vm_snapshots.get(place.name) if (read := known(host.catalogues)) else None
     if usage and (begun := usage.catalogue.begun):
         hint = f"do not resume it by hand: {begun.command_line(place.name)}"
     return Problem("", text, hint, "VM_PAUSED", place.resource)
@@ -103,7 +103,7 @@ def _without_resource(status: Status, place: Place, label: str) -> Problem:
 def adopted_down(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the adopted VMs that do not run. No job waits for them: kvmha did not start them."""
     for place in status.vms[len(spec.vms) :]:
-        is_known = any(place.resource in node.resources for node in status.snapshot.nodes)
+        is_known = status.snapshot.has_resource(place.resource)
         if is_known and not (place.nodes or place.believed):
             yield from _down(status, place, place.name)
 
@@ -130,9 +130,9 @@ def _on(nodes: tuple[str, ...]) -> str:
 
 
 def resources(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield what has failed, and does not run well by now."""
-    for node in status.snapshot.trusted:
-        for name, states in node.troubles.items():
+    """Yield the resources that have failed, and do not run well by now."""
+    for view in status.snapshot.views.values():
+        for name, states in view.troubles.items():
             bad = [state for state in states if state != "unmanaged"]
             if bad:
                 text = f"resource {name} is {' and '.join(bad)}"
@@ -159,7 +159,7 @@ def resources(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def _is_retried(status: Status, resource: str) -> bool:
-    return any(resource in node.retried for node in status.snapshot.trusted)
+    return any(resource in view.retried for view in status.snapshot.views.values())
 
 
 def _if_service(status: Status, resource: str) -> str:
@@ -169,7 +169,7 @@ def _if_service(status: Status, resource: str) -> str:
 
 
 def past_failures(status: Status) -> Iterator[Problem]:
-    """Yield what has failed once and runs well by now: Pacemaker goes on listing it."""
+    """Yield the failures of resources that run well by now: Pacemaker goes on listing them."""
     notes = {
         FAILED_BEFORE: ("but failed earlier", "clear the failure"),
         KEPT_OFF: ("but is banned from the node where it failed", "lift the ban"),
@@ -185,7 +185,7 @@ def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the VMs that run though the pillar does not have them."""
     snapshot = status.snapshot
     listed = {place.name for place in status.vms} | {vm.name for vm in spec.former_vms}
-    for vm, hosts in snapshot.places.items():
+    for vm, hosts in snapshot.places.items() if snapshot.each(Adoption) else ():
         if vm not in listed:
             text = f"{vm} runs {_on(hosts)}, but is not in the pillar"
             resource, page = snapshot.resource_of(vm), "adopt-vm.md"
@@ -198,8 +198,8 @@ def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 def restarts_pending(status: Status) -> Iterator[Problem]:
     """Yield the VMs that run with less than is written for them."""
-    for node in status.snapshot.nodes:
-        for vm, changes in node.pending.items():
+    for restarts in status.snapshot.each(Restarts).values():
+        for vm, changes in restarts.pending.items():
             text = f"restart pending: the next start of {vm} applies: {', '.join(changes)}"
             hint = restart_command(vm)
             yield Problem("", text, hint, "RESTART_PENDING")
@@ -207,13 +207,18 @@ def restarts_pending(status: Status) -> Iterator[Problem]:
 
 def busy(snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the jobs on VMs. A node finishes them also when their command was interrupted."""
-    for vm, job in {vm: job for node in snapshot.nodes for vm, job in node.jobs.items()}.items():
+    jobs = {vm: job for it in snapshot.each(Tasks).values() for vm, job in it.jobs.items()}
+    for vm, job in jobs.items():
         yield Problem("", f"{vm} is busy with {job}", code="VM_BUSY")
 
 
 def snapshots(snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the snapshots that are unfinished, old or large."""
-    usages = {vm: it for node in snapshot.nodes for vm, it in node.vm_snapshots.items()}
+    usages = {
+        vm: it
+        for read in snapshot.each(Catalogues).values()
+        for vm, it in read.vm_snapshots.items()
+    }
     for vm, usage in usages.items():
         yield from listing.notes(vm, usage, snapshot.time)
 
@@ -221,7 +226,7 @@ def snapshots(snapshot: Snapshot) -> Iterator[Problem]:
 def _outlooks(status: Status) -> dict[str, tuple[str, str]]:
     """Return failure -> its resource, and the code of what comes of it; in order."""
     return {
-        failure: (node.failed.get(failure, ""), node.outlook.get(failure, ACTION_FAILED))
-        for node in status.snapshot.trusted
-        for failure in node.failures
+        failure: (view.failed.get(failure, ""), view.outlook.get(failure, ACTION_FAILED))
+        for view in status.snapshot.views.values()
+        for failure in view.failures
     }

@@ -8,31 +8,34 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 
 from kvmha.core.errors import Problem
-from kvmha.health.problems import problems
+from kvmha.health.problems import needs_of, problems
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
+from kvmha.observing.facts.aspects import Host, known
 from kvmha.pacemaker.retries import GIVEN_UP
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.tasks.record import busy, is_blocking
 
+_CHECKS = ("vms", "resources")
+NEEDS = needs_of(_CHECKS)
 _LASTING = ("VM_PAUSED", "DISK_MOVING", GIVEN_UP)  # these do not pass while a job waits
 
 
 def of_vms(spec: ClusterSpec, snapshot: Snapshot) -> list[Problem]:
     """Return the problems of single VMs; their states come before their failed actions."""
-    listed = problems(spec, combined(spec, snapshot), ("vms", "resources"))
+    listed = problems(spec, combined(spec, snapshot), _CHECKS)
     return [problem for problem in listed if problem.resource]
 
 
 def is_visible(snapshot: Snapshot) -> bool:
     """Tell whether the cluster lets VMs run. Otherwise the sick look like the healthy."""
-    nodes = snapshot.trusted
-    return any(node.quorate and not node.options.get("stop_all_resources") for node in nodes)
+    view = snapshot.quorate_view
+    return view is not None and not view.options.get("stop_all_resources")
 
 
 def sick(spec: ClusterSpec, snapshot: Snapshot) -> set[str]:
     """Return the resources with problems, except the VMs that wait for a shared filesystem."""
-    mounts = {mount for node in snapshot.nodes for mount in node.mounts}
+    mounts = {mount for host in snapshot.each(Host).values() for mount in host.mounts}
     stores = ((f"vm-{vm.name}", spec.filesystem_of(vm)) for vm in spec.vms)
     waiting = {name for name, it in stores if it and it.is_shared and it.mount not in mounts}
     return {problem.resource for problem in of_vms(spec, snapshot)} - waiting
@@ -59,8 +62,12 @@ def harmed(
 
 
 def blocking_tasks(nodes: Iterable[ObservedNode]) -> list[Problem]:
-    """Return the tasks whose hours of work would be lost if ``nodes`` left the shared storage."""
-    errors = (busy(vm, job) for node in nodes for vm, job in node.jobs.items() if is_blocking(job))
+    """Return the tasks whose hours of work would be lost if ``nodes`` left the shared storage.
+
+    A node that cannot read its tasks is not held back: it must be able to leave storage that hangs.
+    """
+    read = filter(None, (known(node.tasks) for node in nodes))
+    errors = (busy(vm, job) for tasks in read for vm, job in tasks.jobs.items() if is_blocking(job))
     return [Problem("", error.message, error.hint, "VM_BUSY") for error in errors]
 
 

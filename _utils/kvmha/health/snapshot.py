@@ -49,6 +49,7 @@ class ObservedNode:
     adoption: aspects.Adoption | Unknown = NOT_ASKED
     filesystems: aspects.Filesystems | Unknown = NOT_ASKED
     tasks: aspects.Tasks | Unknown = NOT_ASKED
+    moves: aspects.Moves | Unknown = NOT_ASKED
     catalogues: aspects.Catalogues | Unknown = NOT_ASKED
     failovers: aspects.Failovers | Unknown = NOT_ASKED
     vm_backups: aspects.VmBackups | Unknown = NOT_ASKED
@@ -232,6 +233,10 @@ class Snapshot:
         ]
         return tuple(sorted(partitions, key=lambda part: (-len(part.members), part.members)))
 
+    def knows_dc(self, partition: Partition) -> bool:
+        """Tell whether an empty ``dc`` of ``partition`` means that it has none."""
+        return not self.each(Crm).keys().isdisjoint(partition.members)
+
     @cached_property
     def trusted(self) -> tuple[ObservedNode, ...]:
         """The nodes whose Pacemaker is to be believed: one of each partition, its DC first."""
@@ -250,11 +255,18 @@ class Snapshot:
     @property
     def quorate_view(self) -> Crm | None:
         """Pacemaker's view in the partition with quorum; None if no such node has reported it."""
-        return next((self.views[node.name] for node in self.trusted if node.is_quorate), None)
+        return next((self.views[node.name] for node in self._quorate), None)
 
     @cached_property
+    def _quorate(self) -> tuple[ObservedNode, ...]:
+        """The ``trusted`` nodes with quorum; the others vouch for one whose corosync is slow."""
+        vouched = {name for part in self.partitions if part.quorate for name in part.members}
+        vouched -= self.each(Membership).keys()
+        return tuple(node for node in self.trusted if node.is_quorate or node.name in vouched)
+
+    @property
     def _deciding(self) -> tuple[ObservedNode, ...]:
-        return tuple(node for node in self.trusted if node.is_quorate) or self.trusted
+        return self._quorate or self.trusted
 
     @property
     def offline(self) -> tuple[str, ...]:
@@ -274,6 +286,11 @@ class Snapshot:
         """
         paused = self.paused(vm)
         return self._having(vm, "running") or (paused if len(paused) == 1 else ())
+
+    def unconfirmed(self, resource: str, *, is_address: bool = False) -> tuple[str, ...]:
+        """Return the hosts on which Pacemaker has ``resource``, and that cannot tell themselves."""
+        hosts = self.active_on(resource)
+        return tuple(host for host in hosts if self.cannot_tell([host], is_address=is_address))
 
     def paused(self, vm: str) -> tuple[str, ...]:
         """Return the nodes whose libvirt has ``vm`` in memory, but does not let it run."""
@@ -354,6 +371,10 @@ class Snapshot:
         flags = {flag for view in self.views.values() for flag in view.flags.get(name, ())}
         return bool(flags & {"standby", "maintenance"})
 
+    def is_unclean(self, name: str) -> bool:
+        """Tell whether Pacemaker has lost ``name``, and has not fenced it yet."""
+        return any("unclean" in self.views[it.name].flags.get(name, ()) for it in self._deciding)
+
     def is_member(self, name: str) -> bool:
         """Tell whether any node counts ``name`` as a member."""
         return any(name in it.members for it in self.each(Membership).values())
@@ -365,7 +386,7 @@ class Snapshot:
 
     def reason_of(self, name: str, *, needs_quorum: bool = True) -> str:
         """Return why kvmha takes the node ``name`` out of service, one of REASONS; else nothing."""
-        for node in (it for it in self.trusted if it.is_quorate or not needs_quorum):
+        for node in self._quorate if needs_quorum else self.trusted:
             marks = () if isinstance(node.overrides, Unknown) else node.overrides.marks
             codes = [mark.get("code") for mark in marks if mark.get("about") == name]
             for reason, code in REASONS.items():

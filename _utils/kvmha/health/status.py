@@ -1,18 +1,17 @@
-"""The status of a cluster: what its nodes say, put side by side, and what is wrong with it."""
+"""The status of a cluster: its nodes' facts, put side by side. ``problems`` judges it."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
-from kvmha.core.errors import Problem, texts
 from kvmha.core.values import timestamp
 from kvmha.corosync.quorum import Partition
-from kvmha.health import failover_result, fencing_history, guests, problems
+from kvmha.health import fencing_history, guests
 from kvmha.health.fencing_history import NodeFencing
-from kvmha.health.problems_vms import unlisted
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import Aspect, Comparison, Crm, Membership, Network, Storage
 from kvmha.pacemaker.domains import AGENTS
 from kvmha.pacemaker.overlay import flatten
 from kvmha.spec.cluster import ClusterSpec
@@ -68,6 +67,7 @@ class Store:
     nodes: tuple[str, ...]
     shared: bool = True
     is_lock: bool = False
+    unknown: tuple[str, ...] = ()  # the nodes that cannot tell
 
 
 @dataclass(frozen=True)
@@ -102,40 +102,19 @@ class Status:
     deleted: Mapping[str, str] = field(default_factory=dict)
 
 
-def status(
-    spec: ClusterSpec,
-    snapshot: Snapshot,
-    proofs: fencing_history.FencingHistory | None = None,
-    deleted: Mapping[str, str] | None = None,
-) -> Status:
-    """Return the status of the cluster of ``spec``; ``proofs`` is the ledger as it was kept."""
-    observed = replace(combined(spec, snapshot, proofs), deleted=deleted or {})
-    verdict = problems.problems(spec, observed)
-    notes = (
-        *problems.notes(spec, observed),
-        *unlisted(spec, observed),
-        *_failover_doubts(spec, snapshot),
-    )
-    return replace(
-        observed,
-        problems=tuple(texts(verdict)),
-        notes=tuple(texts(notes)),
-        problem_codes=tuple(problem.code for problem in verdict),
-        note_codes=tuple(note.code for note in notes),
-    )
-
-
 def combined(
     spec: ClusterSpec, snapshot: Snapshot, proofs: fencing_history.FencingHistory | None = None
 ) -> Status:
-    """Return the same before anybody judges it: without problems and notes."""
+    """Return the status before anybody judges it: without problems and notes."""
     ledger = fencing_history.merge(spec, proofs or {}, snapshot)
-    failures = dict.fromkeys(line for node in snapshot.nodes for line in node.failures)
+    failures = dict.fromkeys(line for crm in snapshot.each(Crm).values() for line in crm.failures)
     return Status(
         cluster=spec.cluster.name,
         snapshot=snapshot,
         partitions=snapshot.partitions,
-        quorum={node.name: quorum_text(node) for node in snapshot.nodes if node.corosync},
+        quorum={
+            name: quorum_text(it) for name, it in snapshot.each(Membership).items() if it.running
+        },
         links=links(spec, snapshot),
         devices=tuple(_devices(spec, snapshot)),
         ledger=tuple(ledger.values()),
@@ -144,34 +123,21 @@ def combined(
         vms=(*(_vm(snapshot, vm) for vm in spec.vms), *_adopted(spec, snapshot)),
         addresses=tuple(_addresses(spec, snapshot)),
         failures=tuple(failures),
-        marks=tuple(dict.fromkeys(str(m.get("text")) for n in snapshot.nodes for m in n.marks)),
+        marks=tuple(dict.fromkeys(str(mark.get("text")) for mark in snapshot.marks)),
         drift=_drift(snapshot),
     )
 
 
-def _failover_doubts(spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
-    """Return whether the proof of a failover is old or missing; nothing where it cannot be read."""
-    vm = next((vm for vm in spec.vms if vm.name == failover_result.vm_to_prove(spec)), None)
-    filesystem = spec.filesystem_of(vm) if vm else None
-    readable = [
-        node
-        for node in snapshot.nodes
-        if filesystem and filesystem.mount in node.mounts and not node.is_unobserved("proofs")
-    ]
-    proofs = {name: proof for node in readable for name, proof in node.proofs.items()}
-    return failover_result.doubts(spec, proofs) if readable else ()
-
-
-def quorum_text(node: ObservedNode) -> str:
-    """Return why ``node`` has quorum or not: ``2 of 3 votes, 2 needed: quorate``."""
+def quorum_text(own: Membership) -> str:
+    """Return why a node has quorum or not: ``2 of 3 votes, 2 needed: quorate``."""
     options = {"2Node": "two_node", "WaitForAll": "wait_for_all", "Qdevice": "qdevice"}
-    flags = [options.get(flag, flag) for flag in node.quorum_flags]
-    counted = f"{node.votes} of {node.expected_votes} votes, {node.needed} needed"
-    verdict = "quorate" if node.quorate else "no quorum"
-    if not node.quorate and node.votes >= node.needed > 0:
+    flags = [options.get(flag, flag) for flag in own.quorum_flags]
+    counted = f"{own.votes} of {own.expected_votes} votes, {own.needed} needed"
+    verdict = "quorate" if own.quorate else "no quorum"
+    if not own.quorate and own.votes >= own.needed > 0:
         verdict += (
             ": it has not yet seen all nodes since it started"
-            if "WaitForAll" in node.quorum_flags
+            if "WaitForAll" in own.quorum_flags
             else ": blocked"
         )
     return f"{counted}: {verdict}" + (f" ({', '.join(flags)})" if flags else "")
@@ -181,10 +147,10 @@ def links(spec: ClusterSpec, snapshot: Snapshot) -> tuple[LinkState, ...]:
     """Return each link between two nodes once, by the order of the pillar's nodes."""
     order = defaultdict(lambda: len(spec.nodes), {n.name: at for at, n in enumerate(spec.nodes)})
     broken: dict[tuple[int, str, str], tuple[str, ...]] = defaultdict(tuple)
-    for node in snapshot.nodes:
-        for link in node.links:
-            first, second = sorted((node.name, link.peer), key=order.__getitem__)
-            broken[link.number, first, second] += () if link.connected else (node.name,)
+    for node, network in snapshot.each(Network).items():
+        for link in network.links:
+            first, second = sorted((node, link.peer), key=order.__getitem__)
+            broken[link.number, first, second] += () if link.connected else (node,)
     ordered = sorted(broken, key=lambda key: (key[0], order[key[1]], order[key[2]]))
     return tuple(LinkState(key[0], key[1:], broken[key]) for key in ordered)
 
@@ -200,8 +166,8 @@ def _devices(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Device]:
 def _history(snapshot: Snapshot) -> tuple[Mapping[str, str], ...]:
     events = {
         tuple(sorted(event.items())): event
-        for node in snapshot.nodes
-        for event in node.fencing_history
+        for crm in snapshot.each(Crm).values()
+        for event in crm.fencing_history
     }
     newest = sorted(
         events.values(),
@@ -212,21 +178,27 @@ def _history(snapshot: Snapshot) -> tuple[Mapping[str, str], ...]:
 
 
 def _stores(spec: ClusterSpec, snapshot: Snapshot) -> list[Store]:
+    def blind(aspect: Aspect) -> tuple[str, ...]:
+        return tuple(node.name for node in snapshot.nodes if node.unknown(aspect))
+
     stores = [
         Store(
             filesystem.mount,
             filesystem.type,
-            tuple(node.name for node in snapshot.nodes if filesystem.mount in node.mounts),
+            tuple(node.name for node in snapshot.nodes if node.has_mounted(filesystem.mount)),
             filesystem.is_shared,
+            unknown=blind(Aspect.HOST),
         )
         for filesystem in spec.storage.filesystems
     ]
     for group in spec.storage.volume_groups:
         # lvmlockd has a lockspace for each group, lvmlockd-dlm.c; clvmd one for all.
         space = f"lvm_{group.name}" if spec.storage.lvm.backend == LVMLOCKD else CLVMD
-        held = tuple(node.name for node in snapshot.nodes if space in node.lockspaces)
+        held = tuple(name for name, it in snapshot.each(Storage).items() if space in it.lockspaces)
         shared = any(group.access_of(volume) == SHARED for volume in group.volumes)
-        stores.append(Store(group.name, "VG lock", held, shared, is_lock=True))
+        stores.append(
+            Store(group.name, "VG lock", held, shared, is_lock=True, unknown=blind(Aspect.STORAGE))
+        )
     return stores
 
 
@@ -263,8 +235,8 @@ def _addresses(spec: ClusterSpec, snapshot: Snapshot) -> list[Place]:
 def _drift(snapshot: Snapshot) -> dict[str, tuple[str, ...]]:
     """Return ``{"NODE: part": changes}``."""
     return {
-        f"{node.name}: {part}": changes
-        for node in snapshot.nodes
-        if node.name not in snapshot.out_of_service
-        for part, changes in node.drift.items()
+        f"{node}: {part}": changes
+        for node, it in snapshot.each(Comparison).items()
+        if node not in snapshot.out_of_service
+        for part, changes in it.drift.items()
     }

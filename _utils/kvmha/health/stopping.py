@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from kvmha.core.unknown import Unknown
 from kvmha.health.snapshot import Snapshot
 
 
@@ -11,13 +12,14 @@ def resets(snapshot: Snapshot, names: Collection[str]) -> list[str]:
     """Return a sentence for each of the hosts ``names`` that might reset once SBD has stopped."""
     reasons = []
     for node in (node for node in snapshot.nodes if node.name in names):
-        if node.nowayout:
-            reasons.append(reset(node.name, node.nowayout))
-        elif error := node.errors.get("watchdog"):
-            reasons.append(
-                f"{node.name}: cannot check whether its watchdog can be stopped: {error} "
-                "(hint: salt-run kvmha.status)"
-            )
+        if isinstance(node.watchdog, Unknown):
+            if node.answered and not node.failure:
+                reasons.append(
+                    f"{node.name}: cannot check whether its watchdog can be stopped: "
+                    f"{node.watchdog.reason} (hint: salt-run kvmha.status)"
+                )
+        elif node.watchdog.nowayout:
+            reasons.append(reset(node.name, node.watchdog.nowayout))
     return reasons
 
 

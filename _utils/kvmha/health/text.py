@@ -14,10 +14,12 @@ from kvmha.health.fencing_history import NodeFencing
 from kvmha.health.problems_vms import is_hidden
 from kvmha.health.snapshot import ObservedNode
 from kvmha.health.status import LinkState, Place, Status
+from kvmha.observing.facts.aspects import Aspect, Crm, Membership, SbdDisks, Storage, known
 
 WIDTH = 96  # salt-run indents by four
 _MOST_PLACES = 12  # VMs with a line each; above that a line for each host
 _SILENT = "no response"
+_UNKNOWN = "unknown"  # the reason is among the problems
 _OUT = "out of service"
 
 
@@ -88,25 +90,29 @@ def _nodes(status: Status) -> list[str]:
 
 def _node(status: Status, node: ObservedNode) -> tuple[str, ...]:
     if not node.answered:
-        is_out = node.name in status.snapshot.out_of_service
-        return (node.name, _SILENT, "", "", _OUT * is_out, "")
+        return (node.name, _SILENT, "", "", _state(status, node), "")
     names = {other.name for other in status.snapshot.nodes}
-    is_complete = names <= set(node.members)
-    members = f"all {len(names)}" if is_complete else ", ".join(node.members) or "none"
-    stopped = "unknown" if node.is_unobserved("corosync") else "corosync is not running"
-    quorum = status.quorum.get(node.name, stopped)
-    dc = node.dc or ("unknown" if node.is_unobserved("pacemaker") else "none")
-    return (node.name, members, quorum, dc, _state(status, node), age(node.uptime))
+    members = quorum = _UNKNOWN
+    if own := known(node.membership):
+        is_complete = names <= set(own.members)
+        members = f"all {len(names)}" if is_complete else ", ".join(own.members) or "none"
+        quorum = status.quorum.get(node.name, "corosync is not running")
+    dc = (crm.dc or "none") if (crm := known(node.crm)) else _UNKNOWN
+    uptime = age(host.uptime) if (host := known(node.host)) else _UNKNOWN
+    return (node.name, members, quorum, dc, _state(status, node), uptime)
 
 
 def _state(status: Status, node: ObservedNode) -> str:
-    """Return what the others' Pacemaker, or its own, says of a node."""
-    if node.name in status.snapshot.out_of_service:
+    """Return the state of a node by its DC, by its own Pacemaker, or else by one with quorum."""
+    snapshot, own = status.snapshot, known(node.crm)
+    if node.name in snapshot.out_of_service:
         return _OUT
-    if not node.pacemaker:
-        return "unknown" if node.is_unobserved("pacemaker") else "stopped"
-    views = [other for other in status.snapshot.nodes if other.pacemaker and other.dc == other.name]
-    view = next((other for other in views if node.name in other.online), node)
+    if own and not own.running:
+        return "stopped"
+    dcs = (crm for name, crm in snapshot.each(Crm).items() if crm.dc == name)
+    view = next((crm for crm in dcs if node.name in crm.online), own or snapshot.quorate_view)
+    if view is None:
+        return _UNKNOWN
     flags = view.flags.get(node.name, ())
     return ", ".join(flags) or ("online" if node.name in view.online else "offline")
 
@@ -120,20 +126,26 @@ def _partitions(status: Status) -> list[str]:
 
 
 def _column(status: Status, part: Partition) -> tuple[str, ...]:
-    first = next((n for n in status.snapshot.nodes if n.name in part.members and n.corosync), None)
+    each = status.snapshot.each(Membership)
+    first = next((it for name, it in each.items() if name in part.members and it.running), None)
     return (
         "quorate" if part.quorate else "no quorum",
         ", ".join(part.members),
         f"{first.votes} of {first.expected_votes}" if first else "",
-        part.dc or "none",
-        _within(status.vms, part) or "none",
-        _within(status.addresses, part) or "none",
+        part.dc or ("none" if status.snapshot.knows_dc(part) else _UNKNOWN),
+        _within(status, status.vms, part),
+        _within(status, status.addresses, part),
     )
 
 
-def _within(places: Sequence[Place], part: Partition) -> str:
+def _within(status: Status, places: Sequence[Place], part: Partition) -> str:
     inside = [place for place in places if set(place.nodes) & set(part.members)]
-    return ", ".join(place.address or place.name for place in inside)
+    is_hidden_there = any(
+        status.snapshot.cannot_tell(part.members, is_address=bool(it.address)) for it in places[:1]
+    )
+    return ", ".join(it.address or it.name for it in inside) or (
+        _UNKNOWN if is_hidden_there else "none"
+    )
 
 
 def _links(status: Status) -> list[str]:
@@ -157,7 +169,7 @@ def _fencing(status: Status) -> Iterator[str]:
     every = {node.name for node in status.snapshot.nodes}
     for device in status.devices:
         fences = f"all {len(every)}" if every <= set(device.fences) else ", ".join(device.fences)
-        rows.append((f"  {device.name}", _hosts(status, device.nodes), fences))
+        rows.append((f"  {device.name}", _believed(status, device.nodes), fences))
     yield from ["", *table(rows)]
     now = status.snapshot.time
     proofs = [("  last fenced", "", "")]
@@ -185,9 +197,18 @@ def _storage(status: Status) -> Iterator[str]:
     every = [node.name for node in status.snapshot.nodes]
     rows = [("storage", "", "")]
     for store in status.stores:
-        where = f"all {len(every)}" if list(store.nodes) == every else _hosts(status, store.nodes)
+        blind = [name for name in store.unknown if name not in status.snapshot.offline]
+        where = _hosts(store.nodes, is_known=not blind)
+        if list(store.nodes) == every:
+            where = f"all {len(every)}"
+        elif store.nodes and blind:
+            where += f"; unknown on {', '.join(blind)}"
         rows.append((f"  {store.name}", store.kind, where))
-    spaces = {node.name: len(node.lockspaces) for node in status.snapshot.nodes if node.lockspaces}
+    spaces = {
+        name: len(it.lockspaces)
+        for name, it in status.snapshot.each(Storage).items()
+        if it.lockspaces
+    }
     if spaces:
         counts = ", ".join(f"{name} {count}" for name, count in spaces.items())
         rows.append(("  lockspaces", "DLM", counts))
@@ -197,8 +218,9 @@ def _storage(status: Status) -> Iterator[str]:
 
 
 def _slots(status: Status) -> Iterator[tuple[str, str, str]]:
-    for disk in sorted({disk for node in status.snapshot.nodes for disk in node.slots}):
-        views = [node.slots[disk] for node in status.snapshot.nodes if disk in node.slots]
+    read = status.snapshot.each(SbdDisks).values()
+    for disk in sorted({disk for it in read for disk in it.slots}):
+        views = [it.slots[disk] for it in read if disk in it.slots]
         states = {state for view in views for state in view.items()}
         bad = sorted(f"{name} {message}" for name, message in states if message != "clear")
         listed = ", ".join(bad) or f"{max(map(len, views))} slots clear"
@@ -209,8 +231,10 @@ def _places(status: Status) -> list[str]:
     lines: list[str] = []
     if len(status.vms) > _MOST_PLACES:
         for node in status.snapshot.nodes:
-            names = ", ".join(vm.name for vm in status.vms if node.name in vm.nodes)
-            lines += wrapped(f"{node.name}: {names}", "  ", "    ") if names else []
+            by = " (by Pacemaker)" if node.unknown(Aspect.HYPERVISOR) else ""
+            here = (vm for vm in status.vms if node.name in (vm.believed if by else vm.nodes))
+            names = ", ".join(vm.name for vm in here)
+            lines += wrapped(f"{node.name}{by}: {names}", "  ", "    ") if names else []
         lines = [f"{len(status.vms)} VMs", *lines]
     elif status.vms:
         rows = [("VM", "host (libvirt)", "host (Pacemaker)", "state")]
@@ -243,15 +267,19 @@ def _backups(status: Status) -> list[str]:
 
 
 def _row(status: Status, place: Place, name: str) -> tuple[str, str, str]:
-    hidden = not place.nodes and is_hidden(status, place)
-    seen = "unknown" if hidden else _hosts(status, place.nodes)
-    return f"  {name}", seen, _hosts(status, place.believed)
+    snapshot = status.snapshot
+    is_seen = not snapshot.unknown(Aspect.HOST if place.address else Aspect.HYPERVISOR)
+    is_known = is_seen or (bool(snapshot.views) and not is_hidden(status, place))
+    return f"  {name}", _hosts(place.nodes, is_known=is_known), _believed(status, place.believed)
 
 
-def _hosts(status: Status, nodes: Sequence[str]) -> str:
-    """Return where something is active. Only Pacemaker can tell that of a silent node."""
-    is_known = status.snapshot.trusted or all(node.answered for node in status.snapshot.nodes)
-    return ", ".join(nodes) or ("nowhere" if is_known else "unknown")
+def _believed(status: Status, nodes: Sequence[str]) -> str:
+    snapshot = status.snapshot
+    return _hosts(nodes, is_known=bool(snapshot.views) or not snapshot.unknown(Aspect.CRM))
+
+
+def _hosts(nodes: Sequence[str], *, is_known: bool) -> str:
+    return ", ".join(nodes) or ("nowhere" if is_known else _UNKNOWN)
 
 
 def _drift(status: Status) -> list[str]:

@@ -17,8 +17,7 @@ def deleted_vms(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> dic
 
     A VM that a deployment removed, and that is back in the pillar, is not among them.
     """
-    known = {resource for node in snapshot.nodes for resource in node.resources}
-    missing = {vm.name for vm in cluster.vms if f"vm-{vm.name}" not in known}
+    missing = {vm.name for vm in cluster.vms if not snapshot.has_resource(f"vm-{vm.name}")}
     deleted: dict[str, str] = {}
     if not (missing and snapshot.trusted):
         return deleted

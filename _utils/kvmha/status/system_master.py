@@ -9,8 +9,8 @@ from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.health import explain_text, system_fencing_history, system_gather
 from kvmha.health import support as health_support
+from kvmha.health.problems import status as status_of
 from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import status as status_of
 from kvmha.jobs import system_silence as silence
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter.call_minions import Answers, Awaited, call_minions_fast, doubtful

@@ -10,6 +10,7 @@ from rich.table import Table
 from rich.text import Text
 
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.aspects import Membership, Network, known
 
 Place = tuple[tuple[str, ...], str]
 _LEAST_LOG = 6
@@ -67,39 +68,46 @@ def _nodes(snapshot: Snapshot, most: int) -> Table:
 
 
 def _cells(node: ObservedNode, numbers: Mapping[str, str]) -> tuple[Text, ...]:
-    if not node.answered:
-        return (Text("silent", style="bold red"), *(Text("?", style="dim") for _ in range(4)))
-    sees = " ".join(sorted(numbers.get(name, name) for name in node.members))
-    return (_state(node), _quorum(node), Text(node.dc or "none"), Text(sees), _links(node, numbers))
+    own, crm, network = known(node.membership), known(node.crm), known(node.network)
+    unknown = Text("?", style="dim")  # the log has the reason
+    return (
+        _state(node) if node.answered else Text("silent", style="bold red"),
+        _quorum(own) if own else unknown,
+        Text(crm.dc or "none") if crm else unknown,
+        Text(" ".join(sorted(numbers.get(it, it) for it in own.members))) if own else unknown,
+        _links(network, numbers) if network else unknown,
+    )
 
 
 def _state(node: ObservedNode) -> Text:
-    if not node.corosync:
+    if known(node.membership) and not node.runs_corosync:
         return Text("no corosync", style="red")
-    if not node.pacemaker:
+    if not (crm := known(node.crm)):
+        return Text("unknown", style="yellow")
+    if not crm.running:
         return Text("no pacemaker", style="red")
-    flags = node.flags.get(node.name, ())
-    if node.name not in node.online:
+    flags = crm.flags.get(node.name, ())
+    if node.name not in crm.online:
         flags = ("offline", *flags)
     return Text(", ".join(flags), style="yellow") if flags else Text("online", style="green")
 
 
-def _quorum(node: ObservedNode) -> Text:
+def _quorum(own: Membership) -> Text:
     """Quorum with its reason: the votes beside the expected ones, and those that it takes."""
-    votes = f"{node.votes} of {node.expected_votes}"
-    votes += f", needs {node.needed}" if node.needed else ""
-    return Text(f"yes, {votes}", style="green") if node.quorate else Text(f"NO, {votes}", "red")
+    votes = f"{own.votes} of {own.expected_votes}"
+    votes += f", needs {own.needed}" if own.needed else ""
+    return Text(f"yes, {votes}", style="green") if own.quorate else Text(f"NO, {votes}", "red")
 
 
-def _links(node: ObservedNode, numbers: Mapping[str, str]) -> Text:
+def _links(network: Network, numbers: Mapping[str, str]) -> Text:
     down = [
         f"{link.number} to {numbers.get(link.peer, link.peer)}"
-        for link in node.links
+        for link in network.links
         if not link.connected
     ]
     if down:
         return Text(f"down: {', '.join(down)}", style="red")
-    return Text(f"{len(node.links)} up", style="green" if node.links else "dim")
+    return Text(f"{len(network.links)} up", style="green" if network.links else "dim")
 
 
 def _places(places: Mapping[str, Place], most: int) -> Table:

@@ -15,6 +15,7 @@ from kvmha.drills.record import WRONG, Record
 from kvmha.health import guests
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.timeline import Event
+from kvmha.observing.facts.aspects import Aspect, Hypervisor
 from kvmha.watch import changes
 
 _LOG_LINES = 500
@@ -82,12 +83,15 @@ class Watch:
         if self.last is None:
             return {}
         now = self.last
-        names = {vm for node in now.nodes for vm in (*node.domains, *node.heartbeats)}
+        vms = {vm: now.hosts(vm) for it in now.each(Hypervisor).values() for vm in it.domains}
         places = {
-            vm: (now.hosts(vm), guests.state(now, vm, self._heartbeat(vm))) for vm in sorted(names)
+            vm: (hosts, guests.state(now, vm, self._heartbeat(vm)))
+            for vm, hosts in sorted((vms | changes.unconfirmed(now)).items())
         }
+        unknown = ("unknown",) if not now.views and now.unknown(Aspect.HOST) else ()
         return places | {
-            name: (now.holders(address), address) for name, address in self.vips.items()
+            name: (now.holders(at) or now.unconfirmed(name, is_address=True) or unknown, at)
+            for name, at in self.vips.items()
         }
 
     def _heartbeat(self, vm: str) -> str:

@@ -7,8 +7,8 @@ from dataclasses import replace
 import lxml.html
 import pytest
 
+from kvmha.health.problems import status
 from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import status
 from kvmha.notifications.format_message import Message
 from kvmha.observing.views.page import wording
 from kvmha.observing.views.page.html import of_cluster

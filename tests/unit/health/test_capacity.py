@@ -8,8 +8,8 @@ from kvmha.core.errors import texts
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.health import capacity
 from kvmha.health.facts import HostFacts
+from kvmha.health.problems import status
 from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.status import status
 from kvmha.pacemaker.cib.room import Room
 from kvmha.pillar import load
 from kvmha.vms.schema import Vm

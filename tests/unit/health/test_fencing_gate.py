@@ -6,7 +6,7 @@ import pytest
 
 from kvmha.core.errors import texts
 from kvmha.health import preflight, system_gather
-from kvmha.health.status import status
+from kvmha.health.problems import status
 from kvmha.pillar import load
 from tests.unit.health.seen import NAMES, STORE, hosts, lines
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.health import gates, system, system_gather
-from kvmha.health.status import status
+from kvmha.health.problems import status
 from kvmha.host import system as host
 from kvmha.pillar import load
 

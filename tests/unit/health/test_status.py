@@ -19,7 +19,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.values import timestamp
 from kvmha.health import fencing_history, system_gather
 from kvmha.health.explain import Explanation
-from kvmha.health.status import Status, status
+from kvmha.health.problems import status
+from kvmha.health.status import Status
 from kvmha.health.text import WIDTH, text
 from kvmha.pillar import load
 from kvmha.salt_adapter import call_minions as ask

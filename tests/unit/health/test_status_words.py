@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
 from kvmha.health import guests, system_gather
-from kvmha.health.status import status
+from kvmha.health.problems import status
 from kvmha.status import system_deleted
 from tests.unit.health.test_status import SPEC, read
 

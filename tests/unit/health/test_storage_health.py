@@ -12,7 +12,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.fencing import system_sbd as sbd
 from kvmha.health import gates, system, system_gather, system_incidents
-from kvmha.health.status import status
+from kvmha.health.problems import status
 from kvmha.monitoring import system as monitoring
 from kvmha.monitoring.desired import MetricsSettings
 from kvmha.storage import system_answers, system_health

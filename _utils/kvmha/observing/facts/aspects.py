@@ -235,9 +235,15 @@ class Restarts:
 
 @dataclass(frozen=True)
 class Tasks:
-    """The job on each VM's files here. A VM that is ``moving`` a disk cannot migrate or resume."""
+    """The job that works on each VM's files here."""
 
     jobs: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Moves:
+    """The VMs that are ``moving`` a disk: they can neither migrate nor be resumed."""
+
     moving: tuple[str, ...] = ()
 
 
@@ -345,8 +351,9 @@ class Aspect(Enum):
     CONFIGURATION = "configuration", Configuration, "cib", "memory", "monitors"
     ADOPTION = "adoption", Adoption, "folders", "adopted VMs"
     FILESYSTEMS = "filesystems", Filesystems, "folders", "filesystems"
-    TASKS = "tasks", Tasks, "tasks", "jobs", "moves"
-    CATALOGUES = "catalogues", Catalogues, "tasks", "snapshots"
+    TASKS = "tasks", Tasks, "folders", "jobs"
+    MOVES = "moves", Moves, "images", "moves"
+    CATALOGUES = "catalogues", Catalogues, "images", "snapshots"
     FAILOVERS = "failovers", Failovers, "folders", "proofs"
     VM_BACKUPS = "vm_backups", VmBackups, "folders", "backups"
     SBD_DISKS = "sbd_disks", SbdDisks, "disks", "SBD disks"

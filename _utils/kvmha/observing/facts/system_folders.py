@@ -5,12 +5,13 @@ from __future__ import annotations
 from functools import partial
 
 from kvmha.host import system as host
-from kvmha.observing.facts.aspects import Adoption, Failovers, Filesystems, VmBackups
+from kvmha.observing.facts.aspects import Adoption, Failovers, Filesystems, Tasks, VmBackups
 from kvmha.observing.facts.system_look import Look
 from kvmha.pacemaker.system_domains import adopted
 from kvmha.storage import system_health as storage_health
 from kvmha.storage import system_marks as marks
 from kvmha.vms import system_backup_state as backups
+from kvmha.vms.system_processes import guests
 
 
 def filesystems(look: Look) -> Filesystems:
@@ -25,6 +26,11 @@ def filesystems(look: Look) -> Filesystems:
 def adoption(_look: Look) -> Adoption:
     """Read the XML of the VMs that kvmha did not name."""
     return Adoption(adopted(host.cib()))
+
+
+def tasks(look: Look) -> Tasks:
+    """Read the VMs' locks."""
+    return Tasks(backups.jobs(look.spec, look.here.node, guests()))
 
 
 def failovers(look: Look) -> Failovers:
