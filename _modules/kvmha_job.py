@@ -15,7 +15,6 @@ from kvmha.salt_adapter.modules import (
     cluster_name,
     guard,
     is_test,
-    refuse_options,
     refuse_unconfirmed,
     user_errors,
 )
@@ -37,7 +36,7 @@ def look(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
 
     .. code-block:: bash
 
-        salt ha-host1 kvmha_job.look operations.vm_list.system_node.details
+        salt ha-host1 kvmha_job.look operations.vm_list.system_node.overview
     """
     return _answer("look", name, arguments or {}, spec)
 
@@ -96,7 +95,6 @@ def _perform(
 
 
 def _answer(entry: str, name: str, arguments: dict[str, Any], spec: str) -> dict[str, Any]:
-    refuse_options(arguments)
     digest, progress = str(spec or ""), partial(tell, __salt__, __opts__)
     minion = node_calls.Minion(
         Runner(), __opts__, __pillar__, __grains__, __salt__, digest, progress

@@ -24,6 +24,7 @@ def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
     """List VMs with state, host, addresses, memory, disk use and last backup. Changes nothing.
 
     Returns a table, or structured data with ``--out=json`` and over salt-api.
+    Exits with 1 if the state of a VM is unknown.
 
     :param name: Name of a VM, or several separated by commas. Default: all in the pillar.
     :param str minion: A node whose pillar is used; needed with several clusters.

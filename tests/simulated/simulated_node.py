@@ -158,10 +158,6 @@ class Node:
             )
         return seen
 
-    def filesystem__write_test_files(self, **_: Any) -> Answer:
-        self.cluster.test_files[self.host.name] = f"written by {self.host.name}"
-        return {"marked": {"vmstore": self.cluster.test_files[self.host.name]}}
-
     def kvmha_observe__plan(self, **_: Any) -> Answer:
         name = self.host.name
         is_able = seen_by(self.spec, self._observed()) == name

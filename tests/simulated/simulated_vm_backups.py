@@ -65,7 +65,8 @@ class NodeWithVmBackups(Node):
             raise Violation(f"{self.host.name} is asked to back up {hosts}")
         return vms
 
-    def vm_backup__plan(self, hosts: Mapping[str, str], **_: bool) -> Plan:
+    def vm_backup__plan(self, vms: list[str], hosts: Mapping[str, str] | None, **_: bool) -> Plan:
+        hosts = hosts or dict.fromkeys(vms, self.host.name)
         changes = (Change(Action.RUN, f"vm_backup:{vm}", None, "full") for vm in self._own(hosts))
         return Plan(tuple(changes))
 

@@ -26,6 +26,9 @@ _REACH = yaml.safe_load((_FOREIGN / "seen.yaml").read_text())["reach"]["ha-host1
 class NodeWithVms(Node):
     """A node with libvirt. All that it does to the CIB is done by the real modules."""
 
+    def vm_console__consoles(self, **_: Any) -> Answer:
+        return {"is_interactive": True}
+
     # Deployments
 
     def libvirt_domain__plan(self, vm: str, **_: Any) -> Answer:

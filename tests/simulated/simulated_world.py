@@ -22,8 +22,12 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
+from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock as jobs_lock
 from kvmha.jobs import system_node_calls as node_calls
+from kvmha.observing.facts import system as facts
+from kvmha.observing.facts.aspects import Aspect
+from kvmha.operations.vm_list import system_node as vm_list
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_world import Replies
@@ -40,6 +44,8 @@ from tests.simulated.simulated_snapshots import NodeWithSnapshots
 from tests.simulated.simulated_vm_backups import NodeWithVmBackups
 from tests.simulated.simulated_vms import NodeWithVms
 
+_OBSERVE = "observing.facts.system.observe"
+_REAL_ANSWER = node_calls.answer
 _EPOCH = 1_798_000_000.0
 _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
@@ -54,6 +60,15 @@ class Minion(
     NodeWithVmBackups,
 ):
     """A node with all of its stand-ins."""
+
+    def facts__observe(self, aspects: Any, **_: Any) -> ObservedNode:
+        asked = set(map(Aspect, aspects))
+        seen = self.kvmha_observe__node(thorough=Aspect.EXAMINATION in asked)
+        others = [it.value for it in Aspect if it not in asked]
+        return ObservedNode.from_dict(to_dict(seen) | {"not_asked": others})
+
+    def jobs__write_test_files(self, **_: Any) -> None:
+        self.cluster.test_files[self.host.name] = f"written by {self.host.name}"
 
 
 class Killed(BaseException):
@@ -194,11 +209,9 @@ class SimulatedWorld:
         if key not in _ANSWERS:
             _ANSWERS[key] = _answer(node, function, kwargs)
         reply = _ANSWERS[key]
-        if (
-            function == "kvmha_observe.node" and not reply["retcode"]
-        ):  # the clock is no part of the key
+        if kwargs.get("name") == _OBSERVE and not reply["retcode"]:  # the key has no clock
             beats = dict.fromkeys(node.host.domains - self.cluster.hung, int(self.cluster.time))
-            return reply | {"ret": reply["ret"] | {"heartbeats": beats}}
+            return reply | {"ret": {"result": reply["ret"]["result"] | {"heartbeats": beats}}}
         return reply
 
 
@@ -223,14 +236,18 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], d
     with (
         TemporaryDirectory() as locks,
         patch.object(system_lock, "_path", lambda vm: Path(locks, Path(vm).name)),
+        patch.object(facts, "observe", lambda _, aspects, **__: node.facts__observe(aspects)),
+        patch.object(node_calls, "answer", lambda _, *call: _step_of_job(node, *call, digest)),
+        patch.object(vm_list, "_addresses", lambda *_: {}),
     ):
         opts, grains = {"id": node.host.name}, {"os": "Debian", "os_family": "Debian"}
         salt = {
             "saltutil.is_running": lambda _: [],
+            "corosync.plan": node.corosync__plan,
             "libvirt_domain.plan": lambda *_: Plan().to_dict(),
         }
         minion = node_calls.Minion(Runner(), opts, node.pillar, grains, salt, digest)
-        return node_calls.answer(minion, entry, name, arguments)
+        return _REAL_ANSWER(minion, entry, name, arguments)
 
 
 def _call(node: Node, function: str, kwargs: dict[str, Any]) -> Any:

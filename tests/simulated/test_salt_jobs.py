@@ -6,27 +6,29 @@ import pytest
 
 from tests.simulated.simulated_world import SimulatedWorld
 
-LOOK, PLAN, ACT = "a light look", "kvmha_job.look", "kvmha_job.act"
-RESTART = ["kvmha_maintenance.restart_vm_plan", "kvmha_maintenance.restart_vm_apply"]
-CHECK = ["kvmha_job.look"]
+LOOK = "first_look"
 
 
 @pytest.mark.parametrize(
     ("command", "expected"),
     [
-        ("stop_vm db1 confirm=db1", [LOOK, PLAN, ACT]),
-        ("stop_vm web1,db1 confirm=web1,db1", [LOOK, PLAN, ACT, LOOK]),  # two hosts
-        ("restart_vm db1 confirm=db1", [LOOK, *RESTART]),
-        ("move_vm db1 to=ha-host2", [LOOK, PLAN, *CHECK, ACT]),
+        ("vms", ["overview"]),
+        ("console db1", [LOOK]),
+        ("stop_vm db1 confirm=db1", [LOOK, "stop"]),
+        ("stop_vm web1,db1 confirm=web1,db1", [LOOK, "plan_stop", "stop", "observe"]),  # two hosts
+        ("restart_vm db1 confirm=db1", [LOOK, "restart"]),
+        ("move_vm db1 to=ha-host2", [LOOK, "move"]),
+        ("snapshot_vm db1 before", [LOOK, "create"]),
+        ("backup_vm db1", [LOOK, "back_up"]),
     ],
 )
 def test_the_jobs_of_a_command(site_with, monkeypatch, command, expected) -> None:
     site, cmd, jobs = site_with(), SimulatedWorld.cmd, []
 
     def counted(world, minions, function, kwargs, **options):
-        jobs.append(LOOK if kwargs.get("light") else function)
+        jobs.append(kwargs["name"].rpartition(".")[2])
         return cmd(world, minions, function, kwargs, **options)
 
     monkeypatch.setattr(SimulatedWorld, "cmd", counted)
-    assert site.type(command).status == 0
+    assert not site.type(command).problems
     assert jobs == expected

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 import kvmha
@@ -18,6 +19,8 @@ from kvmha.health import preflight as health_preflight
 from kvmha.jobs import system_health as health
 from kvmha.jobs import system_preflight
 from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.salt_adapter.system_salt_master import Master
 
 
@@ -65,11 +68,16 @@ def gate(master: Master, name: str) -> list[str]:
     return list(health.check_gate(master, name)["problems"])
 
 
-def look(master: Master, silent: float = system_gather.SILENT, **options: Any) -> dict[str, Any]:
+def look(master: Master, silent: float = 0, **options: Any) -> dict[str, Any]:
     """Return a snapshot; ``options`` are those of ``kvmha_observe.node``."""
-    (pillar, cluster), world = master.cluster(None), master.world
+    nodes = Nodes.of(master, *master.cluster(None), silent)
+    nodes = replace(nodes, deadline=float(options.get("seconds") or nodes.deadline))
+    more = {"drift": Aspect.COMPARISON, "thorough": Aspect.EXAMINATION}
+    needs = (LOCAL if options.get("light") else USUAL) | {
+        more[it] for it in more if options.get(it)
+    }
     snapshot = system_gather.observe_cluster(
-        master.publish, world.clock, cluster, pillar, world.now(), silent=float(silent), **options
+        nodes, needs, settle=options.get("settle", 0), all_drift=options.get("drift") == "all"
     )
     return dict(to_dict(snapshot))
 

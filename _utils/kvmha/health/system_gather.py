@@ -2,47 +2,83 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import printable, serialize
+from kvmha.core.unknown import Unknown
 from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
-from kvmha.salt_adapter.call_minions import call_minions_fast
+from kvmha.jobs import system_nodes
+from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
+from kvmha.observing.facts.aspects import (
+    Aspect,
+)
+from kvmha.observing.facts.system import observe
 from kvmha.spec.cluster import ClusterSpec
 
-Publish = Callable[..., Iterable[Mapping[str, dict[str, Any]] | None]]
 SILENT = 5.0
-_OWN = 0.7  # of that a node's own look may take, so that it tells what hangs and is not silent
 
 
 def observe_cluster(
-    publish: Publish,
-    clock: Callable[[], float],
-    spec: ClusterSpec,
-    pillar: str,
-    now: float,
+    nodes: Nodes,
+    aspects: Collection[Aspect],
     *,
-    silent: float = SILENT,
-    awaits_members: bool = False,
-    **options: Any,
+    names: Collection[str] | None = None,
+    needed: Collection[str] = (),
+    settle: float = 0.0,
+    all_drift: bool = False,
 ) -> Snapshot:
-    """Have all nodes look at once (``kvmha_observe.node``) and return what they say.
+    """Return the ``aspects`` of all ``nodes``, or of ``names``; see ``observe`` for the options.
 
-    ``publish`` and ``clock`` are those of ``call_minions_fast``, ``pillar`` the digest of the
-    document that ``spec`` was loaded from, ``now`` the time by the master's clock, ``options``
-    those of ``kvmha_observe.node``. A node that shows no sign of life is given up ``silent``
-    seconds after the others; with ``awaits_members``, one that may be a member gets longer.
+    A host that the others report as offline may still be up, so it gets a brief chance, once in a
+    command. One that is ``needed`` gets the full wait.
     """
+    absent = nodes.master.absent
 
-    def members(answers: Sequence[Mapping[str, Any]]) -> Iterable[str]:
-        return {name for answer in answers for name in _read_node("", answer).members}
+    def waits(answers: Mapping[str, ObservedNode | Unknown]) -> dict[str, Wait]:
+        seen = snapshot_of(nodes, answers)
+        offline = set(seen.offline if seen.quorate_view else absent) if answers else set()
+        return dict.fromkeys(offline - {*needed}, Wait.BRIEFLY) | dict.fromkeys(
+            (name for name in offline & absent if not seen.is_member(name)), Wait.NO
+        )
 
-    awaited = members if awaits_members else None
-    arguments = {"spec": pillar, "seconds": round(silent * _OWN, 1), **options}
-    answers = call_minions_fast(
-        publish, spec, "kvmha_observe.node", arguments, silent=silent, clock=clock, awaited=awaited
+    asked, now = nodes.minions if names is None else names, nodes.master.world.now()
+    answers = nodes.try_until(
+        waits,
+        asked,
+        observe,
+        frozenset(aspects),
+        seconds=nodes.deadline,
+        settle=settle,
+        all_drift=all_drift,
     )
-    return snapshot(spec, answers, now)
+    seen = snapshot_of(nodes, answers)
+    remember_absent(nodes, seen, asked)
+    return replace(seen, time=now)
+
+
+def remember_absent(nodes: Nodes, seen: Snapshot, asked: Collection[str]) -> None:
+    """Note the offline hosts that were ``asked`` in vain, so that later calls do not wait."""
+    nodes.master.absent.difference_update(filter(seen.is_member, nodes.minions))
+    nodes.master.absent.update(
+        it for it in seen.offline if it in asked and not seen.node(it).answered
+    )
+
+
+def snapshot_of(nodes: Nodes, answers: Mapping[str, ObservedNode | Unknown]) -> Snapshot:
+    """Return the cluster by ``answers``. A node cannot answer under another name."""
+
+    def node(name: str) -> ObservedNode:
+        answer = answers.get(name, system_nodes.SILENT)
+        if isinstance(answer, ObservedNode):
+            return replace(answer, name=name)
+        if answer == system_nodes.SILENT:
+            return ObservedNode.unseen(name)
+        why = Unknown(printable.line(answer.reason))
+        return ObservedNode.unseen(name, why, answered=not is_silent(answer))
+
+    return Snapshot(nodes.master.world.now(), tuple(map(node, nodes.minions)))
 
 
 def snapshot(

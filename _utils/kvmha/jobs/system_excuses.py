@@ -61,12 +61,12 @@ def end(master: Master) -> None:
             files.remove(master.folder_of(run.cluster) / RECORD)
 
 
-def applied(master: Master, snapshot: Snapshot, *, is_light: bool = False) -> Snapshot:
+def applied(master: Master, snapshot: Snapshot, *, is_partial: bool = False) -> Snapshot:
     """Return a later ``snapshot`` with the excuses. A VM that has recovered loses its excuse."""
     if not (run := master.run.excuses):
         return snapshot
     snapshot = replace(snapshot, excused=run.record.excused)
-    if not is_light and (well := sickness.recovered(run.cluster, snapshot)):
+    if not is_partial and (well := sickness.recovered(run.cluster, snapshot)):
         run.record = replace(run.record, excused=tuple(sorted(set(snapshot.excused) - well)))
         if run.is_kept:
             keep(master)

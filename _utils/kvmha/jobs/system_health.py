@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import Problem, texts
+from kvmha.core.unknown import Unknown
 from kvmha.health import answers, gates, guests, problems_cluster, problems_vms, system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
-from kvmha.salt_adapter.call_minions import call_minions
+from kvmha.jobs.system_checks import write_test_files
+from kvmha.jobs.system_nodes import Nodes, is_silent
+from kvmha.observing.facts.aspects import (
+    USUAL,
+    Aspect,
+)
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
-_POLL = 10  # seconds until Salt asks which minions still run the job
 _SETTLE = 15  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
 
 
@@ -42,8 +49,8 @@ def check_gate(
         observe(master, cluster, pillar)
         problems += _write_test_files(master, cluster, pillar)
     if gate.is_thorough or not (writing and master.run.is_unjudged):
-        settle = _SETTLE if master.run.is_synced else 0  # older code lacks the argument
-        observe(master, cluster, pillar, thorough=gate.is_thorough, settle=settle)
+        needs = USUAL | {Aspect.EXAMINATION} if gate.is_thorough else USUAL
+        observe(master, cluster, pillar, needs, settle=_SETTLE)
     master.run.is_unjudged, snapshot = False, latest(master, spec)
     problems += gate.problems(cluster, snapshot)
     if writing:
@@ -61,19 +68,13 @@ def validate(master: Master, spec: dict[str, Any] | str | None = None) -> list[s
 
 def _write_test_files(master: Master, cluster: ClusterSpec, pillar: str) -> list[Problem]:
     """Have the nodes write their test files; return why some could not."""
-    kwargs = {"spec": pillar, "mark": str(master.world.now())}
-    written = call_minions(
-        master.cmd,
-        cluster,
-        "filesystem.write_test_files",
-        kwargs,
-        timeout=_POLL,
-        nodes=master.in_service(cluster),
-    )
+    nodes, mark = Nodes.of(master, pillar, cluster), str(master.world.now())
     return [
-        Problem(node, f"cannot write a test file: {answer['error']}")
-        for node, answer in written.items()
-        if answer and "error" in answer
+        Problem(node, f"cannot write a test file: {answer.reason}")
+        for node, answer in nodes.try_each(
+            master.in_service(cluster), write_test_files, mark
+        ).items()
+        if isinstance(answer, Unknown) and not is_silent(answer)
     ]
 
 
@@ -113,25 +114,21 @@ def observe(
     master: Master,
     cluster: ClusterSpec,
     pillar: str,
+    needs: Collection[Aspect] = USUAL,
     *,
-    thorough: bool = False,
-    light: bool = False,
+    nodes: Collection[str] | None = None,
+    needed: Collection[str] = (),
     settle: int = 0,
 ) -> Snapshot:
-    """Return a new snapshot. A node that is still working on its answer is waited for."""
-    kwargs = {"spec": pillar, "thorough": thorough} | ({"settle": settle} if settle else {})
-    if light:
-        kwargs |= {"light": True, "seconds": cluster.deadlines.check / 1000}
-    returned = call_minions(
-        master.cmd,
-        cluster,
-        "kvmha_observe.node",
-        kwargs,
-        timeout=_POLL + settle,
-        nodes=master.in_service(cluster),
+    """Return a new snapshot of ``nodes``, by default of all in service; see ``observe_cluster``."""
+    names = master.in_service(cluster) if nodes is None else nodes
+    snapshot = system_gather.observe_cluster(
+        Nodes.of(master, pillar, cluster), needs, names=names, needed=needed, settle=settle
     )
-    snapshot = system_gather.snapshot(cluster, returned, master.world.now())
-    snapshot = excuses.applied(master, snapshot, is_light=light)
+    snapshot = replace(snapshot, time=master.world.now())
+    snapshot = excuses.applied(
+        master, snapshot, is_partial=nodes is not None or not USUAL.issubset(needs)
+    )
     keep_as_latest(master, snapshot, is_unjudged=False)
     return snapshot
 

@@ -13,15 +13,17 @@ from typing import Any
 from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError, Problem, Refused, texts
 from kvmha.health import guests
-from kvmha.health.snapshot import POWER_CUTS, Snapshot
+from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import (
+    Host,
+)
 from kvmha.salt_adapter.system_salt_master import Master
 
 
 def remember(master: Master, snapshot: Snapshot) -> None:
     """Record the incidents in ``snapshot``."""
-    for node in snapshot.nodes:
-        if node.answered and not node.is_unobserved(POWER_CUTS):
-            _remember(master, node.name, node.power_cuts)
+    for name, host in snapshot.each(Host).items():
+        _remember(master, name, host.power_cuts)
 
 
 def remember_answer(master: Master, node: str, answer: Any) -> bool:

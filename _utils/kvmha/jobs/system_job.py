@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from kvmha.core import printable
+from kvmha.core import files, printable
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Disruption, Plan
+from kvmha.core.unknown import Unknown
 from kvmha.health import gates
+from kvmha.health import system_gather as gather
 from kvmha.health.leader import leader
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_node_calls as node_calls
-from kvmha.jobs.system_health import observe
-from kvmha.jobs.system_nodes import C, Nodes
+from kvmha.jobs.system_checks import plan_votes
+from kvmha.jobs.system_focus import FirstLook, Focus, first_look
+from kvmha.jobs.system_health import keep_as_latest, observe
+from kvmha.jobs.system_nodes import C, Nodes, Wait, required
+from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect, Crm, MinionState
 from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
@@ -27,7 +31,6 @@ from kvmha.spec.rule_helpers import known
 
 P = ParamSpec("P")
 R = TypeVar("R")
-_VOTES = re.compile(r"corosync\.conf:(nodelist\.node\[[^]]+\](\.quorum_votes)?|quorum\..+)")
 
 
 @dataclass
@@ -35,8 +38,8 @@ class Job:
     """A job on ``cluster``, with the digest of its ``pillar``; ``snapshot`` is the latest.
 
     The runner sets ``allowed``, the disruption that its preview had, and the ``command`` as typed.
-    A snapshot that ``is_light`` has membership, resources and domains, but nothing from shared
-    disks, and neither operators' marks nor scheduled actions.
+    ``needs`` are the aspects in the snapshot, and ``node`` is the host that the command names.
+    With a ``focus``, the snapshot may lack the nodes that have nothing to do with its VMs.
     """
 
     master: Master
@@ -45,7 +48,10 @@ class Job:
     snapshot: Snapshot
     allowed: Allowance = field(default_factory=Allowance)
     command: str = ""
-    is_light: bool = False
+    needs: frozenset[Aspect] = USUAL
+    node: str = ""
+    focus: Focus | None = None
+    _first: Mapping[str, FirstLook] = field(default_factory=dict)  # until something may change
     _told_cuts: set[str] = field(default_factory=set)  # nodes, in their answers to the last call
 
     @classmethod
@@ -56,7 +62,14 @@ class Job:
 
     @classmethod
     def begin(
-        cls, master: Master, title: str, *, test: bool, node: str = "", light: bool = False
+        cls,
+        master: Master,
+        title: str,
+        *,
+        test: bool,
+        node: str = "",
+        needs: Collection[Aspect] = USUAL,
+        focus: Focus | None = None,
     ) -> Job:
         """Lock the cluster for ``title``, unless this is a ``test``, and look at it.
 
@@ -71,13 +84,28 @@ class Job:
             lock.acquire(master, cluster, title)
             master.progress("plan: checking the cluster")
         incidents.forget(master)  # a job begins again after its wait for a window
-        snapshot = observe(master, cluster, pillar, light=light)
-        job = cls(master, pillar, cluster, snapshot, is_light=light)
-        busy = [node.name for node in job.snapshot.nodes if node.answered and node.busy != ()]
-        if busy and not test:
-            waited = lock.wait_until_idle(master, cluster, lambda: job.activity(busy))
-            if waited or any(node.busy for node in job.snapshot.nodes):
-                job.look()
+        job = cls(
+            master,
+            pillar,
+            cluster,
+            Snapshot(0, ()),
+            needs=BASIC.union(needs),
+            node=node,
+            focus=focus,
+        )
+        marks = (
+            {} if test else {it.name: lock.marks_of(master, it.minion_id) for it in cluster.nodes}
+        )
+        if focus:
+            job._look_first(focus, [node, *(name for name in marks if marks[name])])
+        else:
+            job.look(needs)
+        if not test:
+            job._await_earlier_run()
+        idle = {name for name, it in job.snapshot.each(MinionState).items() if not it.busy}
+        for name in marks.keys() & (idle | master.absent):
+            for mark in marks[name]:
+                files.remove(mark)
         job._refuse_blind()
         return job
 
@@ -86,30 +114,83 @@ class Job:
         """The nodes of the cluster, to call them."""
         return Nodes.of(self.master, self.pillar, self.cluster)
 
-    def _refuse_blind(self) -> None:
-        """Without Pacemaker's word, each VM would seem to run outside the cluster."""
-        reasons = [
-            f"{node.name}: cannot check pacemaker: {node.errors['pacemaker']}"
-            for node in self.snapshot.nodes
-            if "pacemaker" in node.errors
-        ]
-        if reasons and not self.snapshot.trusted:
-            refuse(reasons)
+    def _look_first(self, focus: Focus, also: Collection[str]) -> None:
+        """Look, and wait only for the nodes that ``focus`` needs, and ``also`` for some others."""
+        nodes = self.nodes
 
-    def look(self, *, light: bool = False) -> Snapshot:
-        """Ask the nodes for a new ``snapshot``, and return it."""
-        self.snapshot = observe(self.master, self.cluster, self.pillar, light=light)
-        self.is_light = light
+        def snapshot(answers: Mapping[str, FirstLook | Unknown]) -> Snapshot:
+            seen = {
+                name: it if isinstance(it, Unknown) else it.node for name, it in answers.items()
+            }
+            return gather.snapshot_of(nodes, seen)
+
+        def waits(answers: Mapping[str, FirstLook | Unknown]) -> dict[str, Wait]:
+            seen = snapshot(answers)
+            needed = focus.needed(self.cluster, seen).difference(seen.offline).union(also)
+            spared = dict.fromkeys(nodes.minions.keys() - needed, Wait.NO)
+            return dict.fromkeys(seen.offline, Wait.BRIEFLY) | spared
+
+        answers = nodes.try_until(waits, nodes.minions, first_look, self.needs, focus)
+        self.snapshot = snapshot(answers)
+        self._first = {name: it for name, it in answers.items() if isinstance(it, FirstLook)}
+        gather.remember_absent(nodes, self.snapshot, nodes.minions)
+        keep_as_latest(self.master, self.snapshot, is_unjudged=False)
+
+    def _await_earlier_run(self) -> None:
+        def busy(snapshot: Snapshot) -> list[str]:
+            return [name for name, it in snapshot.each(MinionState).items() if it.busy]
+
+        def still_busy() -> dict[str, Any]:
+            return {
+                it: {"busy": True}
+                for it in busy(gather.observe_cluster(self.nodes, [Aspect.MINION], names=names))
+            }
+
+        if names := busy(self.snapshot):
+            lock.wait_until_idle(self.master, self.cluster, still_busy)
+            self.look(self.needs)
+
+    def _refuse_blind(self) -> None:
+        """Without Pacemaker's view, each VM would seem to run outside the cluster."""
+        heard = [node for node in self.snapshot.nodes if node.answered]
+        if all(node.failure for node in heard):
+            refuse([f"{node.name}: {node.failure}" for node in heard])
+        if not self.snapshot.trusted:
+            refuse(self.snapshot.unknown(Aspect.CRM, (it.name for it in heard if not it.failure)))
+
+    def look(
+        self, needs: Collection[Aspect] = USUAL, nodes: Collection[str] | None = None
+    ) -> Snapshot:
+        """Take a new ``snapshot`` of ``nodes``, or of all, with ``needs`` and the basic aspects."""
+        self.needs, self._first = BASIC.union(needs), {}
+        self.snapshot = observe(
+            self.master, self.cluster, self.pillar, self.needs, nodes=nodes, needed=[self.node]
+        )
         return self.snapshot
 
     def hosts(self, vms: Collection[str]) -> list[str]:
-        """Return the nodes that run one of ``vms``."""
-        return sorted({host for vm in vms for host in self.snapshot.hosts(vm)})
+        """Return the nodes that run one of ``vms``; by Pacemaker where libvirt did not tell."""
+        seen = self.snapshot
+        managed = (host for vm in vms for host in seen.active_on(seen.resource_of(vm)))
+        unheard = {
+            it
+            for it in managed
+            if self.cluster.node(it) and seen.node(it).unknown(Aspect.HYPERVISOR)
+        }
+        return sorted(unheard.union(*map(seen.hosts, vms)))
+
+    def heard_hosts(self, vm: str) -> tuple[str, ...]:
+        """Return the nodes whose libvirt runs ``vm``; raise Refused if its host did not tell."""
+        if reasons := self.snapshot.unknown(Aspect.HYPERVISOR, self.hosts([vm])):
+            raise Refused(f"Pacemaker has {vm} on {reasons[0]}", hint="salt-run kvmha.status")
+        return self.snapshot.hosts(vm)
 
     def find_power_cuts(self, hosts: Collection[str]) -> None:
         """Learn which VMs ``hosts`` have forced off, unless they said so in the last call."""
-        if not self._told_cuts.issuperset(hosts):
-            self.look(light=True)
+        heard = (host for host in hosts if self.snapshot.node(host).answered)
+        if untold := [host for host in heard if host not in self._told_cuts]:
+            seen = gather.observe_cluster(self.nodes, [Aspect.HOST], names=untold)
+            incidents.remember(self.master, seen)
 
     def away(self) -> list[str]:
         """Return the nodes that are not members."""
@@ -128,11 +209,12 @@ class Job:
     def leader(self, *, without: Collection[str] = (), preferring: Collection[str] = ()) -> str:
         """Return the leader among the nodes that can change the CIB; Refused without quorum."""
         nodes = [node for node in self.snapshot.nodes if node.name not in without]
-        nodes = [node for node in nodes if node.pacemaker and node.quorate]
+        nodes = [node for node in nodes if node.runs_pacemaker and node.is_quorate]
         if not nodes:
             raise Refused("quorum could not be confirmed on any node", hint="salt-run kvmha.status")
         names = sorted((node.name for node in nodes), key=lambda name: name not in preferring)
-        return leader(names, nodes[0].online, nodes[0].flags)
+        view = nodes[0].require(Crm)
+        return leader(names, view.online, view.flags)
 
     def call(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
         """Call ``function``, by default one of ``kvmha_maintenance``; return node -> answer."""
@@ -157,7 +239,7 @@ class Job:
 
     def node_for(self, vm: str) -> str:
         """Return the node that runs ``vm``, else the leader; Refused without quorum there."""
-        hosts = self.snapshot.hosts(vm)
+        hosts = self.heard_hosts(vm)
         return self.leader(
             without=[n.name for n in self.cluster.nodes if hosts and n.name not in hosts]
         )
@@ -194,9 +276,26 @@ class Job:
         **kwargs: P.kwargs,
     ) -> dict[str, R]:
         """Run ``function`` on all ``nodes`` at once; return node -> result."""
+        if (ready := self.answered(function, *args, **kwargs)).keys() >= {*nodes}:
+            return required({node: ready[node] for node in nodes})
+        if not node_calls.is_look(function):
+            self._first = {}
         results = self.nodes.ask_each(nodes, function, *args, **kwargs)
         self._told_cuts = set() if node_calls.is_look(function) else set(results)
         return results
+
+    def answered(
+        self, function: Callable[Concatenate[C, P], R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> dict[str, R | Unknown]:
+        """Return the results of this call that came with the first look: see ``Focus``."""
+        _, request = node_calls.request(function, *args, **kwargs)
+        if not self.focus or request not in self.focus.requests:
+            return {}
+        return {
+            node: Unknown(str(it["error"])) if "error" in it else node_calls.result(function, it)
+            for node, first in self._first.items()
+            if (it := first.responses.get(request["name"]))
+        }
 
     def plan(self, node: str, noun: str, **kwargs: Any) -> Plan:
         """Return what ``NOUN_plan`` answers on ``node``."""
@@ -226,11 +325,10 @@ class Job:
         Jobs take from the pillar whom to stop and start, and whether the rest keeps quorum.
         """
         nodes = self.snapshot.nodes
-        names = [node.name for node in nodes if node.corosync]
+        names = [node.name for node in nodes if node.runs_corosync]
         names += [node.name for node in nodes if node.answered]
-        answers = self.call(names[:1], "corosync.plan") if names else {}
-        changes = Plan.joined(plan_of(node, answer) for node, answer in answers.items()).changes
-        lines = "; ".join(change.text() for change in changes if _VOTES.fullmatch(change.address))
+        changes = Plan.joined(self.ask_each(names[:1], plan_votes).values()).changes
+        lines = "; ".join(change.text() for change in changes)
         hint = "deploy that first, or undo it in the pillar for now"
         return [f"the pillar is ahead of the cluster: {lines} (hint: {hint})"] if lines else []
 

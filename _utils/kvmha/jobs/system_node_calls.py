@@ -24,6 +24,7 @@ from kvmha.core.secrets import without_values
 from kvmha.core.unknown import Unknown
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PillarDiffers, own_document, secrets_of
+from kvmha.salt_adapter.modules import refuse_options
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 from kvmha.vms.schema import Vm
@@ -146,6 +147,7 @@ def answer(
 ) -> dict[str, Any]:
     """Perform a ``request`` that has arrived through the function ``entry`` of ``kvmha_job``."""
     function = marked(entry, name)
+    refuse_options({key: it for key, it in arguments.items() if key != "description"})  # free text
     hints, minion = (
         typing.get_type_hints(function),
         here if isinstance(here, Minion) else here.minion,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -13,8 +13,14 @@ from kvmha.core.allowance import Allowance, AllowanceLike, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.jobs import system_incidents as incidents
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.window import next_start
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    USUAL,
+    Aspect,
+)
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -72,16 +78,17 @@ def run(
     allow: AllowanceLike | None = None,
     node: str = "",
     window: str = "",
-    light: bool = False,
+    needs: Collection[Aspect] = USUAL,
+    focus: Focus | None = None,
 ) -> dict[str, Any]:
     """Return the preview of the work that ``plan`` returns, or perform it and return the result.
 
     ``title`` names the job to others that find the cluster locked, and ``node`` is an argument
     that must be a node. Without ``allow``, the confirmation permits all. After the wait for
-    ``window``, which holds no lock, the work is planned and checked again. With ``light``, a
-    light snapshot is enough for ``plan``: see ``Job``.
+    ``window``, which holds no lock, the work is planned and checked again. See ``Job`` for
+    ``needs`` and ``focus``.
     """
-    job = Job.begin(master, title, test=test or bool(window), node=node, light=light)
+    job = Job.begin(master, title, test=test or bool(window), node=node, needs=needs, focus=focus)
     work = plan(job)
     if not work.steps:  # an earlier run, which this one has waited for, may have had incidents
         return Plan(notes=(*incidents.sentences(master), *work.notes)).to_dict()
@@ -102,8 +109,20 @@ def run(
         master.progress(f"{title} {when[0]}")
         master.world.pause(max(start.timestamp() - master.world.now(), 0))
         return run(
-            master, title, plan, confirm=confirm, test=False, allow=allow, node=node, light=light
+            master,
+            title,
+            plan,
+            confirm=confirm,
+            test=False,
+            allow=allow,
+            node=node,
+            needs=needs,
+            focus=focus,
         )
+    if focus and not all(
+        job.snapshot.node(it).answered for it in job.hosts({*todo.interrupted} - {*focus.vms})
+    ):
+        job.look(needs)  # power cuts are counted from a host's first answer
     gaps = work.backup(master) if work.backup else Plan()
     try:
         with incidents.told_with_errors(master):
@@ -137,7 +156,7 @@ def perform(job: Job, steps: Iterable[Step]) -> Plan:
         except KvmhaError as error:
             if step.plan.interrupted:
                 with suppress(KvmhaError):
-                    job.look(light=True)  # for what has happened to its VMs
+                    job.look(BASIC)  # for what has happened to its VMs
             if not step.if_failed:
                 raise
             raise KvmhaError(f"{error}\n{step.if_failed}") from None

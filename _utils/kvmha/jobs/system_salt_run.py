@@ -65,8 +65,10 @@ def view(
     look, text = shown
     answer = answer_of(opts, look, None, minion, **options)
     status = exit_status(context, "problems" not in answer)
-    is_text = "problems" not in answer and is_for_people(opts, function)
-    return status | ({"text": text(answer)} if is_text else answer)
+    if answer.keys() == {"problems"} or not is_for_people(opts, function):
+        return status | answer
+    problems = {"problems": answer["problems"]} if "problems" in answer else {}
+    return status | {"text": text(answer)} | problems
 
 
 def names_in(given: str | list[str]) -> list[str]:

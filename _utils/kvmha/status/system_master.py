@@ -13,6 +13,7 @@ from kvmha.health.problems import status as status_of
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_silence as silence
 from kvmha.jobs.system_nodes import Nodes
+from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.salt_adapter.call_minions import Answers, Awaited, call_minions_fast, doubtful
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -127,7 +128,7 @@ def _ask(
 def _observe(
     master: Master, spec: dict[str, Any] | None, silent: float, **options: Any
 ) -> Snapshot:
-    (pillar, cluster), now = master.cluster(spec), master.world.now()
-    return system_gather.observe_cluster(
-        master.publish, master.world.clock, cluster, pillar, now, silent=float(silent), **options
-    )
+    needs, drift = LOCAL if options.get("light") else USUAL, options.get("drift")
+    needs |= {Aspect.COMPARISON} if drift else set()
+    nodes = Nodes.of(master, *master.cluster(spec), silent)
+    return system_gather.observe_cluster(nodes, needs, all_drift=drift == "all")

@@ -9,18 +9,20 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.unknown import Unknown
 from kvmha.core.values import age, rounded_size
-from kvmha.health.snapshot import Snapshot
 from kvmha.health.text import table
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
+from kvmha.jobs.system_nodes import Nodes, Wait, required
 from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.salt_adapter.call_minions import Silent
+from kvmha.observing.facts.aspects import (
+    BASIC,
+)
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup import system_node as node
 from kvmha.vm_backup.system_node import Entry, Listing
-
-_ASKING_SECONDS = 50.0  # two nodes that wait for the NAS in vain are enough
 
 
 def apply(
@@ -29,13 +31,23 @@ def apply(
     """Back up ``vms``, and return what was done, as a plan; see ``salt-run kvmha.backup_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work = partial(_work, vms=vms, full=full)
-    return run(master, f"the backup of {', '.join(vms)}", work, confirm="", test=test)
+    focus = Focus(tuple(vms)).asking(node.plan, tuple(vms), full, None)
+    return run(
+        master,
+        f"the backup of {', '.join(vms)}",
+        work,
+        confirm="",
+        test=test,
+        needs=BASIC,
+        focus=focus,
+    )
 
 
 def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
     hosts = {vm: job.node_for(vm) for vm in vms}
     nodes = sorted(set(hosts.values()))
-    todo = Plan.joined(job.ask_each(nodes, node.plan, hosts, full).values())
+    shares = hosts if len(nodes) > 1 else None
+    todo = Plan.joined(job.ask_each(nodes, node.plan, tuple(vms), full, shares).values())
 
     def back_up() -> Plan:
         answers = job.ask_each(nodes, node.back_up, hosts, full)
@@ -74,24 +86,31 @@ def delete(
         doomed = ", ".join(change.address.rpartition(":")[2] for change in todo.changes)
         return Work([step], confirm=vm if todo else "", effect=f"deletes {doomed} of {vm}")
 
-    return run(master, f"the deletion of backups of {vm}", work, confirm=confirm, test=test)
+    return run(
+        master,
+        f"the deletion of backups of {vm}",
+        work,
+        confirm=confirm,
+        test=test,
+        needs=BASIC,
+        focus=Focus(any_node=True),
+    )
 
 
 def listing(master: Master, vms: Sequence[str], cluster: str = "") -> dict[str, Any]:
     """Return the fields of a ``Listing``, and the ``time``. It needs one node, and no quorum."""
-    pillar, spec = master.cluster(None)
-    job = Job(master, pillar, spec, Snapshot(master.world.now(), ()))
-    errors, deadline = [], master.world.now() + _ASKING_SECONDS
-    for name in (item.name for item in spec.nodes):
-        try:
-            found = job.ask(name, node.listing, tuple(vms), cluster)
-        except KvmhaError as error:
-            errors.append(str(error))
-            if master.world.now() > deadline and not isinstance(error, Silent):
-                break
-        else:
-            return {**serialize.to_dict(found), "time": master.world.now()}
-    raise KvmhaError("\n".join(errors))
+    nodes = Nodes.of(master, *master.cluster(None))
+
+    def waits(answers: Mapping[str, Listing | Unknown]) -> dict[str, Wait]:
+        is_found = any(isinstance(it, Listing) for it in answers.values())
+        return dict.fromkeys(
+            nodes.minions if answers else (), Wait.NO if is_found else Wait.BRIEFLY
+        )
+
+    answers = nodes.try_until(waits, nodes.minions, node.listing, tuple(vms), cluster)
+    found = {name: it for name, it in answers.items() if isinstance(it, Listing)}
+    first, *_ = (found or required(answers)).values()
+    return {**serialize.to_dict(first), "time": master.world.now()}
 
 
 def text(answer: Mapping[str, Any]) -> str:

@@ -67,9 +67,11 @@ class Listing:
 
 
 @looks
-def plan(here: NodeContext, hosts: Mapping[str, str], full: bool = False) -> Plan:
-    """Return what ``back_up`` would do."""
-    names = [vm for vm, node in hosts.items() if node == here.node]
+def plan(
+    here: NodeContext, vms: tuple[str, ...], full: bool, hosts: Mapping[str, str] | None
+) -> Plan:
+    """Return the plan of ``back_up`` for ``vms``, except those that ``hosts`` gives to others."""
+    names = [vm for vm in vms if not hosts or hosts.get(vm) == here.node]
     todo = Plan.joined(backup.plan(here, vm, full=full) for vm in names)
     resources = pacemaker.status(here.runner)["resources"]
     stock = {it["id"] for it in resources if it["agent"].replace("::", ":") == STOCK}

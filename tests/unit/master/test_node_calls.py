@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from kvmha.core.errors import KvmhaError
@@ -9,7 +11,7 @@ from kvmha.core.runner import Runner
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_vm_power import stop
 from kvmha.operations.vm_console.system_node import consoles
-from kvmha.operations.vm_list.system_node import details
+from kvmha.operations.vm_snapshot.system_node import listed
 from kvmha.pillar import load
 
 
@@ -26,7 +28,8 @@ def test_a_request_names_its_entry_and_arrives(here):
             "arguments": {"vms": ["web1"], "force": True},
         },
     )
-    _, request = node_calls.request(details, {"web1": "ha-host2"})
+    _, request = node_calls.request(listed)
+    here = replace(here, cluster=replace(here.cluster, vms=()))
     assert node_calls.answer(here, "look", **request) == {"result": {}}
 
 

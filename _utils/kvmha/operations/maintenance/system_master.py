@@ -31,6 +31,10 @@ from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
 from kvmha.migration.moves import moves
+from kvmha.migration.offers import Offers
+from kvmha.observing.facts.aspects import (
+    Aspect,
+)
 from kvmha.operations.maintenance import system_node
 from kvmha.operations.vm_tasks.system_node import make_way, vacate
 from kvmha.salt_adapter.system_salt_master import Master
@@ -186,16 +190,18 @@ def behind(job: Job, node: str) -> list[str]:
     return [f"{other.name}: a DRBD disk is not up to date (hint: {hint})" for other in others]
 
 
-def failing_moves(job: Job, todo: Plan, waited_for: Collection[str] = ()) -> list[str]:
+def failing_moves(
+    job: Job, todo: Plan, waited_for: Collection[str] = (), offers: Offers | None = None
+) -> list[str]:
     """Return why VMs that ``todo`` moves would not arrive, once those ``waited_for`` have no job.
 
     Without a change, the moves are those of an earlier run, and under way.
     """
     own = {f"vm-{vm.name}" for vm in job.cluster.vms}
-    if job.is_light and todo.placement.keys() - own:
+    if Aspect.ADOPTION not in job.needs and todo.placement.keys() - own:
         job.look()  # for the names of adopted VMs
     planned = [replace(it, after_jobs=it.vm in waited_for) for it in moves(todo, job.snapshot)]
-    return migration.check_moves(job.master, planned) if todo else []
+    return migration.check_moves(job.master, planned, offers=offers) if todo else []
 
 
 def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:

@@ -9,6 +9,9 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import (
+    BASIC,
+)
 from kvmha.operations.notify.system_node import send_test
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -19,7 +22,7 @@ def apply(master: Master, *, test: bool = False) -> dict[str, Any]:
     """Return each delivery as a change; raise KvmhaError, with all of them, if one has failed."""
     if not master.cluster(None)[1].notifications.recipients:
         raise KvmhaError("the pillar has no notifications", hint=_HELP)
-    return run(master, "a test of notifications", _work, confirm="", test=test)
+    return run(master, "a test of notifications", _work, confirm="", test=test, needs=BASIC)
 
 
 def _work(job: Job) -> Work:

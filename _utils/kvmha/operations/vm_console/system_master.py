@@ -12,8 +12,13 @@ from typing import Any
 
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_focus import Focus
+from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vm_named
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    Aspect,
+)
 from kvmha.operations.vm_console.format_screenshot import as_png
 from kvmha.operations.vm_console.system_node import Consoles, consoles
 from kvmha.salt_adapter.modules import own_path
@@ -31,8 +36,11 @@ def console(master: Master, vm: str, screenshot: str = "") -> dict[str, Any]:
     """Return the ``host`` of ``vm``, its serial ``output``, and the ``commands`` to connect."""
     vm_named(master.cluster(None)[1], vm)
     path = own_path(master.opts, screenshot)
-    job = Job.begin(master, f"the console of {vm}", test=True, light=True)
-    if not (hosts := job.snapshot.hosts(vm)):
+    focus = Focus((vm,)).asking(consoles, vm, bool(path))
+    job = Job.begin(master, f"the console of {vm}", test=True, needs=BASIC, focus=focus)
+    if not (hosts := job.heard_hosts(vm)):
+        if not job.snapshot.quorate_view:
+            refuse(job.snapshot.unknown(Aspect.HYPERVISOR))
         raise Refused(f"{vm} is not running", hint=f"salt-run kvmha.explain {vm}")
     found = job.ask(hosts[0], consoles, vm, bool(path))
     if path:

@@ -11,6 +11,9 @@ from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import (
+    BASIC,
+)
 from kvmha.operations.vm_import import desired, system_node
 from kvmha.operations.vm_import.desired import Drivers, Networks, Request, Survey
 from kvmha.pillar import load
@@ -25,7 +28,7 @@ def apply(
     """Return the plan, and once the disks are there the ``entry``; see ``kvmha.import_vm``."""
     entry: dict[str, Any] = {}
     work = partial(_work, request=request, networks=networks, virtio=virtio, entry=entry)
-    result = run(master, f"the import of {request.path}", work, confirm="", test=test)
+    result = run(master, f"the import of {request.path}", work, confirm="", test=test, needs=BASIC)
     return result | ({"entry": entry} if entry else {})
 
 
@@ -35,7 +38,7 @@ def _work(
     if not job.cluster.storage.filesystems:
         raise KvmhaError("an import needs a cluster filesystem", hint="see storage.filesystems")
     job.leader()  # refuses without quorum
-    members = [node.name for node in job.snapshot.nodes if node.pacemaker and node.quorate]
+    members = [node.name for node in job.snapshot.nodes if node.runs_pacemaker and node.is_quorate]
     nodes = job.ask_each(members, system_node.abilities)
     filesystem = request.filesystem or job.cluster.storage.filesystems[0].name
     mounting = [name for name in members if filesystem in nodes[name].filesystems]
@@ -86,7 +89,7 @@ def _work(
 def _conflicts(job: Job, survey: Survey, entry: dict[str, Any]) -> list[str]:
     """Return why the pillar could not take ``entry``, such as a MAC address that is in use."""
     document, is_known = with_vm(job.master.document(None), entry)
-    if is_known or job.snapshot.hosts(survey.name):
+    if is_known or job.hosts([survey.name]):
         return [f"there is a VM {survey.name} already (hint: choose another name: name=NAME)"]
     try:
         load(document)

@@ -6,11 +6,18 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kvmha.core import printable, values
+from kvmha.core.unknown import Unknown
 from kvmha.health.snapshot import Snapshot
+from kvmha.health.system_gather import snapshot_of
 from kvmha.health.text import table
-from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
-from kvmha.operations.vm_list.system_node import Details, details
+from kvmha.jobs.system_nodes import Nodes, Wait
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Crm,
+    known,
+)
+from kvmha.operations.vm_list.system_node import Details, Overview, is_at_rest, overview
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.schema import Vm
 
@@ -18,44 +25,97 @@ _COLUMNS = ("vm", "state", "host", "addresses", "memory", "disks (used/size)", "
 
 
 def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
-    """Return the ``time``, and the facts of ``vms`` by name; without any, of all in the pillar."""
-    job = Job.begin(master, "the list of VMs", test=True)
-    named = vms_named(job.cluster, vms) if vms else job.cluster.vms
-    snapshot, asked = job.snapshot, {}
-    for vm in named:
-        filesystem = job.cluster.filesystem_of(vm)
-        mounted = (n.name for n in snapshot.nodes if filesystem and filesystem.mount in n.mounts)
-        if nodes := [*snapshot.hosts(vm.name), *mounted]:
-            asked[vm.name] = nodes[0]
-    answers = job.ask_each(sorted(set(asked.values())), details, asked)
-    found = {vm: answers[node].get(vm, Details()) for vm, node in asked.items()}
-    rows = {vm.name: _row(snapshot, vm, found.get(vm.name, Details())) for vm in named}
-    return {"time": snapshot.time, "vms": rows}
+    """Return the ``time``, and the facts of ``vms`` by name; without any, of all in the pillar.
+
+    There are ``problems`` too if the state of a VM is unknown.
+    """
+    pillar, cluster = master.cluster(None)
+    nodes, named = (
+        Nodes.of(master, pillar, cluster),
+        vms_named(cluster, vms) if vms else cluster.vms,
+    )
+
+    def snapshot(answers: Mapping[str, Overview | Unknown]) -> Snapshot:
+        seen = {name: it if isinstance(it, Unknown) else it.node for name, it in answers.items()}
+        return snapshot_of(nodes, seen)
+
+    def waits(answers: Mapping[str, Overview | Unknown]) -> dict[str, Wait]:
+        """Once Pacemaker's view is there, the other nodes only add details."""
+        if not (view := (seen := snapshot(answers)).quorate_view):
+            return {}
+        hosts = {host for vm in named for host in seen.active_on(f"vm-{vm.name}")}
+        idle = (vm for vm in named if not seen.active_on(f"vm-{vm.name}"))
+        if not is_at_rest(view, named) or any(
+            _details(seen, answers, it).used is None for it in idle
+        ):
+            hosts = nodes.minions.keys() - {*seen.offline}
+        return {name: Wait.BRIEFLY if name in hosts else Wait.NO for name in nodes.minions}
+
+    answers = nodes.try_until(waits, nodes.minions, overview, tuple(vms))
+    seen = snapshot(answers)
+    rows = {vm.name: _row(seen, vm, _details(seen, answers, vm)) for vm in named}
+    unknown = printable.some([vm for vm, row in rows.items() if row["state"] == "unknown"], 5)
+    problem = f"the state of {unknown} is unknown (hint: salt-run kvmha.status)"
+    return {"time": seen.time, "vms": rows} | ({"problems": [problem]} if unknown else {})
+
+
+def _details(snapshot: Snapshot, answers: Mapping[str, Overview | Unknown], vm: Vm) -> Details:
+    """Return the details from the host of ``vm``; if it does not run, from any node."""
+    hosts = _hosts(snapshot, vm.name)
+    for name in hosts or answers:
+        if (answer := known(answers.get(name))) and vm.name in answer.details:
+            return answer.details[vm.name]
+    unmounted = ["no node that responded has mounted its filesystem"]
+    return Details(
+        unknown=tuple(snapshot.unknown(Aspect.HYPERVISOR, hosts) if hosts else unmounted)
+    )
+
+
+def _hosts(snapshot: Snapshot, vm: str) -> tuple[str, ...]:
+    return snapshot.hosts(vm) or snapshot.active_on(snapshot.resource_of(vm))
 
 
 def _row(snapshot: Snapshot, vm: Vm, found: Details) -> dict[str, Any]:
-    history = snapshot.backups_of(vm.name)
+    state, history = _state(snapshot, vm.name), snapshot.backups_of(vm.name)
+    reasons = [state.reason] if isinstance(state, Unknown) else list(found.unknown)
+    if not history:
+        heard = (node.name for node in snapshot.nodes if node.answered and not node.failure)
+        reasons += snapshot.unknown(Aspect.VM_BACKUPS, heard)
     return {
-        "state": _state(snapshot, vm.name),
-        "hosts": list(snapshot.hosts(vm.name)),
+        "state": known(state) or "unknown",
+        "hosts": list(_hosts(snapshot, vm.name)),
         "addresses": list(found.addresses),
         "memory": vm.memory,
         "disk_size": sum(disk.size for disk in vm.disks),
         "disk_used": found.used,
         "last_backup": (history.backups.good.time or None) if history else None,
+        "unknown": reasons,
     }
 
 
-def _state(snapshot: Snapshot, vm: str) -> str:
+def _state(snapshot: Snapshot, vm: str) -> str | Unknown:
     resource = snapshot.resource_of(vm)
     if transition := snapshot.transition(resource):
         return transition.state
     if hosts := snapshot.hosts(vm):
         return "paused" if hosts == snapshot.paused(vm) else "running"
-    if snapshot.is_stopped(resource):
-        return "stopped"
-    is_seen = snapshot.has_marks and any(node.quorate and node.pacemaker for node in snapshot.nodes)
-    return "down" if is_seen and not snapshot.active_on(resource) else "unknown"
+    if not (view := snapshot.quorate_view):
+        if unheard := snapshot.unknown(Aspect.CRM) or snapshot.unknown(Aspect.HYPERVISOR):
+            return Unknown("; ".join(unheard))
+    elif hosts := view.resources.get(resource, ()):
+        return _by_pacemaker(snapshot, view, resource, hosts[0])
+    return "stopped" if snapshot.is_stopped(resource) else "down"
+
+
+def _by_pacemaker(snapshot: Snapshot, view: Crm, resource: str, host: str) -> str | Unknown:
+    """Return the state of a VM that Pacemaker has on ``host``, and that no libvirt has reported."""
+    if "unclean" in view.flags.get(host, ()) or not snapshot.is_member(host):
+        return Unknown(f"{host} has left the cluster, and is not fenced yet")
+    if not snapshot.node(host).unknown(Aspect.HYPERVISOR):
+        return Unknown(f"Pacemaker has it on {host}, but libvirt there does not run it")
+    if troubles := view.troubles.get(resource):
+        return Unknown(f"libvirt on {host} was not heard, and Pacemaker has it {troubles[0]}")
+    return "running"
 
 
 def text(answer: Mapping[str, Any]) -> str:
@@ -73,4 +133,9 @@ def text(answer: Mapping[str, Any]) -> str:
         )
         for name, vm in answer["vms"].items()
     ]
-    return "\n".join(table([_COLUMNS, *rows])) if rows else "The pillar has no VMs."
+    reasons: dict[str, list[str]] = {}
+    for name, vm in answer["vms"].items():
+        for reason in vm["unknown"]:
+            reasons.setdefault(reason, []).append(name)
+    notes = [f"{printable.some(names, 5)}: {reason}" for reason, names in reasons.items()]
+    return "\n".join([*table([_COLUMNS, *rows]), *notes]) if rows else "The pillar has no VMs."

@@ -5,42 +5,90 @@ from __future__ import annotations
 import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
 from kvmha.core.in_parallel import at_once
 from kvmha.disks.sources import path_of
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.jobs.system_node_calls import NodeContext, looks
+from kvmha.observing.facts import system as facts
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    Aspect,
+    Crm,
+)
 from kvmha.vms.libvirt import format_virsh
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.schema import Vm
 
 _BATCHES = 8  # of questions to guest agents: one that hangs delays only its batch
+_NEEDS = BASIC - {Aspect.MINION} | {Aspect.VM_BACKUPS}
 
 
 @dataclass(frozen=True)
 class Details:
-    """``used`` is the bytes that the VM takes on the storage; None if that did not respond."""
+    """``used`` is the bytes that the VM takes on the storage. ``unknown`` explains any gap."""
+
+    has_single_lines = True
 
     addresses: tuple[str, ...] = ()
     used: int | None = None
+    unknown: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Overview:
+    """A ``node``'s facts, and the ``details`` of the VMs that run there or nowhere."""
+
+    node: ObservedNode
+    details: Mapping[str, Details]
 
 
 @looks
-def details(here: NodeContext, hosts: Mapping[str, str] | None = None) -> Mapping[str, Details]:
-    """Return the details of the VMs for which ``hosts`` (VM -> node) names this node."""
-    vms = [here.vm(vm) for vm, node in (hosts or {}).items() if node == here.node]
-    names = [vm.name for vm in vms]
-    batches = filter(None, (names[first::_BATCHES] for first in range(_BATCHES)))
-    results, _ = at_once(
+def overview(here: NodeContext, vms: tuple[str, ...] = ()) -> Overview:
+    """Return this node's share of the list of ``vms``, or of all."""
+    named = [vm for vm in here.cluster.vms if not vms or vm.name in vms]
+    node = facts.observe(here, _NEEDS, vms=vms or None)
+    if node.is_dc and not is_at_rest(node.require(Crm), named):
+        more = facts.observe(here, frozenset({Aspect.SCHEDULE, Aspect.ADOPTION}))
+        node = replace(node, schedule=more.schedule, adoption=more.adoption)
+    seen = Snapshot(0, (node,))
+    running = [vm.name for vm in named if seen.hosts(vm.name)]
+    idle = (vm for vm in named if not seen.active_on(f"vm-{vm.name}") and vm.name not in running)
+    stored = [
+        vm for vm in idle if (it := here.cluster.filesystem_of(vm)) and node.has_mounted(it.mount)
+    ]
+    return Overview(
+        node, _details(here, [vm for vm in named if vm.name in running] + stored, running)
+    )
+
+
+def is_at_rest(view: Crm, vms: Sequence[Vm]) -> bool:
+    """Return True if each of ``vms`` runs or is kept stopped, and nothing is under way."""
+    names = (f"vm-{vm.name}" for vm in vms)
+    is_due = any(bool(view.resources.get(name)) == (name in view.stopped) for name in names)
+    return not (is_due or view.transitions)
+
+
+def _details(here: NodeContext, vms: Sequence[Vm], running: Sequence[str]) -> dict[str, Details]:
+    batches = [batch for first in range(_BATCHES) if (batch := running[first::_BATCHES])]
+    results, errors = at_once(
         {"": lambda: {vm.name: _used(here, vm) for vm in vms}}
         | {batch[0]: partial(_addresses, here, batch) for batch in batches},
-        2 * here.cluster.deadlines.check / 1000,
+        here.cluster.deadlines.check / 1000,
     )
     used = results.pop("", {})
     addresses = {vm: found for batch in results.values() for vm, found in batch.items()}
-    return {vm: Details(addresses.get(vm, ()), used.get(vm)) for vm in names}
+    late = {vm: errors.get(batch[0]) for batch in batches for vm in batch}
+
+    def details(vm: str) -> Details:
+        reasons = {"disk use": errors.get(""), "addresses": late.get(vm)}
+        unknown = (f"{here.node}: cannot check {it}: {why}" for it, why in reasons.items() if why)
+        return Details(addresses.get(vm, ()), used.get(vm), tuple(unknown))
+
+    return {vm.name: details(vm.name) for vm in vms}
 
 
 def _addresses(here: NodeContext, vms: Sequence[str]) -> dict[str, tuple[str, ...]]:

@@ -8,9 +8,17 @@ from typing import Any
 
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.migration.offers import Question
+from kvmha.migration.system_node import offer
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    Aspect,
+    Tasks,
+)
 from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.operations.vm_move import system_node
 from kvmha.salt_adapter.system_salt_master import Master
@@ -27,20 +35,33 @@ def apply(
     allow: AllowanceLike = "",
 ) -> dict[str, Any]:
     """Move ``vms`` to the node ``to``; see ``salt-run kvmha.move_vm``."""
-    vms_named(master.cluster(None)[1], vms)
-    work, title = partial(_work, vms=tuple(vms), to=to), f"the move of {', '.join(vms)}"
+    live = tuple(vm.name for vm in vms_named(master.cluster(None)[1], vms) if vm.migrate)
+    question = Question(tuple(vms), live, (to,) if live else ())
+    work = partial(_work, vms=tuple(vms), to=to, question=question)
+    focus = Focus(tuple(vms), target=to).asking(system_node.plan, tuple(vms), to)
+    focus, title = focus.asking(offer, question), f"the move of {', '.join(vms)}"
     return run(
-        master, title, work, confirm=confirm, allow=allow, test=test, node=to or "?", light=True
+        master,
+        title,
+        work,
+        confirm=confirm,
+        allow=allow,
+        test=test,
+        node=to or "?",
+        needs=BASIC,
+        focus=focus,
     )
 
 
-def _work(job: Job, vms: tuple[str, ...], to: str) -> Work:
-    todo = job.ask(job.leader(), system_node.plan, vms, to)
+def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
+    todo = job.ask(job.leader(preferring=job.hosts(vms)), system_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
-    if not any(job.snapshot.transition(f"vm-{vm}") for vm in vms) and failing_moves(job, todo):
-        nodes = job.look().nodes  # libvirt's job may be that of a backup, which the move cancels
-        ended = [vm for vm in vms if any(gives_way(node.jobs.get(vm, "")) for node in nodes)]
+    is_begun = any(job.snapshot.transition(f"vm-{vm}") for vm in vms)
+    if not is_begun and failing_moves(job, todo, offers=job.answered(offer, question)):
+        # libvirt's job may be that of a backup, which the move cancels.
+        tasks = job.look(job.needs | {Aspect.TASKS}).each(Tasks).values()
+        ended = [vm for vm in vms if any(gives_way(it.jobs.get(vm, "")) for it in tasks)]
         refuse(failing_moves(job, todo, waited_for=ended))
 
     def act() -> Plan:

@@ -9,9 +9,14 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs import system_vm_power as power
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    Aspect,
+)
 from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.operations.vm_power import system_resume
 from kvmha.salt_adapter.system_salt_master import Master
@@ -29,12 +34,17 @@ def stop(
     """Stop ``vms`` and keep them stopped; see ``salt-run kvmha.stop_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work = partial(_stop, vms=tuple(vms), force=force)
+    focus = Focus(tuple(vms), any_node=True).asking(power.plan_stop, tuple(vms), force)
     title = f"the stop of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, allow=allow, test=test, light=True)
+    return run(
+        master, title, work, confirm=confirm, allow=allow, test=test, needs=BASIC, focus=focus
+    )
 
 
 def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
     hosts, names = job.hosts(vms), ", ".join(vms)
+    if force:  # only its host can cut the power of a VM
+        refuse(job.snapshot.unknown(Aspect.HOST, hosts))
     leader = job.leader(preferring=hosts)  # only a VM's host knows whether it was forced off
     todo = job.ask(leader, power.plan_stop, vms, force)
 
@@ -62,8 +72,11 @@ def start(
     named = vms_named(master.cluster(None)[1], vms)
     refuse([f"{vm.name} has stopped: true in the pillar {hint}" for vm in named if vm.stopped])
     work = partial(_start, vms=tuple(vms))
+    focus = Focus(tuple(vms), any_node=True).asking(power.plan_start, tuple(vms))
     title = f"the start of {', '.join(vms)}"
-    return run(master, title, work, confirm=confirm, allow=allow, test=test, light=True)
+    return run(
+        master, title, work, confirm=confirm, allow=allow, test=test, needs=BASIC, focus=focus
+    )
 
 
 def _resume(job: Job, vm: str) -> Step | None:
@@ -80,7 +93,9 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
     homes = {
         it.mount for vm in vms_named(job.cluster, vms) if (it := job.cluster.filesystem_of(vm))
     }
-    leader = job.leader(preferring=[it.name for it in job.snapshot.nodes if homes <= {*it.mounts}])
+    leader = job.leader(
+        preferring=[it.name for it in job.snapshot.nodes if all(map(it.has_mounted, homes))]
+    )
     todo = job.ask(leader, power.plan_start, vms)
     resumes = {vm: step for vm in vms if (step := _resume(job, vm))}
     if not todo:

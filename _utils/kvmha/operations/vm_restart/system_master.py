@@ -8,9 +8,13 @@ from typing import Any
 
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, preview, run
+from kvmha.observing.facts.aspects import (
+    BASIC,
+)
 from kvmha.operations.vm_restart.system_node import longest, plan_restart, restart
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -33,6 +37,7 @@ def apply(
     """
     vms_named(master.cluster(None)[1], vms)
     work, title = partial(_work, vms=vms, to=to, force=force), f"the restart of {', '.join(vms)}"
+    focus = Focus(tuple(vms)).asking(plan_restart, vms[0], to, force)
     return run(
         master,
         title,
@@ -42,7 +47,8 @@ def apply(
         test=test,
         node=to,
         window=window,
-        light=True,
+        needs=BASIC,
+        focus=focus,
     )
 
 

@@ -27,7 +27,6 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.consequences import Consequence
 from kvmha.pacemaker.proposal import no_worse_than
-from kvmha.pacemaker.resources import migration_time
 from kvmha.pacemaker.system_transition import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
@@ -51,7 +50,8 @@ def restart(here: NodeContext, vm: str, to: str, force: bool, expect: str | None
     """Restart ``vm``, if its plan still has the digest ``expect``."""
     todo = plan_restart(here, vm, to, force)
     todo.refuse_stale(expect)
-    seconds = longest(here.cluster, todo) or migration_time.to_settle(here.cluster)
+    usual = stop_time.of_cluster(here.cluster) + here.cluster.deadlines.resources
+    seconds = longest(here.cluster, todo) or usual / 1000
     lock.make_way(here.cluster.folder_of(here.vm(vm)), "a restart")
     return apply(here.runner, vm, todo, seconds, force=force, tell=here.tell)
 

@@ -11,9 +11,13 @@ from kvmha.core import printable, values
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.health.text import table
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import (
+    BASIC,
+)
 from kvmha.operations.vm_snapshot import system_node as snapshot_node
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.snapshots import listing
@@ -36,7 +40,8 @@ def create(
         return _work(todo, act, f"taking the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
-    return run(master, f"a snapshot of {vm}", work, confirm="", test=test)
+    focus = Focus((vm,)).asking(snapshot_node.plan_create, vm, name)
+    return run(master, f"a snapshot of {vm}", work, needs=BASIC, focus=focus, confirm="", test=test)
 
 
 def delete(
@@ -52,7 +57,16 @@ def delete(
         return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
-    return run(master, f"the deletion of a snapshot of {vm}", work, confirm=confirm, test=test)
+    focus = Focus((vm,)).asking(snapshot_node.plan_delete, vm, name)
+    return run(
+        master,
+        f"the deletion of a snapshot of {vm}",
+        work,
+        needs=BASIC,
+        focus=focus,
+        confirm=confirm,
+        test=test,
+    )
 
 
 def revert(
@@ -75,14 +89,25 @@ def revert(
         return replace(steps, confirm=vm, effect=effect)
 
     vm_named(master.cluster(None)[1], vm)
-    return run(master, f"the revert of {vm}", work, allow=allow, confirm=confirm, test=test)
+    focus = Focus((vm,)).asking(snapshot_node.plan_revert, vm, name)
+    return run(
+        master,
+        f"the revert of {vm}",
+        work,
+        needs=BASIC,
+        focus=focus,
+        allow=allow,
+        confirm=confirm,
+        test=test,
+    )
 
 
 def listed(master: Master, vm: str = "") -> dict[str, Any]:
     """Return the ``snapshots`` of ``vm``, or of all VMs; see ``salt-run kvmha.snapshots``."""
     if vm:
         vm_named(master.cluster(None)[1], vm)
-    job = Job.begin(master, "the list of snapshots", test=True)
+    focus = Focus(any_node=True).asking(snapshot_node.listed)
+    job = Job.begin(master, "the list of snapshots", test=True, needs=BASIC, focus=focus)
     usages = job.ask(_reader(job), snapshot_node.listed)
     rows = {name: listing.rows(usage) for name, usage in usages.items() if vm in ("", name)}
     return {"time": job.snapshot.time, "snapshots": rows}
@@ -107,13 +132,13 @@ def text(answer: Mapping[str, Any]) -> str:
 
 
 def _node(job: Job, vm: str) -> str:
-    return job.node_for(vm) if job.snapshot.hosts(vm) else _reader(job)
+    return job.node_for(vm) if job.hosts([vm]) else _reader(job)
 
 
 def _reader(job: Job) -> str:
     """Return a node that has the cluster filesystems: one in standby has none."""
     mounts = {item.mount for item in job.cluster.storage.filesystems}
-    counts = {node.name: len(mounts.intersection(node.mounts)) for node in job.snapshot.nodes}
+    counts = {node.name: sum(map(node.has_mounted, mounts)) for node in job.snapshot.nodes}
     return job.leader(without=[name for name in counts if counts[name] < max(counts.values())])
 
 

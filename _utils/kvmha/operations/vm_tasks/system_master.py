@@ -10,8 +10,12 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age
 from kvmha.health.text import table
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named, vms_named
+from kvmha.observing.facts.aspects import (
+    Aspect,
+)
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_tasks import system_node
 from kvmha.salt_adapter.system_salt_master import Master
@@ -30,7 +34,7 @@ class _Found(NamedTuple):
 
 def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
     """Return the ``tasks`` of ``vms``, or of all; those that run come last."""
-    job = Job.begin(master, "the list of tasks", test=True, light=True)
+    job = Job.begin(master, "the list of tasks", test=True, needs=[Aspect.STORAGE], focus=Focus())
     found, notes = _find(job, vms)
     if notes and len(notes) == len(job.cluster.storage.filesystems):
         raise KvmhaError("\n".join(notes), hint="salt-run kvmha.status")
@@ -49,7 +53,7 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
     """End the tasks and the migrations of ``vms``; see ``salt-run kvmha.cancel``."""
     if not vms:
         vms_named(master.cluster(None)[1], vms)
-    job = Job.begin(master, "a cancellation", test=True, light=True)
+    job = Job.begin(master, "a cancellation", test=True, needs=[Aspect.STORAGE], focus=Focus())
     found, notes = _find(job, vms)
     running, plans = [it for it in found if it.task.state == RUNNING], []
     busy = {it.task.vm for it in running if not job.snapshot.transition(f"vm-{it.task.vm}")}
@@ -72,7 +76,7 @@ def _find(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:
     for mount in (item.mount for item in job.cluster.storage.filesystems):
         reason = "it is not available on any node with quorum"
         for node in job.snapshot.nodes:
-            if node.quorate and mount in node.mounts and mount not in node.failing_mounts:
+            if node.is_quorate and node.has_mounted(mount) and mount not in node.failing_mounts:
                 try:
                     tasks = job.ask(node.name, system_node.listed, mount)
                 except KvmhaError as error:

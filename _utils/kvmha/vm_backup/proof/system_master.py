@@ -8,9 +8,13 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import (
+    BASIC,
+)
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup.proof import system as system_proof
 
@@ -21,7 +25,16 @@ def apply(
     """Boot a backup of ``vm``; see ``salt-run kvmha.prove_backup``."""
     vm_named(master.cluster(None)[1], vm)
     work = partial(_prove, vm=vm, backup=backup, node=node)
-    return run(master, f"the proof of a backup of {vm}", work, confirm="", test=test, node=node)
+    return run(
+        master,
+        f"the proof of a backup of {vm}",
+        work,
+        confirm="",
+        test=test,
+        needs=BASIC,
+        focus=Focus(),
+        node=node,
+    )
 
 
 def _least_loaded(job: Job, name: str) -> str:
@@ -31,7 +44,7 @@ def _least_loaded(job: Job, name: str) -> str:
     used = {
         node.name: sum(vm.memory for vm in cluster.vms if node.name in snapshot.hosts(vm.name))
         for node in snapshot.nodes
-        if node.quorate and home and home.mount in node.mounts
+        if node.is_quorate and home and node.has_mounted(home.mount)
     }
     return min(used, key=used.__getitem__) if used else job.leader()
 

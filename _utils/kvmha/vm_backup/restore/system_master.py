@@ -11,6 +11,9 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.system_job import Job, plan_of, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.observing.facts.aspects import (
+    BASIC,
+)
 from kvmha.pacemaker.resources import lvm
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup.restore import system_node
@@ -32,7 +35,8 @@ def apply(
     entry: dict[str, Any] = {}
     work, title = partial(_restore, request=request, entry=entry), f"the restore of {request.name}"
     allow = {"data_loss": [request.name]} if test else allow  # every preview would be refused
-    return run(master, title, work, allow=allow, confirm=confirm, test=test) | {"entry": entry}
+    done = run(master, title, work, allow=allow, confirm=confirm, test=test, needs=BASIC)
+    return done | {"entry": entry}
 
 
 def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
@@ -74,7 +78,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
 def _node(job: Job, name: str) -> str:
     """Return the host of the VM ``name``, or else a node that has all of its storage."""
     cluster, snapshot = job.cluster, job.snapshot
-    if snapshot.hosts(name):
+    if job.hosts([name]):
         return job.node_for(name)
     vm = next((vm for vm in cluster.vms if vm.name == name), None)
     homes = [cluster.filesystem_of(vm)] if vm else cluster.storage.filesystems[:1]
@@ -84,6 +88,7 @@ def _node(job: Job, name: str) -> str:
     unfit = [
         node.name
         for node in snapshot.nodes
-        if not mounts <= {*node.mounts} or any(node.name not in hosts for hosts in holders)
+        if not all(map(node.has_mounted, mounts))
+        or any(node.name not in hosts for hosts in holders)
     ]
     return job.leader(without=unfit if len(unfit) < len(snapshot.nodes) else ())

@@ -1,0 +1,89 @@
+"""The first look of a command for a few VMs, which also answers its next questions. See ADR 77."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, Concatenate, ParamSpec
+
+from kvmha.core.errors import KvmhaError, of_system
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.jobs import system_node_calls as node_calls
+from kvmha.jobs.system_node_calls import NodeContext, looks
+from kvmha.observing.facts import system as facts
+from kvmha.observing.facts.aspects import Aspect, Crm
+from kvmha.spec.cluster import ClusterSpec
+
+P = ParamSpec("P")
+
+
+@dataclass(frozen=True)
+class Focus:
+    """The ``vms`` of a command, and the ``requests`` that it expects to send to their host.
+
+    With ``any_node``, any node with their filesystems will do for VMs that do not run. Otherwise
+    all members are heard then, since one might run such a VM outside the cluster.
+    The ``target`` of a move answers the last request too.
+    """
+
+    vms: tuple[str, ...] = ()
+    any_node: bool = False
+    target: str = ""
+    requests: tuple[Mapping[str, Any], ...] = ()
+
+    def asking(
+        self,
+        function: Callable[Concatenate[NodeContext, P], object],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> Focus:
+        """Add a request to a function that ``looks``."""
+        _, request = node_calls.request(function, *args, **kwargs)
+        return replace(self, requests=(*self.requests, request))
+
+    def is_served_by(self, cluster: ClusterSpec, node: ObservedNode) -> bool:
+        """Return True if the command could send its requests to ``node``."""
+        if not (node.is_quorate and node.runs_pacemaker):
+            return False
+        places = [node.require(Crm).resources.get(f"vm-{vm}", ()) for vm in self.vms]
+        if places and all(places):
+            return all(node.name in hosts for hosts in places)
+        homes = [cluster.filesystem_of(vm) for vm in cluster.vms if vm.name in self.vms]
+        mounts = (it.mount for it in homes or cluster.storage.filesystems if it)
+        return self.any_node and all(map(node.has_mounted, mounts))
+
+    def needed(self, cluster: ClusterSpec, snapshot: Snapshot) -> set[str]:
+        """Return the nodes that the command must hear, given the answers so far."""
+        resources = [f"vm-{vm}" for vm in self.vms]
+        is_found = self.vms and all(map(snapshot.hosts, self.vms))
+        is_served = self.any_node and any(self.is_served_by(cluster, it) for it in snapshot.nodes)
+        is_settled = snapshot.quorate_view and not any(map(snapshot.transition, resources))
+        if is_settled and (is_found or is_served):
+            return {host for resource in resources for host in snapshot.active_on(resource)}
+        return {node.name for node in cluster.nodes}
+
+
+@dataclass(frozen=True)
+class FirstLook:
+    """A ``node``'s facts, and its ``responses`` by function; a failed one has ``error``."""
+
+    node: ObservedNode
+    responses: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+
+
+@looks
+def first_look(here: NodeContext, aspects: frozenset[Aspect], focus: Focus) -> FirstLook:
+    """Observe this node, and answer those requests of ``focus`` that are meant for it."""
+    node = facts.observe(here, aspects, vms=focus.vms or None)
+    requests = focus.requests[-1:] if here.node == focus.target and node.is_quorate else ()
+    if focus.is_served_by(here.cluster, node):
+        requests = focus.requests
+    return FirstLook(node, {it["name"]: _response(here, it) for it in requests})
+
+
+def _response(here: NodeContext, request: Mapping[str, Any]) -> dict[str, Any]:
+    try:
+        return node_calls.answer(here, "look", request["name"], request["arguments"])
+    except (KvmhaError, OSError) as error:
+        return {"error": str(of_system(error) if isinstance(error, OSError) else error)}
