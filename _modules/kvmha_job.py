@@ -97,6 +97,6 @@ def _perform(
 def _answer(entry: str, name: str, arguments: dict[str, Any], spec: str) -> dict[str, Any]:
     digest, progress = str(spec or ""), partial(tell, __salt__, __opts__)
     minion = node_calls.Minion(
-        Runner(), __opts__, __pillar__, __grains__, __salt__, digest, progress
+        Runner(), __opts__, __pillar__, __grains__, __salt__, digest, progress, entry == "look"
     )
     return node_calls.answer(minion, entry, name, arguments)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import yaml
 
-from kvmha.pillar import load
+from kvmha.pillar import load, validate  # noqa: F401 - registers the rules
 from kvmha.schema import kinds
 from kvmha.schema.fields import class_of, default_of, fields_of
 from kvmha.spec.cluster import ClusterSpec

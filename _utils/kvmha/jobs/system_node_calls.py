@@ -52,6 +52,7 @@ class Minion:
     salt: Mapping[str, Callable[..., Any]] = field(default_factory=dict, repr=False)
     digest: str = ""
     tell: Callable[[str], None] = lambda _line: None
+    only_looks: bool = False
 
     @property
     def platform(self) -> Platform:
@@ -67,7 +68,8 @@ class Minion:
 
     def as_node(self) -> NodeContext:
         """Return the node in the minion's own pillar: a caller's document could name any file."""
-        cluster = load_own(self.pillar, self.digest or None)
+        is_validated = self.only_looks and bool(self.digest)  # by the master
+        cluster = load_own(self.pillar, self.digest or None, rules=not is_validated)
         node = cluster.name_of_minion(self.opts["id"])
         return NodeContext(self.runner, cluster, node, self.tell, minion=self)
 

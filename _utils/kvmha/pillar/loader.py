@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pickle
 from collections.abc import Mapping
+from functools import cached_property
 from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.memo import once_per_look
 from kvmha.corosync.keys import unwritable
-from kvmha.pillar import validate
 from kvmha.pillar.document import LOCKING, own_document, with_locking
 from kvmha.pillar.quotes import typographic_quotes
 from kvmha.schema import extent, kinds
@@ -18,16 +18,41 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import ClusterPart
 from kvmha.spec.reader import Reader, masked_problem, read_cluster, without_former
 from kvmha.spec.storage_part import HasStorage, StoragePart, is_storage_part
-from kvmha.storage.validate_alone import check_storage
 from kvmha.vms.libvirt import migration_default
 
-# What was read last, since each state of a run asks three times for the same document. It is told
-# by its bytes: for ``==`` true is 1, and Salt's own text of a pillar hides what is secret.
-_latest: dict[bytes, ClusterSpec] = {}
+
+class _Reading:
+    """A document whose single values have been read. The rules between them run on demand."""
+
+    def __init__(self, data: Mapping[str, Any]) -> None:
+        extent.check(data)
+        self.spec, self.reader = read_cluster(data)
+        if self.reader.all_problems():
+            raise InvalidInput("pillar kvmha", self._problems)
+
+    def cluster(self, *, rules: bool = True) -> ClusterSpec:
+        """Return the cluster; with ``rules``, raise InvalidInput if it breaks any."""
+        if rules and self._problems:
+            raise InvalidInput("pillar kvmha", self._problems)
+        return self._resolved
+
+    @cached_property
+    def _problems(self) -> list[Problem]:
+        from kvmha.pillar import validate  # noqa: PLC0415 - ADR 80
+
+        return [*self.reader.all_problems(), *validate.check(self.spec, unread=self.reader.unread)]
+
+    @cached_property
+    def _resolved(self) -> ClusterSpec:
+        return migration_default.resolved(without_former(self.spec))
+
+
+# The latest documents, since each state of a run asks three times for the same one. The key is its
+# bytes: for ``==`` true is 1, and Salt's own text of a pillar hides secrets.
+_latest: dict[bytes, _Reading] = {}
 _KEPT = 8  # a plan reads it by turns with and without its passwords, and its locking resolved
 
 
-@once_per_look
 def load(data: Mapping[str, Any]) -> ClusterSpec:
     """Return the cluster that ``data``, the pillar below the key ``kvmha``, describes.
 
@@ -38,6 +63,11 @@ def load(data: Mapping[str, Any]) -> ClusterSpec:
     Raises InvalidInput with all problems: those of single values, and those of
     ``kvmha.pillar.validate`` between values that could be read.
     """
+    return _read(data).cluster()
+
+
+@once_per_look
+def _read(data: Mapping[str, Any]) -> _Reading:
     if not isinstance(data, Mapping) or not data:
         raise InvalidInput("pillar kvmha", [_absent(data)])
     if set(data) == {"kvmha"}:
@@ -46,37 +76,30 @@ def load(data: Mapping[str, Any]) -> ClusterSpec:
     try:
         document = pickle.dumps(data)
     except (TypeError, RecursionError):  # no plain data, as Salt's is; or too deep
-        return _checked(data)
-    spec = _latest.get(document)
-    if spec is None:
-        spec = _checked(data)
+        return _Reading(data)
+    reading = _latest.get(document)
+    if reading is None:
         if len(_latest) >= _KEPT:
             _latest.clear()
-        _latest[document] = spec
-    return spec
+        reading = _latest[document] = _Reading(data)
+    return reading
 
 
 @once_per_look
-def load_own(pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = None) -> ClusterSpec:
+def load_own(
+    pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = None, *, rules: bool = True
+) -> ClusterSpec:
     """Return the cluster of a function that takes ``spec``: see ``own_document``.
 
     ``libvirt.locking: auto`` is resolved if the cluster was built with leases. Otherwise it stays,
-    and each node keeps the locking that it has.
+    and each node keeps the locking that it has. Only a caller that changes nothing may skip the
+    ``rules``, for a document that the master has validated.
     """
     document = own_document(pillar, spec)
-    cluster = load(document)
-    if cluster.libvirt.locking == "auto" and pillar.get(LOCKING) == "virtlockd":
-        return load(with_locking(merge(document), cluster.default_locking))
-    return cluster
-
-
-def _checked(data: Mapping[str, Any]) -> ClusterSpec:
-    extent.check(data)
-    spec, reader = read_cluster(data)
-    problems = [*reader.all_problems(), *validate.check(spec, unread=reader.unread)]
-    if problems:
-        raise InvalidInput("pillar kvmha", problems)
-    return migration_default.resolved(without_former(spec))
+    reading = _read(document)
+    if reading.spec.libvirt.locking == "auto" and pillar.get(LOCKING) == "virtlockd":
+        reading = _read(with_locking(merge(document), reading.spec.default_locking))
+    return reading.cluster(rules=rules)
 
 
 def load_part(data: Mapping[str, Any]) -> ClusterPart:
@@ -101,12 +124,14 @@ def load_storage(data: Mapping[str, Any]) -> HasStorage:
     The latter is a document that names no more than cluster, nodes, storage and consent.
     Raises InvalidInput with all problems.
     """
+    from kvmha.pillar import validate  # noqa: PLC0415 - ADR 80
+
     if not is_storage_part(data):
         return load(data)
     extent.check(data)
     reader = Reader(StoragePart)
     part: StoragePart = reader.object(StoragePart, data, "")
-    problems = [*reader.all_problems(), *check_storage(part, unread=reader.unread)]
+    problems = [*reader.all_problems(), *validate.check_storage(part, unread=reader.unread)]
     if problems:
         raise InvalidInput("the storage configuration", problems)
     return part

@@ -25,7 +25,6 @@ import kvmha.pacemaker.validate_tiers
 import kvmha.pillar.validate_places
 import kvmha.storage.lvm.validate
 import kvmha.storage.validate
-import kvmha.storage.validate_alone
 import kvmha.storage.validate_san
 import kvmha.vm_backup.validate
 import kvmha.vms.domain.validate
@@ -38,6 +37,9 @@ from kvmha.core.errors import Problem
 from kvmha.pacemaker.objects import Objects
 from kvmha.spec import rules
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.validate_alone import check_storage
+
+__all__ = ["check", "check_storage", "rules"]
 
 # Resources within resources: places are told as those of the outermost.
 _NESTED = re.compile(r"(\[\]\.members)+\[\]")

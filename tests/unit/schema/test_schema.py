@@ -14,7 +14,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load
+from kvmha.pillar import load, validate  # noqa: F401 - registers the rules
 from kvmha.schema import fields, kinds, written
 from kvmha.schema.fields import field
 from kvmha.spec import json_schema as schema

@@ -13,13 +13,15 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from kvmha.core import xml_text
 from kvmha.core.plan import Change
 from kvmha.core.secrets import is_secret, sets_secret
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.consequences import Consequence
+
+if TYPE_CHECKING:  # every job imports this file
+    from kvmha.pacemaker.consequences import Consequence
 
 _KEY = secrets.token_bytes(32)
 # The parameters that the pillar takes from ``kvmha_secrets``; None while nothing is masked.
