@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 from typing import Any
 
@@ -14,7 +15,8 @@ from kvmha.core.limits import Limit
 _REMARKS = "//comment() | //processing-instruction()"
 _REMARK_TAGS = (etree.Comment, etree.PI)
 _TOO_DEEP = "/*" * (limits.DEPTH.most + 1)
-_BEFORE_DECLARATION = re.compile(r"\A\s+(?=<\?xml\s)")
+_BEFORE_DECLARATION = re.compile(r"\s+(?=<\?xml\s)")
+_compiled: Any = functools.cache(functools.partial(etree.XPath, regexp=False, smart_strings=False))
 
 
 class NotXml(KvmhaError):
@@ -37,7 +39,9 @@ def parse(
     if isinstance(text, str):
         text = saved_text.as_saved(text)
         saved_text.refuse_wide(text, name)
-    decoded = _BEFORE_DECLARATION.sub("", saved_text.decode(text, name), count=1)
+    decoded = saved_text.decode(text, name)
+    if blanks := _BEFORE_DECLARATION.match(decoded):
+        decoded = decoded[blanks.end() :]
     parser = etree.XMLParser(encoding="utf-8", resolve_entities=False, no_network=True, **options)
     try:
         root = etree.fromstring(saved_text.as_saved(decoded), parser)
@@ -45,7 +49,7 @@ def parse(
         if not str(error.msg).startswith("Excessive depth"):
             raise NotXml(name, str(error.msg).replace("\n", ""), hint) from None
         root = None
-    if root is None or root.xpath(_TOO_DEEP):
+    if root is None or select(root, _TOO_DEEP):
         raise KvmhaError(f"{name} {limits.DEPTH.excess}", hint=limits.DEPTH.hint)
     if "<!--" in decoded or "<?" in decoded:
         _join_values(root)
@@ -63,6 +67,11 @@ def _join_values(root: Any) -> None:
                 remark.tail = None
                 element.addprevious(remark)
             element.text = value
+
+
+def select(element: Any, path: str, /, **variables: str) -> Any:
+    """Return ``element.xpath(path)`` for a constant ``path``, which is compiled only once."""
+    return _compiled(path)(element, **variables)
 
 
 def text_of(element: Any) -> str:

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from kvmha.core import files, printable
 from kvmha.core.errors import TimedOut
+from kvmha.core.memo import once
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
 from kvmha.vms.tasks.record import GIVING_WAY, busy, cancellation, gives_way, is_blocking
@@ -81,7 +82,7 @@ def is_blocked(folder: str) -> bool:
 
 def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
     """Return a deployment's ``plan`` for a VM; only a note if that ``is_blocked``."""
-    vm, job = Path(folder).name, holder(folder)
+    vm, job = Path(folder).name, once((holder, folder), lambda: holder(folder))
     if is_blocking(job):
         return Plan(notes=(f"{vm} is left out, because it is busy with {job}",))
     todo = plan()

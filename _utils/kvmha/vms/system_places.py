@@ -12,13 +12,13 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.memo import once_per_look
+from kvmha.core.xml_text import select
 from kvmha.disks.sources import path_of, sources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import xml_path
+from kvmha.vms.domain.desired import parse_stored, xml_path
 from kvmha.vms.domain.desired_disks import driver_type, new_format, stem
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.identity import identified
@@ -114,13 +114,13 @@ def _name_for(file: str, format: str) -> str:
 
 @once_per_look
 def _root(spec: ClusterSpec, vm: Vm) -> Element | None:
-    path = xml_path(spec, vm)
-    return domain_format.parse(text, where=path) if (text := files.read(path)) else None
+    return parse_stored(spec, vm, text) if (text := files.read(xml_path(spec, vm))) else None
 
 
+@once_per_look
 def _pairs(spec: ClusterSpec, vm: Vm, root: Element | None) -> list[tuple[Disk, Element | None]]:
     """Return each disk with its element, whose file may have another filesystem or suffix."""
-    named = [] if root is None else root.xpath("devices/disk[source/@file]")
+    named = [] if root is None else select(root, "devices/disk[source/@file]")
     free = {_base(stored): stored for stored in named}
     found = {disk: free.pop(path_of(spec, vm, disk), None) for disk in vm.disks}
     for key in (str, stem):

@@ -25,12 +25,15 @@ def resources_of(*roots: Any) -> dict[str, frozenset[str]]:
     A clone or group is about its members, too, a constraint about those that depend by it.
     """
     resources: dict[str, frozenset[str]] = {}
-    for section in ("resources//*", "constraints/*"):
-        for root in roots:
-            for element in root.iterfind(f"configuration/{section}"):
-                identity = element.get("id") or ""
-                known = resources.get(identity, frozenset())
-                resources[identity] = known.union(_resources(element, resources))
+    sections = [section for root in roots for section in root.iterfind("configuration/resources")]
+    objects = [element for section in sections for element in section.iter(*RESOURCES)]
+    objects += [
+        element for root in roots for element in root.iterfind("configuration/constraints/*")
+    ]
+    for element in objects:
+        identity = element.get("id") or ""
+        known = resources.get(identity, frozenset())
+        resources[identity] = known.union(_resources(element, resources))
     return resources
 
 

@@ -11,7 +11,7 @@ from lxml import etree
 
 from kvmha.core import values
 from kvmha.core.errors import InvalidInput, Problem, Refused
-from kvmha.core.memo import derived
+from kvmha.core.memo import derived, once
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.disks import sources as disk_sources
@@ -171,7 +171,7 @@ def complete(
 
 def stored_root(spec: ClusterSpec, vm: Vm, observed: Observed) -> domain.Element | None:
     """Return the stored domain XML of ``vm``, or None."""
-    return None if observed.xml is None else _parse(spec, vm, observed.xml)
+    return None if observed.xml is None else parse_stored(spec, vm, observed.xml)
 
 
 def chooses_hardware(spec: ClusterSpec, vm: Vm, observed: Observed) -> bool:
@@ -240,7 +240,7 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
     named = set()
     if observed.xml is not None and len(observed.images) < len(domain_disks.file_disks(vm)):
         named = set(
-            map(overlays.base_of, domain.disk_files(_parse(spec, vm, observed.xml)).values())
+            map(overlays.base_of, domain.disk_files(parse_stored(spec, vm, observed.xml)).values())
         )
     changes = []
     for disk in domain_disks.file_disks(vm):
@@ -304,8 +304,9 @@ def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Ch
     return [Change(Action.UPDATE, address, f"{len(was)} values", description)]
 
 
-def _parse(spec: ClusterSpec, vm: Vm, text: str) -> domain.Element:
-    return domain.parse(text, where=xml_path(spec, vm))
+def parse_stored(spec: ClusterSpec, vm: Vm, text: str) -> domain.Element:
+    """Return the root of ``text``, the stored XML of ``vm``. The caller must not modify it."""
+    return once((parse_stored, text), lambda: domain.parse(text, where=xml_path(spec, vm)))
 
 
 def _describe_disk(vm: Vm, disk: Disk) -> str:

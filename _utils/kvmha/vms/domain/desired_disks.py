@@ -18,6 +18,7 @@ from kvmha.core import consent, values
 from kvmha.core.consent import Objection, Signature, Stamp
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change
+from kvmha.core.xml_text import select
 from kvmha.disks import sources as disk_sources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
@@ -130,7 +131,7 @@ def seed_path(spec: ClusterSpec, vm: Vm) -> str:
 
 def seed_drives(root: Any, spec: ClusterSpec, vm: Vm) -> list[Any]:
     """Return the disks and CD-ROMs of the domain ``root`` that hold the seed of ``vm``."""
-    return list(root.xpath("devices/disk[source/@file=$path]", path=seed_path(spec, vm)))
+    return list(select(root, "devices/disk[source/@file=$path]", path=seed_path(spec, vm)))
 
 
 def seed_texts(vm: Vm) -> dict[str, str]:
@@ -159,7 +160,7 @@ def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
 
     Disks without a format keep the one in ``stored``, and media their targets.
     """
-    kept = [] if stored is None else stored.xpath("devices/disk[source/@file]")
+    kept = [] if stored is None else select(stored, "devices/disk[source/@file]")
     formats = {overlays.target_of(element): overlays.format_of(element) for element in kept}
     for disk, target in disk_sources.targets(vm):
         kind, source = ("block", "dev") if disk.is_block else ("file", "file")
@@ -191,7 +192,7 @@ def _seed_bus(spec: ClusterSpec, vm: Vm, stored: Any) -> str:
 def put_seed_last(root: Any, spec: ClusterSpec, vm: Vm) -> None:
     """Put a virtio seed behind all other disks of ``root``: libvirt boots the first one."""
     for drive in seed_drives(root, spec, vm):
-        later = drive.xpath("self::*[@device='disk']/following-sibling::disk")
+        later = select(drive, "self::*[@device='disk']/following-sibling::disk")
         if later and seed_texts(vm):
             later[-1].addnext(drive)
 

@@ -6,6 +6,7 @@ Sources: https://libvirt.org/formatdomain.html, https://libvirt.org/kbase/secure
 from __future__ import annotations
 
 from kvmha.core.errors import Refused
+from kvmha.core.xml_text import select
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import hardware as domain_hardware
@@ -43,7 +44,7 @@ def choose(
     ``plain`` is its domain without them. Without ``offers``, new choices are only described.
     """
     was = domain_hardware.recorded(stored)
-    is_pc = plain.xpath("os/type[@arch='x86_64']") and domain_hardware.family_of(plain)
+    is_pc = select(plain, "os/type[@arch='x86_64']") and domain_hardware.family_of(plain)
     if not is_pc or plain.get("type") not in ("kvm", "qemu") or (vm.domain and vm.domain.whole):
         return None
     if stored is not None and not (was or vm.os):
@@ -71,9 +72,8 @@ def _machine(spec: ClusterSpec, plain: Element, stored: Element | None) -> str:
     was, named = domain_hardware.recorded(stored), domain_hardware.machine_of(plain)
     if stored is None:
         usual = spec.vm_defaults.machine or Q35
-        family = (
-            domain_hardware.family(named) if named else I440FX if plain.xpath(_ONLY_I440FX) else ""
-        )
+        needed = I440FX if select(plain, _ONLY_I440FX) else ""
+        family = domain_hardware.family(named) if named else needed
     else:
         usual = was.machine if was else domain_hardware.machine_of(stored) or I440FX
         family = domain_hardware.family(named) if named else ""
@@ -84,9 +84,9 @@ def _refuse_other_firmware(
     vm: Vm, system: str, was: Hardware | None, plain: Element, stored: Element
 ) -> None:
     """Refuse to switch between BIOS and UEFI by ``os`` alone: the guest would no longer boot."""
-    if plain.xpath("os[@firmware or loader]"):
+    if select(plain, "os[@firmware or loader]"):
         return
-    if system == WINDOWS and not stored.xpath("os[@firmware='efi' or loader/@type='pflash']"):
+    if system == WINDOWS and not select(stored, "os[@firmware='efi' or loader/@type='pflash']"):
         raise Refused(
             f"{vm.name} boots with BIOS, and os: windows would switch it to UEFI",
             hint="remove os; or convert the guest, then also set domain: {os: {firmware: efi}}",
@@ -100,7 +100,7 @@ def _refuse_other_firmware(
 
 def _refuse_unfit(vm: Vm, system: str, machine: str, plain: Element) -> None:
     is_q35 = domain_hardware.family(machine) == Q35
-    if is_q35 and plain.xpath(_IDE):
+    if is_q35 and select(plain, _IDE):
         raise Refused(
             f"{vm.name} has an IDE disk, but its q35 machine has no IDE",
             hint="set bus: sata for the disk",
@@ -125,7 +125,7 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
     sleep = domain.add(root, "pm")  # the resource agent takes a sleeping guest for a failed one
     domain.add(sleep, "suspend-to-mem", enabled="no")
     domain.add(sleep, "suspend-to-disk", enabled="no")
-    for driver in devices.xpath("disk[@device='disk']/driver"):
+    for driver in select(devices, "disk[@device='disk']/driver"):
         driver.set("discard", "unmap")
     serial = devices.find("serial")
     serial.clear()
@@ -157,7 +157,7 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
 def fit_cores(root: Element, vm: Vm) -> None:
     """Give a single socket all vCPUs, also in a restored VM: libvirt refuses any other number."""
     if not (vm.domain and vm.domain.cpu and vm.domain.cpu.topology):
-        for topology in root.xpath("cpu/topology[not(@*[name() != 'cores'] != 1)]"):
+        for topology in select(root, "cpu/topology[not(@*[name() != 'cores'] != 1)]"):
             topology.set("cores", str(vm.vcpus))
 
 
@@ -211,7 +211,7 @@ def _lacks(vm: Vm, stored: Element | None, tag: str, key: str) -> bool:
 
 def _is_foreign(stored: Element | None, path: str, *addresses: str) -> bool:
     """Return True if ``stored`` has ``path``, and none of ``addresses`` came from the pillar."""
-    if stored is None or not stored.xpath(path):
+    if stored is None or not select(stored, path):
         return False
     return not any(name.startswith(addresses) for name in owned(stored))
 
@@ -234,19 +234,19 @@ def advice(vm: Vm, root: Element) -> list[str]:
     if (
         domain_hardware.recorded(root)
         or not domain_hardware.family_of(root)
-        or root.xpath("os/type[@arch!='x86_64']")
+        or select(root, "os/type[@arch!='x86_64']")
     ):
         return []
-    sleeps = not root.xpath("pm/suspend-to-mem[@enabled='no']")
+    sleeps = not select(root, "pm/suspend-to-mem[@enabled='no']")
     if vm.domain and vm.domain.whole:
         setting = "domain.suspend_to_mem: {enabled: false}"
         return (
             [f"hardware of {vm.name}: the guest can go to sleep; set {setting}"] if sleeps else []
         )
     lacking = {
-        "a CPU that current Linux boots on": not root.xpath("cpu[@mode or model]"),
+        "a CPU that current Linux boots on": not select(root, "cpu[@mode or model]"),
         "a fixed machine type": domain_hardware.machine_of(root) in ("", Q35, I440FX),
-        "fixed PCI addresses": not root.xpath("devices/*/address[@slot]"),
+        "fixed PCI addresses": not select(root, "devices/*/address[@slot]"),
         "no sleep states": sleeps,
     }
     better = ", ".join(text for text, lacks in lacking.items() if lacks)

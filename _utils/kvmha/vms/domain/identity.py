@@ -14,6 +14,7 @@ from itertools import islice
 
 from kvmha.core.errors import Refused
 from kvmha.core.memo import derived
+from kvmha.core.xml_text import select
 from kvmha.disks import sources as disk_sources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import overlays
@@ -70,11 +71,11 @@ def _assign(given: list[str], *passes: Callable[[int], Iterator[str] | list[str]
 
 def _kept_targets(spec: ClusterSpec, vm: Vm, stored: Element, by_position: list[str]) -> list[str]:
     paths = {
-        disk.find("target").get("dev"): overlays.base_of("".join(disk.xpath(_PATH)))
-        for disk in stored.xpath("devices/disk[target/@dev]")
+        disk.find("target").get("dev"): overlays.base_of("".join(select(disk, _PATH)))
+        for disk in select(stored, "devices/disk[target/@dev]")
     }
     recorded = owned(stored)
-    media = set(stored.xpath("devices/disk[@device='cdrom' or @device='floppy']/target/@dev"))
+    media = set(select(stored, "devices/disk[@device='cdrom' or @device='floppy']/target/@dev"))
     foreign = media | {target for target in paths if recorded and f"disk[{target}]" not in recorded}
     added = {entry.target.get("dev") for entry in _devices(vm).disks if entry.source}
 
@@ -119,7 +120,7 @@ def _kept_macs(spec: ClusterSpec, vm: Vm, stored: Element, by_position: list[str
 
     cards = {
         card.find("mac").get("address").lower(): card
-        for card in stored.xpath("devices/interface[mac/@address]")
+        for card in select(stored, "devices/interface[mac/@address]")
     }
     named = _named_macs(spec)
     recorded = owned(stored)
@@ -160,12 +161,12 @@ def _named_macs(spec: ClusterSpec) -> set[str]:
 
 
 def _same_source(card: Interface, element: Element) -> bool:
-    source = element.xpath("string(source/@network)") or element.xpath("string(source/@bridge)")
+    source = select(element, "string(source/@network)") or select(element, "string(source/@bridge)")
     return bool(source == (card.network or card.bridge))
 
 
 def _same_network(card: Interface, element: Element) -> bool:
-    tag = element.xpath("string(vlan/tag/@id)")
+    tag = select(element, "string(vlan/tag/@id)")
     return _same_source(card, element) and tag == str(card.vlan or "")
 
 
@@ -174,7 +175,7 @@ def _same_card(card: Interface, element: Element) -> bool:
 
 
 def _same_but_vlan(card: Interface, element: Element) -> bool:
-    return _same_source(card, element) and element.xpath("string(model/@type)") == card.model
+    return _same_source(card, element) and select(element, "string(model/@type)") == card.model
 
 
 def _devices(vm: Vm) -> Devices:

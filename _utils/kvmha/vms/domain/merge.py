@@ -14,7 +14,7 @@ from typing import TypeAlias
 
 from lxml import etree
 
-from kvmha.core import xml_text
+from kvmha.core.xml_text import select, text_of
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import match as domain_match
 from kvmha.vms.domain import overlays
@@ -81,7 +81,7 @@ def marker(names: Iterable[str], memory: int, refused: Iterable[str]) -> str:
     """
     element = etree.Element("owned", memory=str(memory), refused=" ".join(sorted(refused)))
     element.text = _listed(sorted(names))
-    return xml_text.text_of(element)
+    return text_of(element)
 
 
 def asked_memory(root: Element) -> int:
@@ -92,7 +92,7 @@ def asked_memory(root: Element) -> int:
 
 def ask_memory_at_start(root: Element) -> None:
     """Record the balloon's size: a guest has all its memory until its driver has started."""
-    mark, sizes = root.find(f"metadata/{OWNED}"), root.xpath("memory | currentMemory")
+    mark, sizes = root.find(f"metadata/{OWNED}"), select(root, "memory | currentMemory")
     wanted = {domain_defaults.size_of(size) or 0 for size in sizes}
     mark.attrib.clear()
     if len(wanted) > 1:

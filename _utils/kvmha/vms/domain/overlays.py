@@ -11,6 +11,7 @@ import re
 
 from lxml import etree
 
+from kvmha.core.xml_text import select
 from kvmha.vms.domain.format import Element
 
 FORMAT = "qcow2"
@@ -34,7 +35,7 @@ def at_layer(path: str, layer: int) -> str:
 
 def disks(root: Element) -> dict[str, Element]:
     """Return the disks of a domain that are files and that the guest can write, by their base."""
-    writable = root.xpath("devices/disk[source/@file][not(readonly or @device='cdrom')]")
+    writable = select(root, "devices/disk[source/@file][not(readonly or @device='cdrom')]")
     return {base_of(file_of(disk)): disk for disk in writable}
 
 
@@ -45,17 +46,17 @@ def file_of(disk: Element) -> str:
 
 def format_of(disk: Element) -> str:
     """Return the format of that file."""
-    return str(disk.xpath("string(driver/@type)")) or "raw"
+    return str(select(disk, "string(driver/@type)")) or "raw"
 
 
 def target_of(disk: Element) -> str:
     """Return the name of ``disk`` in its domain."""
-    return str(disk.xpath("string(target/@dev)"))
+    return str(select(disk, "string(target/@dev)"))
 
 
 def in_use(root: Element) -> set[tuple[str, str]]:
     """Return the overlays that a domain names, each with the format that it gives them."""
-    named = root.xpath("devices/disk[source/@file]")
+    named = select(root, "devices/disk[source/@file]")
     return {(file_of(disk), format_of(disk)) for disk in named if layer_of(file_of(disk))}
 
 
@@ -76,7 +77,7 @@ def following(desired: Element, observed: Element) -> Element:
     for base, disk in disks(result).items():
         if base in current and file_of(current[base]) != file_of(disk):
             disk.find("source").set("file", file_of(current[base]))
-            for driver in disk.xpath("driver[@type]"):
+            for driver in select(disk, "driver[@type]"):
                 driver.set("type", format_of(current[base]))
             etree.strip_elements(disk, "backingStore")
     return result

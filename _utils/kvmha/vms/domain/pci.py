@@ -8,11 +8,9 @@ from __future__ import annotations
 
 import copy
 import functools
-from typing import Any
-
-from lxml import etree
 
 from kvmha.core.errors import Refused
+from kvmha.core.xml_text import select
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.defaults import normalized
 from kvmha.vms.domain.format import Element
@@ -43,8 +41,6 @@ _ONBOARD = (
 )
 _PORTS = "controller[@model='pcie-root-port'][@index]"
 _BUSES = "controller[@type='pci']/@index"
-# To compile one takes longer than to use it.
-_xpath: Any = functools.cache(functools.partial(etree.XPath, regexp=False, smart_strings=False))
 _SPARE_PORTS = 6  # a running guest takes a device only at a root port that it started with
 _LAST_SLOT = 30  # the first and last slots belong to the chipset
 
@@ -73,7 +69,7 @@ def fits(running: Element, device: Element) -> bool:
     address, devices = _address(device), running.find("devices")
     if address is None:
         return True
-    buses = {0, *map(_number, _xpath(_BUSES)(devices))}
+    buses = {0, *map(_number, select(devices, _BUSES))}
     return address[0] in buses and address not in _used(devices)
 
 
@@ -89,13 +85,13 @@ def _unpin(root: Element) -> None:
 
 def _add_implied_controllers(devices: Element, *, is_q35: bool) -> None:
     """Add the controllers that libvirt would add, since they need addresses too."""
-    if is_q35 and not devices.xpath("controller[@type='usb']"):
+    if is_q35 and not select(devices, "controller[@type='usb']"):
         domain.add(devices, "controller", type="usb", index="0", model="qemu-xhci")
-    has_sata = devices.xpath("disk/target[@bus='sata']")
-    if has_sata and not is_q35 and not devices.xpath("controller[@type='sata']"):
+    has_sata = select(devices, "disk/target[@bus='sata']")
+    if has_sata and not is_q35 and not select(devices, "controller[@type='sata']"):
         domain.add(devices, "controller", type="sata", index="0")
-    has_ports = devices.xpath("channel/target[@type='virtio'] | console/target[@type='virtio']")
-    if has_ports and not devices.xpath("controller[@type='virtio-serial']"):
+    has_ports = select(devices, "channel/target[@type='virtio'] | console/target[@type='virtio']")
+    if has_ports and not select(devices, "controller[@type='virtio-serial']"):
         domain.add(devices, "controller", type="virtio-serial", index="0")
 
 
@@ -114,8 +110,8 @@ def _release_claimed(root: Element) -> None:
 
 def _restore(root: Element, before: Element) -> None:
     devices = root.find("devices")
-    buses = set(_xpath(_BUSES)(devices))
-    for port in before.xpath(f"devices/{_PORTS}"):
+    buses = set(select(devices, _BUSES))
+    for port in select(before, f"devices/{_PORTS}"):
         if port.get("index") not in buses:
             buses.add(port.get("index"))
             devices.append(copy.deepcopy(port))
@@ -131,13 +127,13 @@ def _restore(root: Element, before: Element) -> None:
 
 def _plug_into_ports(devices: Element, waiting: list[Element]) -> None:
     """Put each device behind the last one if possible: guests number devices in this order."""
-    placed = _xpath("*/address[@slot][1]")(devices)
+    placed = select(devices, "*/address[@slot][1]")
     buses = {_number(address.get("bus", "0")) for address in placed}
-    declared = {0, *map(_number, _xpath(_BUSES)(devices))}
+    declared = {0, *map(_number, select(devices, _BUSES))}
     for index in range(1, max(buses | declared) + 1):
         if index not in declared:
             _add_port(devices, index)
-    free = sorted({*map(_number, _xpath(f"{_PORTS}/@index")(devices))} - buses)
+    free = sorted({*map(_number, select(devices, f"{_PORTS}/@index"))} - buses)
     free.sort(key=lambda index: index < max(buses, default=0))
     if len(free) < len(waiting) or declared == {0}:
         first = max(buses | declared) + 1
@@ -151,7 +147,7 @@ def _plug_into_ports(devices: Element, waiting: list[Element]) -> None:
 def _add_port(devices: Element, index: int) -> None:
     """Add a root port; eight of them share a slot."""
     used = _used(devices)
-    shared = map(_number, devices.xpath(f"{_PORTS}/address[@multifunction='on']/@slot"))
+    shared = map(_number, select(devices, f"{_PORTS}/address[@multifunction='on']/@slot"))
     places = ((0, slot, function) for slot in shared for function in range(1, 8))
     address = next((place for place in places if place not in used), None)
     port = domain.add(devices, "controller", type="pci", index=str(index), model="pcie-root-port")
@@ -172,7 +168,7 @@ def _free_slot(devices: Element) -> int:
 
 
 def _unaddressed(devices: Element, kinds: tuple[str, ...]) -> list[Element]:
-    return [device for kind in kinds for device in _xpath(f"{kind}[not(address)]")(devices)]
+    return [device for kind in kinds for device in select(devices, f"{kind}[not(address)]")]
 
 
 def _used(devices: Element) -> set[Address]:

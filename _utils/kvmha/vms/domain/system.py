@@ -8,6 +8,7 @@ from pathlib import Path
 
 from kvmha.core import files, values
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
@@ -100,9 +101,10 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
     """Return the sizes and places of the files of ``vm`` that a deployment leaves as they are."""
     if lines := list(unless_busy(cluster.folder_of(vm), Plan).notes):
         return lines
-    for wanted, disk in zip(vm.disks, places.as_placed(cluster, vm).disks, strict=True):
+    placed = places.as_placed(cluster, vm)
+    for wanted, disk in zip(vm.disks, placed.disks, strict=True):
         path = disk_sources.path_of(cluster, vm, disk)
-        image = None if disk.is_block else _inspect(cluster, vm, disk)
+        image = None if disk.is_block else _inspect(cluster, placed, disk)
         if image and image.size >= disk.size + MIB:
             lines.append(f"{path} stays at {values.rounded_size(image.size)}: disks cannot shrink")
         later = f"in the next deployment that finds {vm.name} running"
@@ -209,6 +211,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
     )
 
 
+@once_per_look
 def _inspect(cluster: ClusterSpec, vm: Vm, disk: Disk) -> Image | None:
     """Return the file of ``disk``, with the size that the guest sees through its overlays."""
     path = disk_sources.path_of(cluster, vm, disk)

@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
+from kvmha.core.memo import once_per_look
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain_format
@@ -18,6 +19,7 @@ from kvmha.vms.snapshots.format_catalogue import Catalogue, Usage
 _SECTOR = 512  # the unit of st_blocks
 
 
+@once_per_look
 def names(cluster: ClusterSpec, vm: Vm) -> tuple[str, ...]:
     """Return the snapshots of ``vm``, oldest first, with one that is being created or deleted."""
     return tuple(saved.name for saved in read(cluster, vm).snapshots)
