@@ -15,15 +15,9 @@ from typing import Any
 from salt.version import __version__ as salt_version
 
 import kvmha
-from kvmha.adoption import system_master_cluster, system_salt_vm
-from kvmha.compat.system_salt_master import as_report, plan_with_places
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
-from kvmha.deployment import preview, system_plan
-from kvmha.deployment import report as deployment_report
-from kvmha.health import support as health_support
 from kvmha.health import system_gather
-from kvmha.health import text as health_text
 from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, with_file
@@ -32,8 +26,6 @@ from kvmha.salt_adapter.format_results import function_of
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, only, own_path, typed
 from kvmha.salt_adapter.progress_events import heard
-from kvmha.status import system_master as status_master
-from kvmha.watch.system_master import follow
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -67,6 +59,9 @@ def deploy(
         salt-run kvmha.deploy test=True --out=json
         salt-run kvmha.deploy allow='{resource_restart: [db1]}'
     """
+    from kvmha.compat.system_salt_master import as_report, plan_with_places
+    from kvmha.deployment import report as deployment_report
+
     began = time.monotonic()
     if test and is_for_people(__opts__, "deploy"):
         return _plan("deploy", pillar, minion, allow, details)
@@ -115,6 +110,8 @@ def plan(
 
 
 def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) -> dict[str, Any]:
+    from kvmha.deployment import preview, system_plan
+
     skips = function == "plan"
     answer = answer_of(__opts__, system_plan.plan, pillar, minion, allow=allow, skip_dead=skips)
     status = exit_status(__context__, answer.get("result", False))
@@ -156,6 +153,8 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
 
         salt-run kvmha.migration_matrix
     """
+    from kvmha.deployment import report as deployment_report
+
     results = _orchestrate("kvmha.orch.migration", pillar or {}, minion)
     report = deployment_report.of_run(results, seconds=0.0)
     lines = report["failures"] or [
@@ -185,6 +184,8 @@ def adopt(
 
         salt-run kvmha.adopt ha-host1,ha-host2 test=True
     """
+    from kvmha.adoption import system_master_cluster
+
     names = minions.replace(",", " ").split() if isinstance(minions, str) else minions
     options: dict[str, Any] = {"minions": names, "path": path, "confirm": confirm, "test": test}
     answer = answer_of(__opts__, system_master_cluster.apply, needs_document=False, **options)
@@ -221,6 +222,8 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.adopt_vm web9 from=ha-host1 test=True
         salt-run kvmha.adopt_vm web9 live=True confirm=web9
     """
+    from kvmha.adoption import system_salt_vm
+
     options: dict[str, Any] = {
         "node": str(only(more, "from")),
         "live": live,
@@ -263,6 +266,9 @@ def status(
         salt-run kvmha.status
         salt-run kvmha.status drift=False --out=json
     """
+    from kvmha.health import text as health_text
+    from kvmha.status import system_master as status_master
+
     answer = answer_of(__opts__, status_master.status, pillar, minion, silent=silent, drift=drift)
     if "snapshot" in answer and is_for_people(__opts__, "status"):
         return exit_status(__context__, not answer["problems"]) | {
@@ -297,6 +303,11 @@ def support(
         salt-run kvmha.support path=/var/tmp/kvmha-support.txt
         salt-run kvmha.support anonymous=True
     """
+    from kvmha.deployment import preview, system_plan
+    from kvmha.health import support as health_support
+    from kvmha.health import text as health_text
+    from kvmha.status import system_master as status_master
+
     try:
         target = own_path(__opts__, str(path))
         facts = answer_of(__opts__, status_master.support, pillar, minion, silent=silent)
@@ -345,6 +356,8 @@ def explain(
 
         salt-run kvmha.explain web1
     """
+    from kvmha.status import system_master as status_master
+
     answer = answer_of(__opts__, status_master.explain, pillar, minion, vm=vm, silent=silent)
     if "text" in answer and is_for_people(__opts__, "explain"):
         return exit_status(__context__, True) | {"explanation": answer["text"]}
@@ -379,6 +392,8 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.watch
         salt-run kvmha.watch interval=2 | tee events.log
     """
+    from kvmha.watch.system_master import follow
+
     answer = answer_of(
         __opts__, follow, pillar, minion, interval=interval, count=count, silent=silent, light=light
     )

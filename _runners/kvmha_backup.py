@@ -6,12 +6,9 @@ up to that time.
 
 from typing import Any
 
-from kvmha.config_backup import system_master as system_backup
 from kvmha.jobs.system_salt_run import answer_of, job
-from kvmha.operations.config_restore import system_master as system_restore
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, typed
-from kvmha.status import system_drift
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -35,6 +32,8 @@ def backup(reason: str = "on request", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.backup reason='before the move to rack 7'
     """
+    from kvmha.config_backup import system_master as system_backup
+
     answer = answer_of(__opts__, system_backup.take, None, minion, reason=reason)
     if not answer.get("backup") and not answer["problems"]:
         answer = {"problems": ["these hosts are not a cluster yet (hint: salt-run kvmha.deploy)"]}
@@ -53,6 +52,8 @@ def backups(minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.backups
     """
+    from kvmha.config_backup import system_master as system_backup
+
     return _ended(answer_of(__opts__, system_backup.listed, None, minion))
 
 
@@ -70,6 +71,8 @@ def diff(old: str, new: str = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.diff 2026-12-01 2026-12-24T22:00
     """
+    from kvmha.config_backup import system_master as system_backup
+
     return job(__opts__, __context__, "diff", system_backup.diff, minion, old=old, new=new)
 
 
@@ -98,6 +101,8 @@ def restore(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.restore 2026-12-24 only=cib test=True
     """
+    from kvmha.operations.config_restore import system_master as system_restore
+
     options = {"date": date, "only": only, "allow": allow, "confirm": confirm, "test": test}
     return job(__opts__, __context__, "restore", system_restore.apply, minion, **options)
 
@@ -118,6 +123,8 @@ def unpack(date: str, path: str, minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.unpack 2026-12-24 /var/tmp/alpha
     """
+    from kvmha.config_backup import system_master as system_backup
+
     return _ended(answer_of(__opts__, system_backup.unpack, None, minion, date=date, path=path))
 
 
@@ -137,6 +144,8 @@ def drift(minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.drift
     """
+    from kvmha.status import system_drift
+
     answer = answer_of(__opts__, system_drift.check, None, minion)
     status = exit_status(__context__, not (answer["problems"] or answer["drift"]))
     is_text = "drift" in answer and is_for_people(__opts__, "drift")

@@ -5,13 +5,8 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.deployment import system_failover as failover
-from kvmha.drills import system_master as drills_master
-from kvmha.drills import system_records as drill_records
-from kvmha.drills.report import system_master as reports
 from kvmha.health import system_gather
 from kvmha.jobs.system_salt_run import answer_of
-from kvmha.observing.views.page.system_master import report_cluster
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 
@@ -37,6 +32,8 @@ def prove_failover(confirm: str = "", test: bool = False, minion: str = "") -> d
         salt-run kvmha.prove_failover test=True
         salt-run kvmha.prove_failover confirm=alpha
     """
+    from kvmha.deployment import system_failover as failover
+
     answer = answer_of(
         __opts__, failover.on_request, None, minion, confirm=str(confirm), test=bool(test)
     )
@@ -86,6 +83,8 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.drill isolate confirm=alpha
         salt-run kvmha.drill partition3 confirm=alpha fencing=off
     """
+    from kvmha.drills import system_master as drills_master
+
     options: dict[str, Any] = {"confirm": str(confirm), "fencing": fencing, "test": bool(test)}
     options["silent"] = max(float(silent), system_gather.SILENT)
     answer = answer_of(__opts__, drills_master.run, pillar, minion, name=name, **options)
@@ -111,6 +110,8 @@ def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, 
 
         salt-run kvmha.drills
     """
+    from kvmha.drills import system_master as drills_master
+
     answer = answer_of(__opts__, drills_master.scenarios_of, pillar, minion)
     if isinstance(answer.get("problems"), list):
         return exit_status(__context__, False) | answer
@@ -143,6 +144,10 @@ def report(
         salt-run kvmha.report drill=partition3-20261127T190000Z junit=drill.xml
         salt-run kvmha.report now=True path=/var/tmp/cluster.html
     """
+    from kvmha.drills import system_records as drill_records
+    from kvmha.drills.report import system_master as reports
+    from kvmha.observing.views.page.system_master import report_cluster
+
     try:
         targets = [own_path(__opts__, str(name)) for name in (path, junit)]
         if now:

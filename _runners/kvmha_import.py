@@ -3,8 +3,6 @@
 from typing import Any
 
 from kvmha.jobs.system_salt_run import job
-from kvmha.operations.vm_import import system_master as vm_import
-from kvmha.operations.vm_import.desired import Request
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
 
@@ -44,5 +42,8 @@ def import_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.import_vm /srv/vmstore/import/web9.ova networks=br0 test=True
     """
+    from kvmha.operations.vm_import import system_master as vm_import
+    from kvmha.operations.vm_import.desired import Request
+
     options = {"request": Request(source, name, filesystem), "networks": networks, "virtio": virtio}
     return job(__opts__, __context__, "import_vm", vm_import.apply, minion, test=test, **options)

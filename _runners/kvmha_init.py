@@ -2,7 +2,6 @@
 
 from typing import Any
 
-from kvmha.first_pillar import system_master as first_pillar
 from kvmha.jobs.system_salt_run import answer_of
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, typed
@@ -53,6 +52,8 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.init
         salt-run kvmha.init ha-host1,ha-host2,ha-host3 sbd=none disk=none test=True
     """
+    from kvmha.first_pillar import system_master as first_pillar
+
     arguments = {"name": name, "path": path, "watchdog": watchdog, "bridge": bridge}
     arguments |= {"disk": disk, "filesystem": filesystem, "mount": mount}
     for key, value in {"minions": minions, "links": links, "sbd": sbd}.items():

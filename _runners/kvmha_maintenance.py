@@ -4,12 +4,6 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.jobs.system_salt_run import job, names_in
-from kvmha.operations.key_rotation import system_master as system_rotation
-from kvmha.operations.maintenance import system_master as system_maintenance
-from kvmha.operations.patch import system_master as system_patch
-from kvmha.operations.shutdown import system_master as system_shutdown
-from kvmha.operations.takeover import system_master as takeover
-from kvmha.operations.vm_deletion import system_master as vm_deletion
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
 
@@ -46,6 +40,8 @@ def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.maintenance ha-host2 test=True
     """
+    from kvmha.operations.maintenance import system_master as system_maintenance
+
     options = {"node": node, "end": end, "allow": allow, "confirm": confirm}
     return _job("maintenance", system_maintenance.apply, minion, test=test, **options)
 
@@ -75,6 +71,8 @@ def patch(
 
         salt-run kvmha.patch test=True
     """
+    from kvmha.operations.patch import system_master as system_patch
+
     for word in map(str, __opts__.get("arg") or ()):
         if word.startswith("until=") and until.isdigit():  # as YAML 1.1, 22:00 has become 1320
             until = word.removeprefix("until=")
@@ -96,6 +94,8 @@ def stop(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, A
 
         salt-run kvmha.stop test=True
     """
+    from kvmha.operations.shutdown import system_master as system_shutdown
+
     return _job("stop", system_shutdown.stop, minion, test=test, confirm=confirm)
 
 
@@ -113,6 +113,8 @@ def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, 
 
         salt-run kvmha.start test=True
     """
+    from kvmha.operations.shutdown import system_master as system_shutdown
+
     return _job("start", system_shutdown.start, minion, test=test, confirm=confirm)
 
 
@@ -136,6 +138,8 @@ def rotate_key(
 
         salt-run kvmha.rotate_key test=True
     """
+    from kvmha.operations.key_rotation import system_master as system_rotation
+
     return _job("rotate_key", system_rotation.apply, minion, live=live, test=test, confirm=confirm)
 
 
@@ -156,6 +160,8 @@ def take_over(confirm: str = "", test: bool = False, minion: str = "") -> dict[s
 
         salt-run kvmha.take_over test=True
     """
+    from kvmha.operations.takeover import system_master as takeover
+
     return _job("take_over", takeover.apply, minion, test=test, confirm=confirm)
 
 
@@ -184,6 +190,8 @@ def delete_disks(
 
         salt-run kvmha.delete_disks old1,old2 test=True
     """
+    from kvmha.operations.vm_deletion import system_master as vm_deletion
+
     options = {"vms": names_in(name), "allow": allow, "confirm": confirm}
     return _job("delete_disks", vm_deletion.apply, minion, test=test, **options)
 

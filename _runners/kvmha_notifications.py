@@ -3,7 +3,6 @@
 from typing import Any
 
 from kvmha.jobs.system_salt_run import job
-from kvmha.operations.notify import system_master as notify_master
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
 
@@ -28,4 +27,6 @@ def notify(test: bool = False, minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.notify
     """
+    from kvmha.operations.notify import system_master as notify_master
+
     return job(__opts__, __context__, "notify", notify_master.apply, minion, test=bool(test))

@@ -4,7 +4,6 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.jobs.system_salt_run import job, view
-from kvmha.operations.vm_snapshot import system_master as vm_snapshot
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
 
@@ -34,6 +33,8 @@ def snapshot_vm(
 
         salt-run kvmha.snapshot_vm web1 before-update
     """
+    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+
     options = {"vm": name, "name": snapshot, "description": description}
     return _job("snapshot_vm", vm_snapshot.create, minion, test=test, **options)
 
@@ -53,6 +54,8 @@ def snapshots(name: str = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.snapshots
     """
+    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+
     shown = (vm_snapshot.listed, vm_snapshot.text)
     return view(__opts__, __context__, "snapshots", shown, minion, vm=name)
 
@@ -83,6 +86,8 @@ def revert_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.revert_vm web1 before-update confirm=web1
     """
+    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+
     options = {"vm": name, "name": snapshot, "confirm": confirm}
     return _job("revert_vm", vm_snapshot.revert, minion, allow=allow, test=test, **options)
 
@@ -105,6 +110,8 @@ def delete_snapshot(
 
         salt-run kvmha.delete_snapshot web1 before-update confirm=web1
     """
+    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+
     options = {"vm": name, "name": snapshot, "confirm": confirm}
     return _job("delete_snapshot", vm_snapshot.delete, minion, test=test, **options)
 

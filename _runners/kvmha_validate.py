@@ -7,13 +7,11 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.pillar import system as pillar
 from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.log import keep_quiet
 from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.salt_adapter.screen import for_people
-from kvmha.spec.json_schema import json_schema, schema_text
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -41,6 +39,8 @@ def validate_pillar(*paths: str) -> dict[str, Any] | str:
         salt-run kvmha.validate_pillar /srv/pillar/kvmha.sls
         salt-run kvmha.validate_pillar /srv/pillar/clusters/*.sls
     """
+    from kvmha.pillar import system as pillar
+
     keep_quiet(__opts__)
     try:
         names = [own_path(__opts__, str(path)) for path in paths]
@@ -71,6 +71,8 @@ def schema(path: str = "") -> dict[str, Any]:
 
         salt-run kvmha.schema path=/srv/pillar/kvmha.schema.json
     """
+    from kvmha.spec.json_schema import json_schema, schema_text
+
     if not path:
         return json_schema()
     try:

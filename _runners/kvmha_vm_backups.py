@@ -5,7 +5,6 @@ from typing import Any
 from kvmha.jobs.system_salt_run import job, names_in, view
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
-from kvmha.vm_backup import system_master as vm_backup
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -33,6 +32,8 @@ def backup_vm(
 
         salt-run kvmha.backup_vm web1,db1 test=True
     """
+    from kvmha.vm_backup import system_master as vm_backup
+
     options = {"vms": names_in(name), "full": full, "test": test}
     return job(__opts__, __context__, "backup_vm", vm_backup.apply, minion, **options)
 
@@ -64,6 +65,8 @@ def delete_backup(
 
         salt-run kvmha.delete_backup web1 backup=20261227T220000Z test=True
     """
+    from kvmha.vm_backup import system_master as vm_backup
+
     options = {
         "vm": name,
         "names": names_in(backup),
@@ -88,6 +91,8 @@ def vm_backups(name: str | list[str] = "", cluster: str = "", minion: str = "") 
 
         salt-run kvmha.vm_backups web1
     """
+    from kvmha.vm_backup import system_master as vm_backup
+
     shown, options = (
         (vm_backup.listing, vm_backup.text),
         {"vms": names_in(name), "cluster": cluster},

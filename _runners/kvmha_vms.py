@@ -4,12 +4,6 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.jobs.system_salt_run import job, names_in, view
-from kvmha.operations.vm_console import system_master as vm_console
-from kvmha.operations.vm_list import system_master as vm_list
-from kvmha.operations.vm_move import system_master as vm_move
-from kvmha.operations.vm_power import system_master as vm_power
-from kvmha.operations.vm_restart import system_master as vm_restart
-from kvmha.operations.vm_tasks import system_master as vm_tasks
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
 
@@ -35,6 +29,8 @@ def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.vms
     """
+    from kvmha.operations.vm_list import system_master as vm_list
+
     shown = (vm_list.listing, vm_list.text)
     return view(__opts__, __context__, "vms", shown, minion, vms=names_in(name))
 
@@ -61,6 +57,8 @@ def start_vm(
 
         salt-run kvmha.start_vm web1
     """
+    from kvmha.operations.vm_power import system_master as vm_power
+
     return _job(
         "start_vm",
         vm_power.start,
@@ -96,6 +94,8 @@ def stop_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.stop_vm web1 confirm=web1
     """
+    from kvmha.operations.vm_power import system_master as vm_power
+
     options = {"vms": names_in(name), "force": force, "confirm": confirm}
     return _job("stop_vm", vm_power.stop, minion, allow=allow, test=test, **options)
 
@@ -132,6 +132,8 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.restart_vm web1 test=True
         salt-run kvmha.restart_vm web1 confirm=web1 to=ha-host2 window=22:00-23:00
     """
+    from kvmha.operations.vm_restart import system_master as vm_restart
+
     options = {"vms": names_in(name), "to": to, "window": window, "confirm": confirm}
     return _job(
         "restart_vm", vm_restart.apply, minion, force=force, allow=allow, test=test, **options
@@ -164,6 +166,8 @@ def move_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.move_vm web1 to=ha-host2
     """
+    from kvmha.operations.vm_move import system_master as vm_move
+
     options = {"vms": names_in(name), "to": to, "confirm": confirm}
     return _job("move_vm", vm_move.apply, minion, allow=allow, test=test, **options)
 
@@ -184,6 +188,8 @@ def tasks(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.tasks
     """
+    from kvmha.operations.vm_tasks import system_master as vm_tasks
+
     shown = (vm_tasks.listing, vm_tasks.text)
     return view(__opts__, __context__, "tasks", shown, minion, vms=names_in(name))
 
@@ -204,6 +210,8 @@ def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[
 
         salt-run kvmha.cancel web1
     """
+    from kvmha.operations.vm_tasks import system_master as vm_tasks
+
     return _job("cancel", vm_tasks.cancel, minion, vms=names_in(name), test=test)
 
 
@@ -222,6 +230,8 @@ def console(name: str, screenshot: str = "", minion: str = "") -> dict[str, Any]
         salt-run kvmha.console web1
         salt-run kvmha.console web1 screenshot=/tmp/web1.png
     """
+    from kvmha.operations.vm_console import system_master as vm_console
+
     shown = (vm_console.console, vm_console.text)
     return view(__opts__, __context__, "console", shown, minion, vm=name, screenshot=screenshot)
 

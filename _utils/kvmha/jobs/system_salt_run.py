@@ -10,7 +10,6 @@ from salt.exceptions import SaltException
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.jobs import system_lock as lock
-from kvmha.pillar import system as pillar_system
 from kvmha.salt_adapter.log import keep_quiet
 from kvmha.salt_adapter.modules import exit_status, is_for_people
 from kvmha.salt_adapter.system_salt_master import Master
@@ -84,4 +83,6 @@ def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion:
 
 def with_file(opts: Mapping[str, Any], line: str) -> str:
     """Return ``line``; where it is about a pillar file that Salt cannot read, with its path."""
-    return pillar_system.unread(line, opts["pillar_roots"])
+    from kvmha.pillar.system import unread  # noqa: PLC0415 - ADR 80
+
+    return unread(line, opts["pillar_roots"])

@@ -1,0 +1,68 @@
+"""Each command and each job is a new process, and pays for every module that it imports."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+
+import pytest
+from salt.exceptions import CommandExecutionError
+
+from benchmarks.vms_inside import document
+from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.pillar.document import digest
+from tests.salt.conftest import ROOT
+
+_PROGRAM = """
+import glob, json, runpy, sys
+sys.path.insert(0, "_utils")
+for path in glob.glob({pattern!r}):
+    runpy.run_path(path)
+{then}
+print(json.dumps([name for name in sys.modules if name.startswith("kvmha.")]))
+"""
+
+
+def imported(pattern: str, then: str = "") -> list[str]:
+    """Return the library's modules in a new process that has loaded some files of the checkout."""
+    argv = [sys.executable, "-c", _PROGRAM.format(pattern=pattern, then=then)]
+    return json.loads(subprocess.check_output(argv, cwd=ROOT))
+
+
+def test_loading_all_runners_imports_no_command():
+    names = imported("_runners/*.py")
+    assert not [name for name in names if name.endswith(".system_master")]
+    assert 0 < len(names) <= 220
+
+
+def test_a_node_reads_its_pillar_for_a_look_with_few_modules():
+    pillar = {"kvmha": document(3)}
+    read = f"from kvmha.pillar import load_own; load_own({pillar}, rules=False)"
+    names = imported("_modules/kvmha_job.py", read)
+    assert "kvmha.pillar.validate" not in names
+    assert 0 < len(names) <= 140
+
+
+@looks
+def looking_stand_in(here: NodeContext) -> str:
+    return here.node
+
+
+@acts
+def acting_stand_in(here: NodeContext) -> str:
+    return here.node
+
+
+def test_only_a_look_with_the_masters_digest_skips_the_rules(modules, monkeypatch):
+    for name, step in (("peek", looking_stand_in), ("poke", acting_stand_in)):
+        monkeypatch.setattr(f"kvmha.pillar.system_salt.{name}", step, raising=False)
+    data = document(1)
+    data["nodes"][1]["id"] = 1
+    salt = modules("ha-host1", {"kvmha": data}, test=False)
+    look, act = salt["kvmha_job.look"], salt["kvmha_job.act"]
+    assert look("pillar.system_salt.peek", spec=digest(data))["result"] == "ha-host1"
+    with pytest.raises(CommandExecutionError, match=r"nodes\[1\]\.id"):
+        look("pillar.system_salt.peek")
+    with pytest.raises(CommandExecutionError, match=r"nodes\[1\]\.id"):
+        act("pillar.system_salt.poke", spec=digest(data), confirm="alpha")
