@@ -75,7 +75,9 @@ def _cib(args: argparse.Namespace) -> int:
 
 def _vms(args: argparse.Namespace) -> int:
     results = vms.Measured()
-    return _measured(args, results, lambda: vms.measure(results, args.sizes, _say), vms.text)
+    return _measured(
+        args, results, lambda: vms.measure(results, args.sizes, args.runs, _say), vms.text
+    )
 
 
 def _lab(args: argparse.Namespace) -> int:
@@ -128,6 +130,7 @@ def _parse_arguments() -> argparse.Namespace:
     lab_parser = names.add_parser("lab", help="failover and provisioning on a cluster in the lab")
     lab_parser.add_argument("--runs", type=int, default=3, help="runs of which the median is taken")
     vms_parser = names.add_parser("vms", help="plan a cluster with many VMs")
+    vms_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     vms_parser.add_argument(
         "--sizes", type=_numbers, default=(30, 300, 3000), help="numbers of VMs"
     )

@@ -31,18 +31,18 @@ class Measured:
         return vars(self)
 
 
-def measure(results: Measured, sizes: Sequence[int], say: Callable[[str], None]) -> None:
-    """Fill ``results``; ``say`` takes a line before each measurement."""
+def measure(results: Measured, sizes: Sequence[int], runs: int, say: Callable[[str], None]) -> None:
+    """Fill ``results`` with medians of ``runs``; ``say`` takes a line before each measurement."""
     for count in sizes:
         say(f"planning {count} VMs")
-        results.unchanged[count] = _plan(count, new=0)
+        results.unchanged[count] = _plan(count, runs, new=0)
     for count in (FEW, MANY):
         say(f"planning a new VM among {count}")
-        results.one_more[count] = _plan(count, new=1)
+        results.one_more[count] = _plan(count, runs, new=1)
 
 
-def _plan(count: int, *, new: int) -> Figures:
-    inside = [sys.executable, "-m", "benchmarks.vms_inside", "all", str(count), str(new)]
+def _plan(count: int, runs: int, *, new: int) -> Figures:
+    inside = [sys.executable, "-m", "benchmarks.vms_inside", "all", *map(str, (count, new, runs))]
     env = {"PYTHONPATH": python_path(), "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
     argv = ["unshare", *_NAMESPACES, "--kill-child", *inside]
     done = subprocess.run(argv, env=env, stdout=subprocess.PIPE, text=True, check=False)
@@ -53,10 +53,10 @@ def _plan(count: int, *, new: int) -> Figures:
 
 def text(results: Measured) -> str:
     """Return the table, and the targets."""
-    head = ["plan", "VMs", "node s", "master s", "programs s", "peak MiB", "answer KiB"]
+    head = ["plan", "VMs", "node s", "master s", "programs s", "YAML s", "peak MiB", "answer KiB"]
     rows = [
         [name, str(count)]
-        + [f"{figures[key]:.2f}" for key in ("node", "master", "programs")]
+        + [f"{figures[key]:.2f}" for key in ("node", "master", "programs", "yaml")]
         + [f"{figures[key]:.0f}" for key in ("peak_mib", "answer_kib")]
         for name, by_count in (("no change", results.unchanged), ("a new VM", results.one_more))
         for count, figures in by_count.items()
@@ -65,8 +65,8 @@ def text(results: Measured) -> str:
 
 
 def _targets(results: Measured) -> list[Target]:
-    seconds = {count: it["node"] + it["master"] for count, it in results.unchanged.items()}
-    adding = {count: it["node"] + it["master"] for count, it in results.one_more.items()}
+    seconds = {count: it["both"] for count, it in results.unchanged.items()}
+    adding = {count: it["both"] for count, it in results.one_more.items()}
     largest = sorted(seconds)[-2:]  # with few VMs, what does not grow hides the rest
     growth = exponent(largest, [seconds[count] for count in largest]) if largest[1:] else None
     most = results.unchanged.get(MOST, {})

@@ -1,8 +1,9 @@
-"""One measurement of ``benchmarks.vms``, in namespaces of its own: ``all VMS NEW``.
+"""One measurement of ``benchmarks.vms``, in namespaces of its own: ``all VMS NEW RUNS``.
 
 It writes the files and the CIB of VMS deployed VMs, and has a pillar with NEW more planned by a
 ``node`` and then by a ``master``, each a new process. Prints JSON: the CPU seconds of both and of
 the node's programs, the larger peak of memory, and the size of the answer on Salt's event bus.
+Each is the median of RUNS, as is the reference: the CPU time of Salt's YAML loader on the pillar.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from __future__ import annotations
 import json
 import os
 import resource
+import statistics
 import subprocess
 import sys
 import time
@@ -21,6 +23,7 @@ import salt.crypt
 import salt.loader
 import salt.minion  # a minion has imported this before it gets a job
 import salt.payload
+import salt.utils.yaml
 
 from kvmha.core import files
 
@@ -170,6 +173,20 @@ def _in_new_process(role: str, count: int, new: int) -> dict[str, float]:
     return json.loads(subprocess.run(argv, stdout=subprocess.PIPE, check=True).stdout)
 
 
+def _run(count: int, new: int) -> dict[str, float]:
+    first, second = (_in_new_process(role, count, new) for role in ("node", "master"))
+    text = salt.utils.yaml.safe_dump(document(count + new))
+    began = time.process_time()
+    salt.utils.yaml.safe_load(text)
+    return {
+        **first,
+        **second,
+        "yaml": time.process_time() - began,
+        "both": first["node"] + second["master"],
+        "peak_mib": max(first["peak_mib"], second["peak_mib"]),
+    }
+
+
 def _peak_mib() -> float:
     """Return this process's own peak: ``ru_maxrss`` begins with that of its parent."""
     return int(Path("/proc/self/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
@@ -180,8 +197,8 @@ def main() -> None:
     role, count, new = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
     if role == "all":
         prepare(count)
-        first, second = (_in_new_process(role, count, new) for role in ("node", "master"))
-        figures = first | second | {"peak_mib": max(first["peak_mib"], second["peak_mib"])}
+        runs = [_run(count, new) for _ in range(int(sys.argv[4]))]
+        figures = {key: statistics.median(run[key] for run in runs) for key in runs[0]}
     else:
         figures = node(count + new) if role == "node" else master(count + new, new)
         figures["peak_mib"] = _peak_mib()
