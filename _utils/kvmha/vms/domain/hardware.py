@@ -112,7 +112,7 @@ def family(machine: str) -> str:
 
 def machine_of(root: Element) -> str:
     """Return the machine type of a domain, or nothing."""
-    return str(root.xpath("string(os/type/@machine)"))
+    return str(xml_text.select(root, "string(os/type/@machine)"))
 
 
 def family_of(root: Element) -> str:
