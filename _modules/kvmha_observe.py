@@ -7,6 +7,8 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from kvmha import __version__
+from kvmha.compat import system_kvmha_observe
+from kvmha.compat.system_adapters import adapters
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import one_look
@@ -18,7 +20,6 @@ from kvmha.deployment.node_steps import LIVE
 from kvmha.deployment.stages import steps
 from kvmha.deployment.system_layout import highstate_leader
 from kvmha.deployment.system_node_plan import StepPlanner, host_facts, missing_disks, on_storage
-from kvmha.drills import system_readiness
 from kvmha.first_pillar import system as first_pillar
 from kvmha.health import system as health
 from kvmha.health import system_explain
@@ -264,24 +265,6 @@ def explain(
     )
 
 
-@user_errors
-def readiness(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the active settings that drills depend on. Changes nothing.
-
-    The result covers fencing, quorum, timeouts and constraints, and contains no passwords.
-
-    CLI Example:
-
-    .. code-block:: bash
-
-        salt '*' kvmha_observe.readiness
-    """
-    cluster = load_own(__pillar__, spec)
-    first = cluster.nodes[0].name == cluster.name_of_minion(__opts__["id"])
-    config = _platform().sbd_config
-    return system_readiness.observe(Runner(), cluster, first=first, sbd_config=config)
-
-
 def _catch_error(call: Callable[[], Any]) -> Any:
     try:
         return call()
@@ -292,3 +275,6 @@ def _catch_error(call: Callable[[], Any]) -> Any:
 
 def _platform() -> platforms.Platform:
     return platforms.for_grains(__grains__)
+
+
+globals().update(adapters(globals(), system_kvmha_observe))

@@ -5,7 +5,6 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.health import system_gather
 from kvmha.jobs.system_salt_run import answer_of
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
@@ -14,14 +13,17 @@ __virtualname__ = "kvmha"
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __virtual__ = virtual(globals())
+_LEAST_SILENT = 5.0  # seconds: with less, a drill takes healthy nodes for fenced
 
 
 @typed
-def prove_failover(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+def prove_failover(
+    confirm: str = "", test: bool = False, minion: str = "", allow: str | dict[str, Any] = ""
+) -> dict[str, Any]:
     """Test failover: fence the host of ``validate.vm`` and wait for the VM to start elsewhere.
 
     ``test=True`` shows the host and its VMs. ``confirm=CLUSTERNAME`` runs the test. ``minion``
-    (string) is the minion whose pillar describes the cluster.
+    (string) is the minion whose pillar describes the cluster. ``allow`` limits the impact.
 
     The exit status is 1 if the VM did not come back or the cluster did not recover.
 
@@ -35,7 +37,13 @@ def prove_failover(confirm: str = "", test: bool = False, minion: str = "") -> d
     from kvmha.deployment import system_failover as failover
 
     answer = answer_of(
-        __opts__, failover.on_request, None, minion, confirm=str(confirm), test=bool(test)
+        __opts__,
+        failover.on_request,
+        None,
+        minion,
+        confirm=str(confirm),
+        test=bool(test),
+        allow=allow,
     )
     well = "changes" in answer
     return exit_status(__context__, well) | (
@@ -49,9 +57,10 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
     confirm: str = "",
     fencing: str | bool = "",
     test: bool = False,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     pillar: dict[str, Any] | None = None,
     minion: str = "",
+    allow: str | dict[str, Any] = "",
 ) -> dict[str, Any]:
     """Run a drill: inject faults and compare the cluster's reaction with the prediction.
 
@@ -67,9 +76,11 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
         Only show the plan (boolean). Default: ``False``.
     silent
         Seconds without a response until a node counts as down. Increase it for slow hosts.
-        Before the first fault, a node that is still a member gets longer. Default: 5.
+        Before the first fault, a node gets longer. Default: ``deadlines.check``.
     minion
         Minion whose pillar describes the cluster (string).
+    allow
+        Refuse a drill with a higher impact than this. ``confirm`` is still required.
 
     Returns the plan, ``problems`` and the ``path`` of the record, and with an outputter such as
     ``--out=json`` the whole record. The exit status is 1 unless every step went as predicted and
@@ -86,7 +97,7 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
     from kvmha.drills import system_master as drills_master
 
     options: dict[str, Any] = {"confirm": str(confirm), "fencing": fencing, "test": bool(test)}
-    options["silent"] = max(float(silent), system_gather.SILENT)
+    options |= {"silent": max(float(silent), _LEAST_SILENT) if silent else 0, "allow": allow}
     answer = answer_of(__opts__, drills_master.run, pillar, minion, name=name, **options)
     record = answer.get("record")
     if record is None:

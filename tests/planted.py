@@ -13,12 +13,18 @@ from typing import Any
 
 from lxml import etree
 
+from kvmha.drills.preflight import hazards
 from kvmha.fencing import desired_sbd as sbd
+from kvmha.health.gates import gate
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.cib_settings import of_cib
+from kvmha.observing.facts.system_settings import of_corosync
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
+from tests.observed import observed as observed_node
 
 CASES = sorted((Path(__file__).parent / "cases" / "readiness").iterdir())
 
@@ -53,8 +59,8 @@ def configuration(text: str) -> str:
     return etree.tostring(root, encoding="unicode", pretty_print=True)
 
 
-def answers(spec: ClusterSpec, text: str, observed: dict[str, Any]) -> dict[str, Any]:
-    """Return what the nodes of ``spec`` say when all is well, but for what ``observed`` says."""
+def refusals(spec: ClusterSpec, text: str, observed: dict[str, Any]) -> list[str]:
+    """Return why a drill is refused, if all is well but the CIB ``text`` and ``observed``."""
     header, two = sbd.header(spec), timeouts.are_two(spec)
     votes = len(spec.nodes) + (1 if spec.corosync.quorum.device.model else 0)
     well = {
@@ -64,13 +70,38 @@ def answers(spec: ClusterSpec, text: str, observed: dict[str, Any]) -> dict[str,
             "runtime.votequorum.two_node": str(int(two)),
         },
         "conf": {"provider": "corosync_votequorum"} | ({"two_node": "1"} if two else {}),
-        "cib": text,
+        "crm": {},
         "fencing": [],
         "disks": {disk: vars(header) | {"error": ""} for disk in spec.fencing.disks},
         "settings": sbd.settings(spec),
-        "errors": {},
     }
-    return {node.name: _over(well, observed, node.name) for node in spec.nodes}
+    nodes = (_node(spec, it.name, text, _over(well, observed, it.name)) for it in spec.nodes)
+    snapshot = Snapshot(0, tuple(nodes))
+    unhealthy = gate("validated").problems(spec, snapshot)  # these nodes have no VMs and no disks
+    codes = ("FAULT", "FENCING", "NODE_SILENT", "COROSYNC_STOPPED", "PACEMAKER_STOPPED")
+    return [*hazards(spec, snapshot), *(str(it) for it in unhealthy if it.code.startswith(codes))]
+
+
+def _node(spec: ClusterSpec, name: str, text: str, seen: dict[str, Any] | None) -> ObservedNode:
+    if seen is None:
+        return ObservedNode.unseen(name)
+    names, settings, disks = [it.name for it in spec.nodes], of_cib(spec, text), seen["disks"]
+    resources = dict.fromkeys(settings.fencing_devices, names[:1])
+    crm = {"pacemaker": True, "dc": names[-1], "resources": resources} | seen["crm"]
+    readable = {path: it for path, it in disks.items() if not it["error"]}
+    return observed_node(
+        name,
+        corosync=bool(seen["cmap"]),
+        members=names,
+        quorate=True,
+        corosync_settings=of_corosync(seen["cmap"], seen["conf"]),
+        sbd_settings=seen["settings"],
+        cib_settings=settings if crm["dc"] == name else None,
+        sbd_timeouts={path: (it["watchdog"], it["msgwait"]) for path, it in readable.items()},
+        errors={f"slots of {path}": it["error"] for path, it in disks.items() if it["error"]},
+        faults={"fencing devices": seen["fencing"]},
+        **crm,
+    )
 
 
 def _over(well: dict[str, Any], observed: dict[str, Any], node: str) -> dict[str, Any] | None:

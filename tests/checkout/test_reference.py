@@ -75,6 +75,7 @@ def test_every_code_of_the_status_is_on_its_page():
         *("health/failover_result.py", "health/queueing.py"),
         *("health/guests.py", "vms/snapshots/listing.py"),
         "pacemaker/cib/marks.py",
+        "observing/problems/settings.py",
         "status/system_master.py",
         "jobs/system_silence.py",
         *("health/answers.py", "health/preflight.py", "health/capacity.py", "migration/joining.py"),
@@ -93,6 +94,7 @@ def test_every_code_of_the_status_is_on_its_page():
 
 # Constants in capitals, in files that make problems, which no user meets as a code.
 NO_CODES = {
+    *("SBD_DELAY_START", "SBD_DEVICE", "SBD_WATCHDOG_TIMEOUT"),
     "LATER",  # it sorts the lines of a plan
     *("ADDRESS", "CLUSTER", "DISK", "FILE", "NODE", "SERVER"),  # placeholders
     *("INFINITY", "OCF_CHECK_LEVEL", "OCF_ROOT", "ONE_OF", "OPTIONAL_IF_ABSENT"),

@@ -6,6 +6,7 @@ from kvmha.core.wait import eventually
 from kvmha.drills import system as drill_orders
 from kvmha.health import system as look
 from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.jobs.system_node_calls import Minion
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import system as pacemaker
@@ -36,5 +37,5 @@ def test_failures_are_forgotten():
         assert failed() == ()
         runner.run(["crm_resource", "--resource", "vm-web", "--fail", "--node", "ha-host1"])
         eventually(lambda: "" if failed() == ("vm-web",) else f"{failed()}", timeout=120)
-        drill_orders.cleanup(runner, ["vm-web"])
+        drill_orders.cleanup(Minion(runner), ["vm-web"])
         eventually(lambda: f"{failed()}" if failed() else "", timeout=120)

@@ -7,6 +7,7 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.drills import system as orders
+from kvmha.jobs.system_node_calls import Minion
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib_document
@@ -43,20 +44,20 @@ def stopping(path):
 
 def test_everything_stops_before_fencing_goes_and_both_come_back(cib):
     with pytest.raises(KvmhaError, match="stop-all-resources is not set"):
-        orders.disable_fencing(Runner())
+        orders.disable_fencing(Minion())
     assert value("stonith-enabled") == "true"
 
-    orders.stop_all(Runner())
+    orders.stop_all(Minion())
     assert {"vm-web1", "dlm:0", "fs-vmstore:0"} <= stopping(cib)
-    orders.disable_fencing(Runner())
+    orders.disable_fencing(Minion())
     assert value("stonith-enabled") == "false"
 
     before = Runner().run(["cibadmin", "--query", "--scope", "constraints"]).stdout
-    orders.enable_fencing(Runner())
+    orders.enable_fencing(Minion())
     assert value("stonith-enabled") == "true"
     assert value("stop-all-resources") == ""
     assert Runner().run(["cibadmin", "--query", "--scope", "constraints"]).stdout == before
-    orders.enable_fencing(Runner())  # as often as you like
+    orders.enable_fencing(Minion())  # as often as you like
 
 
 def test_configuration_is_afterwards_what_it_was(cib, example):
@@ -65,10 +66,10 @@ def test_configuration_is_afterwards_what_it_was(cib, example):
         return resources.plan(Runner(), desired, cib_file=str(cib)).changes
 
     assert not planned()
-    orders.stop_all(Runner())
-    orders.disable_fencing(Runner())
+    orders.stop_all(Minion())
+    orders.disable_fencing(Minion())
     assert planned()
-    orders.enable_fencing(Runner())
+    orders.enable_fencing(Minion())
     assert not planned()
 
 
@@ -79,10 +80,10 @@ def test_move_has_an_end_and_leaves_nothing(cib):
         if target["id"] == "vm-web1"
     )
     target, other = (name for name in NODES if name != host)
-    orders.move(Runner(), "web1", target)
+    orders.move(Minion(), "web1", target)
     text = cib.read_text()
     assert "cli-prefer-vm-web1" in text and "date_expression" in text
-    orders.move(Runner(), "web1", other)
+    orders.move(Minion(), "web1", other)
     assert cib.read_text().count('id="cli-prefer-vm-web1"') == 1
-    orders.clear(Runner(), ["web1"])
+    orders.clear(Minion(), ["web1"])
     assert "cli-prefer" not in cib.read_text()

@@ -159,7 +159,7 @@ def test_nobody_is_asked_for_a_new_cluster_or_a_node_that_returns(cluster):
 
 
 def test_the_salt_function_answers_for_members_and_for_bare_hosts(cluster, states, monkeypatch):
-    monkeypatch.setattr(Host, "__init__", lambda self, _: vars(self).update(vars(cluster.real)))
+    monkeypatch.setattr(Host, "__init__", lambda self, *_: vars(self).update(vars(cluster.real)))
     monkeypatch.setattr(Host, "uuid", lambda _: "")
     cluster.has_vm(device=BRIDGE)
     facts = states(False, "modules")["kvmha_join.facts"]

@@ -7,9 +7,16 @@ import subprocess
 import pytest
 import yaml
 
+from kvmha.compat.system_readiness import answer
 from kvmha.core.runner import Runner
-from kvmha.drills import readiness
-from kvmha.drills.system_readiness import observe
+from kvmha.core.serialize import to_dict
+from kvmha.core.wait import eventually
+from kvmha.corosync import system as corosync
+from kvmha.drills.preflight import hazards
+from kvmha.health.snapshot import Snapshot
+from kvmha.jobs.system_node_calls import Minion, NodeContext
+from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.facts.system import observe
 from kvmha.pillar import load
 from tests import planted
 from tests.contract import disks
@@ -33,6 +40,30 @@ def test_the_cib_of_a_case_is_what_the_tools_write(folder, example, changed, tmp
     assert "CIB did not pass" not in done.stderr + done.stdout
 
 
+def here(runner, spec, name="ha-host1"):
+    grains = {"os_family": "Debian", "os": "Debian", "osrelease": "12", "osmajorrelease": 12}
+    return NodeContext(runner, spec, name, minion=Minion(grains=grains))
+
+
+def look(runner, spec):
+    return observe(here(runner, spec), frozenset({Aspect.SETTINGS, Aspect.SBD_DISKS}), seconds=60)
+
+
+def refusals(runner, spec):
+    return "\n".join(hazards(spec, Snapshot(0, (look(runner, spec),))))
+
+
+@pytest.mark.parametrize("name", ["in_maintenance", "fencing_device_stopped"])
+def test_crm_mon_reports_what_the_case_says(name, example, monkeypatch):
+    folder, spec = planted.CASES[0].with_name(name), load(example("lab"))
+    monkeypatch.setenv("CIB_file", str(folder / "cib.xml"))
+    crm = to_dict(look(Runner(), spec).crm)
+    seen = {"all": {"crm": {key: crm[key] for key in ("options", "flags", "troubles", "stopped")}}}
+    lines = "\n".join(planted.refusals(spec, (folder / "cib.xml").read_text(), seen))
+    for line in yaml.safe_load((folder / "problems.yaml").read_text()):
+        assert all(part in lines for part in line.split(": "))
+
+
 @pytest.fixture(scope="module")
 def node():
     """A corosync of one of three nodes, told that it is one of two; Pacemaker with it."""
@@ -46,24 +77,24 @@ def node():
         yield lambda: Inside(pid)
 
 
-def test_what_runs_is_judged_not_what_is_written(node, example, tmp_path):
+def test_what_runs_is_judged_not_what_is_written(node, example, tmp_path, monkeypatch):
     """corosync runs as it was started, whatever the file says by now."""
     spec = load(example("lab"))
     conf = tmp_path / "corosync.conf"
     conf.write_text("quorum {\n    provider: corosync_votequorum\n}\n")
-    observed = observe(node(), spec, first=True, sbd_config=str(tmp_path / "sbd"), conf=conf)
-    assert observed["cmap"]["runtime.votequorum.two_node"] == "1"
-    assert observed["cmap"]["runtime.votequorum.ev_barrier"] == "3"
-    problems = readiness.problems(spec, {"ha-host1": observed})
-    assert any("runs with two_node, but the cluster has 3 nodes" in line for line in problems)
-    assert any("but corosync.conf disables it" in line for line in problems)
+    monkeypatch.setattr(corosync, "CONF", conf)
+    eventually(lambda: "" if look(node(), spec).is_dc else "no DC", timeout=120)
+    assert look(node(), spec).settings.corosync_settings.expected_votes == 3
+    problems = refusals(node(), spec)
+    assert "runs with two_node, but the cluster has 3 nodes" in problems
+    assert "but corosync.conf disables it" in problems
     # Nothing is configured there: neither fencing nor its disk.
-    assert "no device can fence ha-host3" in problems
-    assert "there is no fencing device (hint: pacemaker.configured, part fencing)" in problems
-    assert any("/dev/disk/by-id/scsi-lab-sbd" in line for line in problems)
+    assert "stonith-timeout is unset" in problems
+    assert "SBD disk /dev/disk/by-id/scsi-lab-sbd" in problems
+    assert "no device can fence ha-host3" in answer(here(node(), spec))["fencing"]
 
 
-def test_passwords_stay_on_the_node(node, example, tmp_path):
+def test_passwords_stay_on_the_node(node, example):
     spec = load(example("lab"))
     device = (
         '<primitive id="bmc" class="stonith" type="null"><instance_attributes id="bmc-i">'
@@ -73,10 +104,11 @@ def test_passwords_stay_on_the_node(node, example, tmp_path):
         "</instance_attributes></primitive>"
     )
     node().run(["cibadmin", "--create", "--scope", "resources", "--xml-text", device])
-    observed = observe(node(), spec, first=False, sbd_config=str(tmp_path / "sbd"))
+    observed = answer(here(node(), spec, "ha-host2"))
     assert "hunter22" not in observed["cib"] and "ha-host9" not in observed["cib"]
     assert 'id="bmc"' in observed["cib"] and "pcmk_delay_max" in observed["cib"]
     assert observed["fencing"] == []
+    assert "hunter22" not in repr(look(node(), spec))
 
 
 def test_the_header_on_a_disk_is_judged(example, changed, tmp_path):
@@ -84,12 +116,8 @@ def test_the_header_on_a_disk_is_judged(example, changed, tmp_path):
     with disks.loop(disks.sparse(tmp_path / "disk")) as device:
         disks.run("sbd", "-d", device, "-1", "5", "-4", "6", "create")
         spec = load(changed(example("lab"), {"fencing.sbd.devices": [device]}))
-        observed = observe(Runner(), spec, first=False, sbd_config=str(tmp_path / "sbd"))
-        problems = "\n".join(readiness.problems(spec, {"ha-host1": observed}))
+        problems = refusals(Runner(), spec)
         assert f"{device}: msgwait 6s is less than 2 * watchdog 5s" in problems
         assert f"{device}: the watchdog fires after 5s, expected at least 15s" in problems
         disks.run("sbd", "-d", device, "-1", "15", "-4", "30", "create")
-        observed = observe(Runner(), spec, first=False, sbd_config=str(tmp_path / "sbd"))
-        assert device not in "\n".join(readiness.problems(spec, {"ha-host1": observed})).replace(
-            f"the pillar lists {device}", ""
-        )
+        assert device not in refusals(Runner(), spec).replace(f"the pillar lists {device}", "")

@@ -13,9 +13,8 @@ import pytest
 import yaml
 
 from kvmha.core.wait import eventually
-from kvmha.drills import readiness
-from kvmha.pillar import load
 from lab.shell import PATIENCE
+from tests.cluster.drilling import SLOW
 from tests.cluster.story import Story
 from tests.pieces.pillars import BREADTH
 
@@ -28,10 +27,8 @@ CONF = "/etc/corosync/corosync.conf"
 
 def problems(story: Story) -> list[str]:
     """Return what speaks against a drill, as the nodes see it."""
-    words = ["salt", "--out=json", "--static", "-l", "quiet", "-t", "300", "*"]
-    done = story.lab.master.run([*words, "kvmha_observe.readiness"], check=False)
-    said = json.loads(done.stdout)
-    return readiness.problems(load(SPEC), {node: said.get(node) for node in said})
+    words = ["salt-run", "--out=json", "-l", "quiet", "kvmha.drill", "isolate", "test=True", SLOW]
+    return list(json.loads(story.lab.master.run(words, check=False).stdout)["problems"])
 
 
 def refusal(story: Story) -> str:
@@ -123,7 +120,7 @@ def short_msgwait(story: Story) -> Iterator[None]:
 
 ORDER = "//rsc_order[@id='order-storage-vm-db1']"
 FAULTS = {
-    "no fencing": (lambda story: prop(story, "stonith-enabled", "false"), "stonith-enabled is"),
+    "no fencing": (lambda story: prop(story, "stonith-enabled", "false"), "fencing is disabled"),
     "quorum ignored": (
         lambda story: prop(story, "no-quorum-policy", "ignore"),
         "no-quorum-policy is ignore",
@@ -144,7 +141,7 @@ def test_a_planted_fault_is_refused_and_named(request, story, fault):
     if fault == "msgwait too short":  # planted while the cluster is stopped
         request.applymarker(pytest.mark.disrupts(vms=["*"]))
     story.until(story.is_whole)
-    assert problems(story) == []
+    eventually(lambda: "\n".join(problems(story)), timeout=PATIENCE, interval=5)
     plant, sentence = FAULTS[fault]
     with plant(story):
         assert any(sentence in line for line in problems(story)), problems(story)

@@ -5,9 +5,21 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.wait import eventually
+
+
+@dataclass(frozen=True)
+class Times:
+    """The VM's new ``host``, and the ``seconds`` of the failover with their three parts."""
+
+    host: str
+    seconds: float
+    detection: float
+    fencing: float
+    start: float
 
 
 def measure(
@@ -19,8 +31,8 @@ def measure(
     timeout: float,
     interval: float = 0.5,
     clock: Callable[[], float] = time.monotonic,
-) -> dict[str, Any]:
-    """Fence ``node`` and return host and seconds, fields of ``FailoverResult``.
+) -> Times:
+    """Fence ``node``, and time the failover.
 
     ``fence`` returns when the node is certain to be off; ``is_lost`` tells whether the others
     have lost it, ``hosts_now`` on which nodes the VM is started. Raises TimedOut, or what
@@ -50,13 +62,7 @@ def measure(
     eventually(away, timeout=timeout, interval=interval)
     # Whole seconds from here on: so the parts add up to the whole wherever they are shown.
     lost, off, back = (float(round(moment - began)) for moment in (detected, fenced, clock()))
-    return {
-        "host": hosts[0],
-        "seconds": back,
-        "detection": lost,
-        "fencing": off - lost,
-        "start": back - off,
-    }
+    return Times(hosts[0], back, lost, off - lost, back - off)
 
 
 def _failed(fencing: Any) -> bool:

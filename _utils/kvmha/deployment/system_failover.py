@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 import time
+from functools import partial
 from typing import Any
 
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
+from kvmha.deployment.system_failover_node import fence_and_measure, keep_result
 from kvmha.health import failover_result, guests, sickness
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.system_health import earlier, latest, validate
 from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.system_runner import Step, Work, is_permitted, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
-from kvmha.salt_adapter.call_minions import call_all_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -39,16 +41,20 @@ def apply(
     return (_fail_over(job, todo) if todo else todo).to_dict()
 
 
-def on_request(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
+def on_request(
+    master: Master, *, confirm: str = "", test: bool = False, allow: AllowanceLike = ""
+) -> dict[str, Any]:
     """Prove a failover of a cluster in use; see ``salt-run kvmha.prove_failover``."""
-    work = beside_sick_vms("prove_failover", _work, test=test)
+    work = beside_sick_vms("prove_failover", partial(_work, allow=allow), test=test)
     return run(master, "a failover test", work, confirm=confirm, test=test)
 
 
-def _work(job: Job) -> Work:
+def _work(job: Job, allow: AllowanceLike) -> Work:
     todo = of_snapshot(job.master, job.cluster, job.snapshot, deploying=False)
     if not todo:
         return Work(notes=todo.notes)
+    if allow:
+        is_permitted(todo, allow)  # only a limit: fencing always needs the cluster's name
     refuse([f"{node} is in maintenance" for node in job.snapshot.out_of_service])
     victims = job.hosts([failover_result.vm_to_prove(job.cluster)])
     refuse(texts(sickness.harmed(job.cluster, job.snapshot, victims)))
@@ -78,10 +84,11 @@ def _fail_over(job: Job, todo: Plan) -> Plan:
         raise KvmhaError(transition.text(vm), hint="wait for the end: salt-run kvmha.watch")
     if len(hosts) != 1:
         raise KvmhaError(f"{vm} runs on {', '.join(hosts) or 'no node'}: nothing to fail over")
-    result = to_dict(_prove(job.master, cluster, job.pillar, vm, hosts[0]))
-    write = "kvmha_drill_cluster.write_failover_result"
-    job.call([result["host"]], write, vm=vm, proof=result, confirm=vm)
-    change = Change(Action.RUN, f"failover:{vm}", hosts[0], result, Disruption.RESOURCE_RESTART)
+    result = _prove(job, vm, hosts[0])
+    job.ask(result.host, keep_result, vm, result)
+    change = Change(
+        Action.RUN, f"failover:{vm}", hosts[0], to_dict(result), Disruption.RESOURCE_RESTART
+    )
     return Plan((change,), todo.base, impact=todo.impact)
 
 
@@ -115,20 +122,17 @@ def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tup
     return (*doubts, f"these hosts are in use, so none is fenced: {used[0]}") if used else ()
 
 
-def _prove(
-    master: Master, cluster: ClusterSpec, pillar: str, vm: str, victim: str
-) -> failover_result.FailoverResult:
+def _prove(job: Job, vm: str, victim: str) -> failover_result.FailoverResult:
     """Have a survivor fence ``victim`` and time what follows; wait until all is whole again."""
+    master, cluster, pillar = job.master, job.cluster, job.pillar
     watcher = next(node.name for node in cluster.nodes if node.name != victim)
     limit = cluster.deadlines.failover / 1000
     master.progress(f"failover: {watcher} fences {victim}, the host of {vm}")
-    order = {"spec": pillar, "vm": vm, "node": victim, "confirm": victim}
-    prove = "kvmha_drill_cluster.prove_failover"
-    times = call_all_minions(master.cmd, cluster, prove, order, timeout=limit, nodes={watcher})[
-        watcher
-    ]
+    times = job.ask(watcher, fence_and_measure, vm, victim)
+    if not cluster.node(times.host):
+        raise KvmhaError(f"{watcher}: invalid response: {times.host!r} is not a node")
     master.progress(
-        f"failover: {vm} is on {times['host']} after {times['seconds']:.0f} s;"
+        f"failover: {vm} is on {times.host} after {times.seconds:.0f} s;"
         f" waiting for {victim} to come back"
     )
     master.wait(lambda: "\n".join(validate(master, pillar)), timeout=limit, interval=5)
@@ -139,5 +143,5 @@ def _prove(
         cluster=failover_result.fingerprint(cluster),
         date=time.strftime("%Y-%m-%d", time.gmtime()),
         parts=failover_result.parts(cluster),
-        **{key: times[key] for key in ("host", "seconds", "detection", "fencing", "start")},
+        **vars(times),
     )

@@ -158,7 +158,8 @@ def _without_quorum(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Br
             continue
         since = _since(snapshots, [_is_lost(snapshot.node(node.name)) for snapshot in snapshots])
         spent = snapshots[-1].time - since
-        first = next(snapshot for snapshot in snapshots if snapshot.time == since).node(node.name)
+        seen = (snapshot.node(node.name) for snapshot in snapshots if snapshot.time >= since)
+        first = next((it for it in seen if not it.unknown(Aspect.QEMU, Aspect.HOST)), node)
         for resource in _forbidden(terms, node, first, spent):
             evidence = f"{node.name} still runs {resource} after {spent:.0f} s without quorum"
             yield _GRACE, (node.name, resource), evidence
@@ -183,8 +184,7 @@ def _forbidden(
     if not node.runs_corosync or policy in ("suicide", "fence"):
         limit = terms.fencing
     elif policy == "freeze":
-        if not first.unknown(Aspect.QEMU, Aspect.HOST):  # else all would seem to have started
-            yield from sorted(runs - _runs(terms, first))
+        yield from sorted(runs - _runs(terms, first))
         return
     else:
         limit = terms.grace if policy in ("stop", "demote") else 0.0

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, texts
+from kvmha.core.plan import Action as ChangeAction
+from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.corosync import quorum
 from kvmha.corosync.quorum import Outcome
 from kvmha.drills import actions, expectations, scenarios
@@ -15,9 +17,15 @@ from kvmha.drills.outcome import outcome_text, partitions_text
 from kvmha.drills.schema import ARRAY_FAULTS, Step
 from kvmha.health.snapshot import Snapshot
 from kvmha.observing.facts.aspects import (
+    Aspect,
     Comparison,
+    Crm,
     Membership,
+    SbdDisks,
+    Settings,
 )
+from kvmha.observing.problems.settings import unsafe
+from kvmha.spec.cluster import ClusterSpec
 
 FENCING_OFF = (
     "this drill disables fencing, so it stops all VMs and all storage first: pass fencing=off to "
@@ -74,6 +82,46 @@ def refusals(
     return list(dict.fromkeys(problems))
 
 
+def hazards(spec: ClusterSpec, snapshot: Snapshot) -> list[str]:
+    """Return the conditions that a healthy cluster may have, but that make a fault dangerous."""
+    needed = (Aspect.SETTINGS, Aspect.SBD_DISKS)
+    answering = (node for node in snapshot.nodes if node.answered)
+    lines = [f"{node.name}: {why}" for node in answering if (why := node.unknown(*needed))]
+    lines += texts(unsafe(spec, snapshot))
+    for name, disks in snapshot.each(SbdDisks).items():
+        lines += [f"{name}: SBD disk {disk}: {why}" for disk, why in disks.unreadable.items()]
+    cibs = [it.cib_settings for it in snapshot.each(Settings).values() if it.cib_settings]
+    if not cibs:
+        lines.append("no DC has reported the CIB (hint: see salt-run kvmha.status)")
+    for cib in cibs:
+        stopped = filter(snapshot.is_stopped, cib.fencing_devices)
+        lines += [f"fencing device {name} has the target-role Stopped" for name in stopped]
+        if cib.properties.get("no-quorum-policy", "").lower() == "suicide":
+            lines.append("no-quorum-policy is suicide (hint: drills need freeze or stop)")
+    return [*lines, *(line for view in snapshot.views.values() for line in _suspensions(view))]
+
+
+def _suspensions(crm: Crm) -> Iterator[str]:
+    for name, flags in crm.flags.items():
+        for flag in sorted({"maintenance", "standby"}.intersection(flags)):
+            yield f"{name} is in {flag}: it cannot take over resources"
+    if crm.options.get("maintenance_mode"):
+        hint = "crm_attribute -D -n maintenance-mode"
+        yield f"maintenance-mode is on: nothing is recovered (hint: {hint})"
+    if names := [name for name, troubles in crm.troubles.items() if "unmanaged" in troubles]:
+        yield f"the cluster does not recover unmanaged resources: {', '.join(names)}"
+
+
+def disruption(setting: Setting, snapshot: Snapshot) -> Plan:
+    """Return the interruptions of the drill as one change, for ``allow``."""
+    if not (lines := interrupted(setting, snapshot, planned(setting, snapshot))):
+        return Plan()
+    level = Disruption.RESOURCE_RESTART if setting.fencing else Disruption.CLUSTER_STOP
+    return Plan(
+        (Change(ChangeAction.RUN, f"drill:{setting.drill.name}", None, "; ".join(lines), level),)
+    )
+
+
 def planned(setting: Setting, snapshot: Snapshot) -> tuple[Planned, ...]:
     """Return the steps as they would be done in the cluster as it is now.
 
@@ -96,7 +144,8 @@ def text(setting: Setting, snapshot: Snapshot) -> list[str]:
     """Return the plan as lines: what it proves, what it interrupts, each step and what follows."""
     steps = planned(setting, snapshot)
     lines = [f"{setting.drill.name} on {setting.spec.cluster.name}: {setting.drill.proves}"]
-    lines += [f"interrupts: {line}" for line in interrupted(setting, snapshot, steps)]
+    hit = interrupted(setting, snapshot, steps) or ["nothing, if the cluster behaves as expected"]
+    lines += [f"interrupts: {line}" for line in hit]
     for number, plan in enumerate(steps, 1):
         action = plan.action.text() if plan.action else expectations.step_text(plan.step)
         lines.append(f"{number}. {plan.step.name}: {action}")
@@ -133,7 +182,7 @@ def interrupted(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) 
         if plan.action and plan.action.moves and "vm" in plan.action.arguments:
             fate = "moves to another node" if plan.action.fault == "migrate" else "restarts"
             lines.append(f"{plan.action.arguments['vm']} {fate}")
-    return list(dict.fromkeys(lines)) or ["nothing, if the cluster behaves as expected"]
+    return list(dict.fromkeys(lines))
 
 
 def _may_end(steps: Sequence[Planned]) -> set[str]:

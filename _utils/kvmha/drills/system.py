@@ -1,7 +1,8 @@
-"""What a drill has Pacemaker do: stop everything, fence nobody, move a VM; each ends by itself.
+"""A drill's orders to Pacemaker: stop everything, fence nobody, move a VM; each ends by itself.
 
 A dead man's timer of systemd undoes the first two on every node, though master, minion and network
 are gone: fencing comes back before anything may start. The constraint of a move has an end.
+The functions that undo something take a ``Minion``, so that no change of the pillar can stop them.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvmha.core.errors import KvmhaError
-from kvmha.core.runner import Runner
+from kvmha.jobs.system_node_calls import Minion, NodeContext, acts
 
 UNIT = "kvmha-drill-fencing"
 _STOP, _FENCING = "stop-all-resources", "stonith-enabled"
@@ -24,14 +25,15 @@ _FENCING_ON = _attribute("--name", _FENCING, "--update", "true")
 _STARTING_ON = _attribute("--name", _STOP, "--delete")
 
 
-def arm(runner: Runner, seconds: float) -> None:
+@acts
+def arm(here: Minion, seconds: float) -> None:
     """Have this node undo both in ``seconds``; arming again sets the time anew.
 
     The commands are tried every 5 s until they succeed: Pacemaker may be away just then.
     """
-    runner.run(["systemctl", "stop", f"{UNIT}.timer"], ok=None)
+    here.runner.run(["systemctl", "stop", f"{UNIT}.timer"], ok=None)
     undo = f"{' '.join(_FENCING_ON)} && {' '.join(_STARTING_ON)}"
-    runner.run(
+    here.runner.run(
         [
             *("systemd-run", "--quiet", "--collect", f"--unit={UNIT}", f"--on-active={seconds:g}s"),
             *("--timer-property=AccuracySec=1s", "--property=Restart=on-failure"),
@@ -41,37 +43,42 @@ def arm(runner: Runner, seconds: float) -> None:
     )
 
 
-def stop_all(runner: Runner) -> None:
+@acts
+def stop_all(here: NodeContext) -> None:
     """Have Pacemaker stop every resource of the cluster, and start none."""
-    runner.run(_attribute("--name", _STOP, "--update", "true"))
+    here.runner.run(_attribute("--name", _STOP, "--update", "true"))
 
 
-def disable_fencing(runner: Runner) -> None:
+@acts
+def disable_fencing(here: NodeContext) -> None:
     """Have nobody fenced; refused unless everything was told to stop.
 
     Whether it has stopped is for the caller to see, on every node.
     """
-    query = runner.run(_attribute("--name", _STOP, "--query", "--quiet"), ok=None)
+    query = here.runner.run(_attribute("--name", _STOP, "--query", "--quiet"), ok=None)
     if query.stdout.strip() != "true":
         raise KvmhaError(f"{_STOP} is not set", hint="stop all resources before disabling fencing")
-    runner.run(_attribute("--name", _FENCING, "--update", "false"))
+    here.runner.run(_attribute("--name", _FENCING, "--update", "false"))
 
 
-def enable_fencing(runner: Runner) -> None:
+@acts
+def enable_fencing(here: Minion) -> None:
     """Switch fencing on, then let resources start; safe at any time, on any node."""
-    runner.run(_FENCING_ON)
-    runner.run(_STARTING_ON)
+    here.runner.run(_FENCING_ON)
+    here.runner.run(_STARTING_ON)
 
 
-def disarm(runner: Runner) -> None:
+@acts
+def disarm(here: Minion) -> None:
     """Stop this node's timer."""
-    runner.run(["systemctl", "stop", f"{UNIT}.timer"], ok=None)
+    here.runner.run(["systemctl", "stop", f"{UNIT}.timer"], ok=None)
 
 
-def move(runner: Runner, vm: str, node: str) -> None:
+@acts
+def move(here: NodeContext, vm: str, node: str) -> None:
     """Move ``vm`` to ``node``, live where it can; it may go elsewhere again after ten minutes."""
-    runner.run(["crm_resource", "--resource", f"vm-{vm}", "--clear"], ok=None)
-    runner.run(move_command(vm, node))
+    here.runner.run(["crm_resource", "--resource", f"vm-{vm}", "--clear"], ok=None)
+    here.runner.run(move_command(vm, node))
 
 
 def move_command(vm: str, node: str) -> list[str]:
@@ -80,13 +87,15 @@ def move_command(vm: str, node: str) -> list[str]:
     return ["crm_resource", "--resource", f"vm-{vm}", "--move", "--node", node, until]
 
 
-def cleanup(runner: Runner, resources: Sequence[str]) -> None:
+@acts
+def cleanup(here: Minion, resources: Sequence[str]) -> None:
     """Take the failed actions of ``resources`` out of Pacemaker's memory; it looks anew."""
     for resource in resources:
-        runner.run(["crm_resource", "--resource", resource, "--cleanup"], timeout=120)
+        here.runner.run(["crm_resource", "--resource", resource, "--cleanup"], timeout=120)
 
 
-def clear(runner: Runner, vms: list[str]) -> None:
-    """Take away what moves of ``vms`` left."""
+@acts
+def clear(here: Minion, vms: Sequence[str]) -> None:
+    """Remove the constraints that moves of ``vms`` have left."""
     for vm in vms:
-        runner.run(["crm_resource", "--resource", f"vm-{vm}", "--clear"], ok=None)
+        here.runner.run(["crm_resource", "--resource", f"vm-{vm}", "--clear"], ok=None)

@@ -3,33 +3,36 @@
 from __future__ import annotations
 
 import functools
-import time
-from collections.abc import Collection, Iterator
+from dataclasses import replace
 from datetime import datetime, timezone
-from itertools import takewhile
 from typing import Any
 
 import kvmha
 from kvmha.core import signals
-from kvmha.core.errors import KvmhaError, texts
-from kvmha.core.serialize import from_dict, to_dict
-from kvmha.core.wait import pause
-from kvmha.drills import actions, preflight, readiness, scenarios
+from kvmha.core.allowance import AllowanceLike
+from kvmha.core.errors import KvmhaError
+from kvmha.core.serialize import to_dict
+from kvmha.core.unknown import Unknown
+from kvmha.drills import actions, preflight, scenarios, system_node
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.engine import Run
 from kvmha.drills.expectations import Setting
 from kvmha.drills.record import Record
-from kvmha.drills.schema import ARRAY_HANG, Drill
-from kvmha.drills.system_salt import OverSalt
-from kvmha.health import answers, system_gather
+from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, Drill
+from kvmha.drills.system_salt import OverSalt, for_all
+from kvmha.health import system_gather
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import validate
-from kvmha.salt_adapter.call_minions import Answers, call_minions, call_minions_fast
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.jobs.system_runner import is_permitted
+from kvmha.observing.facts.aspects import LOCAL, Aspect
+from kvmha.observing.facts.system import observe
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.status.system_master import observe
+
+_WATCHED = LOCAL | {Aspect.FILESYSTEMS, Aspect.SERIAL, Aspect.SBD_DISKS}
 
 
 def scenarios_of(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -62,14 +65,14 @@ def run(
     confirm: str = "",
     fencing: str | bool = "",
     test: bool = False,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     spec: dict[str, Any] | None = None,
+    allow: AllowanceLike = "",
 ) -> dict[str, Any]:
     """Run the drill ``name``; return ``record`` (see ``kvmha.drills.record``), its ``path``.
 
-    A node that says nothing for ``silent`` seconds is taken for away: more than the default on
-    hosts that are slow to answer. With ``test``, and with anything that speaks against it,
-    nothing is touched: ``plan`` and ``problems`` say why.
+    ``silent`` replaces ``deadlines.check``. ``allow`` is a limit, and never replaces ``confirm``.
+    With ``test``, or after a refusal, nothing is touched: see ``plan`` and ``problems``.
     """
     pillar, cluster = master.cluster(spec)
     drill = scenarios.all_of(cluster).get(name)
@@ -79,22 +82,27 @@ def run(
     if not test:
         lock.acquire(master, cluster, f"the drill {name}")
     setting = Setting.from_drill(cluster, drill)
-    snapshot = _observe(master, spec, silent, drift=True, awaits_members=True)
+    nodes = Nodes.of(master, pillar, cluster)
+    if silent:
+        nodes = replace(nodes, deadline=float(silent), patience=max(float(silent), nodes.patience))
+    snapshot = system_gather.observe_cluster(nodes, {*_WATCHED, Aspect.SETTINGS, Aspect.COMPARISON})
     refused = preflight.refusals(
         setting,
         snapshot,
-        health=_health(master, cluster, spec, pillar),
+        health=[*preflight.hazards(cluster, snapshot), *validate(master, spec)],
         confirm=cluster.cluster.name if test else confirm,
         fencing="off" if fencing in ("off", False) else "",  # YAML takes a bare off for false
-        silent=silent,
+        silent=nodes.patience,
     )
-    refused = refused or _impossible(master, setting, snapshot, pillar)
+    refused = refused or _impossible(nodes, setting, snapshot)
+    if allow and not refused:
+        is_permitted(preflight.disruption(setting, snapshot), allow)
     plan = [] if scenarios.lacking(cluster, drill) else _plan(setting, snapshot)
     if refused or test:
         return {"plan": plan, "problems": refused}
     for line in plan:
         master.progress(line)
-    record = _run(master, setting, spec, silent, pillar)
+    record = _run(nodes, setting)
     path = str(drill_records.folder_of(master.opts["cachedir"]) / f"{record.id}.json")
     return {
         "plan": plan,
@@ -104,43 +112,33 @@ def run(
     }
 
 
-def _run(
-    master: Master, setting: Setting, spec: dict[str, Any] | None, silent: float, pillar: str
-) -> Record:
-    cluster = setting.spec
-    record = _begun(master, cluster, setting.drill)
+def _run(nodes: Nodes, setting: Setting) -> Record:
+    master = nodes.master
+    record = _begun(master, setting.spec, setting.drill)
     folder = drill_records.folder_of(master.opts["cachedir"])
-
-    def call(function: str, kwargs: dict[str, Any], nodes: Collection[str]) -> Answers:
-        # After so long Salt asks whether a node is at work; then it is waited for, or not.
-        cmd = functools.partial(master.cmd, gather_job_timeout=int(silent))
-        return call_minions(cmd, cluster, function, kwargs, timeout=silent, nodes=nodes)
-
-    def call_within(function: str, kwargs: dict[str, Any], seconds: float) -> Answers:
-        end = time.monotonic() + seconds
-
-        def publish(*job: Any) -> Iterator[Any]:
-            return takewhile(lambda _: time.monotonic() < end, master.publish(*job))
-
-        return call_minions_fast(
-            publish, cluster, function, kwargs, silent=seconds, clock=time.monotonic
-        )
-
+    # From now on silence is expected, and a longer wait would blur the measured times.
+    prompt = replace(nodes, patience=nodes.deadline)
     effects = OverSalt(
         drill=record.id,
-        names=[node.name for node in cluster.nodes],
-        cluster=cluster.cluster.name,
-        call=call,
-        call_within=call_within,
-        observe=functools.partial(_observe, master, spec, silent),
-        clock=time.monotonic,
-        pause=pause,
+        nodes=prompt,
+        observe=functools.partial(
+            _poll, prompt.within(nodes.deadline + nodes.patience), setting.drill
+        ),
+        clock=master.world.clock,
+        pause=master.world.pause,
         say=master.progress,
         keep=functools.partial(drill_records.write, folder),
-        pillar=pillar,
     )
     with signals.once(effects.say):
         return Run(setting, effects, record).run()
+
+
+def _poll(nodes: Nodes, drill: Drill, *, disks_hang: bool = False) -> Snapshot:
+    aspects, began = LOCAL if disks_hang else _WATCHED, nodes.master.world.now()
+    if any(step.fault == ABORT_MIGRATION for step in drill.steps):
+        aspects |= {Aspect.SCHEDULE}  # a restart that has not begun yet
+    answers = nodes.try_until(for_all, nodes.minions, observe, aspects, seconds=nodes.deadline)
+    return replace(system_gather.snapshot_of(nodes, answers), time=began)
 
 
 def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> Record:
@@ -176,37 +174,16 @@ def _plan(setting: Setting, snapshot: Snapshot) -> list[str]:
         return [str(error)]
 
 
-def _impossible(master: Master, setting: Setting, snapshot: Snapshot, pillar: str) -> list[str]:
+def _impossible(nodes: Nodes, setting: Setting, snapshot: Snapshot) -> list[str]:
     """Return why nodes cannot make the storage faults of the drill: only they know their disks."""
-    problems, timeout = [], setting.spec.deadlines.answer / 1000
+    problems = []
     for action in (step.action for step in preflight.planned(setting, snapshot)):
         if action and action.fault in (*actions.STORAGE_LOSS, ARRAY_HANG):
-            fault, nodes = (action.fault, [action.node]) if action.node else ("san_hang", [])
-            kwargs = {"drill": setting.drill.name, "fault": fault, "spec": pillar, "test": True}
-            returned = call_minions(
-                master.cmd,
-                setting.spec,
-                "kvmha_fault.inject",
-                {**action.arguments, **kwargs},
-                timeout=timeout,
-                nodes=nodes,
+            fault, names = (
+                (action.fault, [action.node]) if action.node else ("san_hang", setting.names)
             )
-            problems += texts([*answers.silent(returned), *answers.broken(returned)])
+            answers = nodes.try_each(names, system_node.check_fault, fault, action.arguments)
+            problems += [
+                f"{n}: {it.reason}" for n, it in answers.items() if isinstance(it, Unknown)
+            ]
     return problems
-
-
-def _health(
-    master: Master, cluster: ClusterSpec, spec: dict[str, Any] | None, pillar: str
-) -> list[str]:
-    """Return what is not as a validated cluster has it, and what is in force that must not be."""
-    timeout = cluster.deadlines.answer / 1000
-    kwargs = {"spec": pillar}
-    returned = call_minions(master.cmd, cluster, "kvmha_observe.readiness", kwargs, timeout=timeout)
-    known = answers.readable(returned, functools.partial(readiness.problems, cluster))
-    return [*readiness.problems(cluster, known), *validate(master, spec)]
-
-
-def _observe(
-    master: Master, spec: dict[str, Any] | None, silent: float, **options: Any
-) -> Snapshot:
-    return from_dict(Snapshot, observe(master, spec, silent=silent, **options))

@@ -31,6 +31,7 @@ from kvmha.observing.facts.aspects import (
     MinionState,
     Storage,
 )
+from kvmha.observing.problems import settings
 from kvmha.spec.cluster import ClusterSpec
 
 
@@ -146,6 +147,7 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
     ]
     return (
         *cluster.disks_spared(spec, status),
+        *settings.unsafe(spec, status.snapshot),
         *storage.fewer_paths(status),
         *storage.not_queued(spec, status.snapshot),
         *storage.filling(status),

@@ -65,6 +65,7 @@ class ObservedNode:
     schedule: aspects.Schedule | Unknown = NOT_ASKED
     overrides: aspects.Overrides | Unknown = NOT_ASKED
     comparison: aspects.Comparison | Unknown = NOT_ASKED
+    settings: aspects.Settings | Unknown = NOT_ASKED
     examination: aspects.Examination | Unknown = NOT_ASKED
 
     @classmethod

@@ -36,7 +36,7 @@ def test_parts_are_timed_while_fencing_is_under_way():
         timeout=120,
         interval=0.01,
     )
-    assert times["host"] == "ha-host3"
+    assert times.host == "ha-host3"
 
 
 def test_the_parts_add_up_to_the_whole_as_they_are_shown():
@@ -49,7 +49,7 @@ def test_the_parts_add_up_to_the_whole_as_they_are_shown():
         timeout=120,
         clock=lambda: next(clock),
     )
-    sentence = FailoverResult(fenced="ha-host2", **times).text()
+    sentence = FailoverResult(fenced="ha-host2", **vars(times)).text()
     assert "after 47 s (detection 25, fencing 8, start 14)" in sentence
 
 

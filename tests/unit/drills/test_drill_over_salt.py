@@ -10,10 +10,14 @@ import pytest
 
 from kvmha.core import signals
 from kvmha.core.serialize import from_dict
+from kvmha.drills import system_node
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.backend import Backend
 from kvmha.drills.record import Record
 from kvmha.drills.system_salt import OverSalt
+from kvmha.jobs import system_nodes
+from kvmha.jobs.system_node_calls import Minion, answer
+from kvmha.salt_adapter.system_salt_master import Master
 
 NAMES = ("n1", "n2", "n3")
 
@@ -25,25 +29,31 @@ class Nodes:
         self.asked = []
         self.answers = answers or {}
 
-    def __call__(self, function, kwargs, nodes):
-        self.asked.append((function, kwargs, tuple(nodes)))
-        answers = self.answers.get(function, {})
-        return {name: answers.get(name, {}) for name in nodes or NAMES}
+    def __call__(self, nodes, request):
+        function = request["name"].rpartition(".")[2]
+        self.asked.append((function, request | request["arguments"], tuple(nodes)))
+        answers = {name: self.answers.get(function, {}).get(name, {}) for name in nodes}
+        return {
+            name: {"ret": it.get("error", {"result": None} | it), "retcode": "error" in it}
+            for name, it in answers.items()
+            if it is not None
+        }
 
 
 def backend(nodes):
+    class StandIns(system_nodes.Nodes):
+        def replies(self, names, _function, kwargs, _waits):
+            return nodes(names, kwargs)
+
+    master = Master({"__role": "master", "id": "m", "test": False}, {})
     return OverSalt(
         drill="isolate-20260101T000000Z",
-        names=NAMES,
-        cluster="alpha",
-        call=nodes,
-        call_within=lambda function, kwargs, _: nodes(function, kwargs, ()),
+        nodes=StandIns(master, {name: name for name in NAMES}, "pillar:1234", "alpha"),
         observe=lambda: None,
         clock=lambda: 0.0,
         pause=print,
         say=print,
         keep=print,
-        pillar="pillar:1234",
     )
 
 
@@ -57,11 +67,11 @@ def test_backend_is_whole():
 def test_the_array_returns_to_one_node_by_healing_that_alone():
     nodes = Nodes()
     assert backend(nodes).inject("n2", "array_return", {}) == ""
-    assert [(function, on) for function, _, on in nodes.asked] == [("kvmha_fault.heal", ("n2",))]
+    assert [(function, on) for function, _, on in nodes.asked] == [("heal", ("n2",))]
 
 
 def test_silent_and_failing_nodes_are_told_by_name():
-    nodes = Nodes({"kvmha_fault.arm": {"n2": None, "n3": {"error": "no systemd-run"}}})
+    nodes = Nodes({"arm_healing": {"n2": None, "n3": {"error": "no systemd-run"}}})
     assert backend(nodes).arm(100) == {"n2": "no response", "n3": "no systemd-run"}
 
 
@@ -69,16 +79,16 @@ def test_fault_is_made_on_its_node_alone_with_its_arguments():
     nodes = Nodes()
     assert backend(nodes).inject("n2", "cut", {"peers": ["n3"]}) == ""
     ((function, kwargs, asked),) = nodes.asked
-    assert (function, asked) == ("kvmha_fault.inject", ("n2",))
-    assert kwargs["peers"] == ["n3"] and kwargs["fault"] == "cut"
+    assert (function, asked) == ("inject", ("n2",))
+    assert kwargs["arguments"]["peers"] == ["n3"] and kwargs["fault"] == "cut"
     assert kwargs["spec"] == "pillar:1234"
 
 
 def test_fault_of_all_nodes_is_one_job():
-    nodes = Nodes({"kvmha_fault.inject": {"n2": None}})
+    nodes = Nodes({"inject": {"n2": None}})
     assert backend(nodes).inject_everywhere("san_hang", 15) == {"n2": "no response"}
     ((_, kwargs, asked),) = nodes.asked
-    assert (kwargs["fault"], kwargs["confirm"], asked) == ("san_hang", "alpha", ())
+    assert (kwargs["fault"], kwargs["confirm"], asked) == ("san_hang", "alpha", NAMES)
 
 
 def test_move_is_pacemakers_and_leaves_nothing():
@@ -87,17 +97,17 @@ def test_move_is_pacemakers_and_leaves_nothing():
     made.inject("n2", "migrate", {"vm": "web1"})
     made.heal()
     assert [function for function, _, _ in nodes.asked] == [
-        "kvmha_drill_cluster.move",
-        "kvmha_drill_cluster.clear",
-        "kvmha_fault.heal",
+        "move",
+        "clear",
+        "heal",
     ]
 
 
 def test_fencing_is_off_only_with_timers_on_every_node():
-    nodes = Nodes({"kvmha_drill_cluster.arm": {"n3": None}})
+    nodes = Nodes({"arm": {"n3": None}})
     assert backend(nodes).stop_all(60) == "n3: no response"
     assert backend(nodes).fencing_off(60) == "n3: no response"
-    assert {function for function, _, _ in nodes.asked} == {"kvmha_drill_cluster.arm"}
+    assert {function for function, _, _ in nodes.asked} == {"arm"}
 
 
 def test_fencing_comes_back_after_faults_have_ended():
@@ -106,13 +116,11 @@ def test_fencing_comes_back_after_faults_have_ended():
     made.stop_all(60)
     made.arm(100)
     seconds = {function: kwargs.get("seconds") for function, kwargs, _ in nodes.asked}
-    assert seconds["kvmha_drill_cluster.arm"] >= seconds["kvmha_fault.arm"] + 120
+    assert seconds["arm"] >= seconds["arm_healing"] + 120
 
 
 def test_another_node_takes_an_order_that_the_first_cannot():
-    nodes = Nodes(
-        {"kvmha_drill_cluster.enable_fencing": {"n1": None, "n2": {"error": "not connected"}}}
-    )
+    nodes = Nodes({"enable_fencing": {"n1": None, "n2": {"error": "not connected"}}})
     assert backend(nodes).resume() == ""
     assert [asked for function, _, asked in nodes.asked if function.endswith("enable_fencing")] == [
         ("n1",),
@@ -122,16 +130,27 @@ def test_another_node_takes_an_order_that_the_first_cannot():
 
 
 def test_fencing_that_stays_off_is_told_and_its_timers_stay():
-    nodes = Nodes({"kvmha_drill_cluster.enable_fencing": dict.fromkeys(NAMES)})
+    nodes = Nodes({"enable_fencing": dict.fromkeys(NAMES)})
     assert "fencing may still be off" in backend(nodes).resume()
     assert not [function for function, _, _ in nodes.asked if function.endswith("disarm")]
 
 
-def test_faults_in_force_are_told_with_their_node():
+def test_faults_in_force_are_told_with_their_node(monkeypatch):
     cut = {"fault": "cut", "in_force": True}
     gone = {"fault": "fill", "in_force": False}
-    nodes = Nodes({"kvmha_fault.status": {"n1": {"faults": [cut, gone]}, "n2": None}})
-    assert backend(nodes).in_force() == ["n1: cut is still active"]
+    monkeypatch.setattr(system_node.faults, "status", lambda _: {"faults": [cut, gone]})
+    answers = {"n1": {"result": system_node.in_force(Minion())}, "n2": None, "n3": {"error": "no"}}
+    assert backend(Nodes({"in_force": answers})).in_force() == [
+        "n1: cut is still active",
+        "n3: cannot check its faults: no",
+    ]
+
+
+def test_a_node_heals_although_its_pillar_has_changed(monkeypatch):
+    healed = []
+    monkeypatch.setattr(system_node.faults, "heal", lambda _, drill: healed.append(drill))
+    answer(Minion(digest="pillar:1234"), "act", "drills.system_node.heal", {"drill": "friday"})
+    assert healed == ["friday"]
 
 
 # --- records and signals -----------------------------------------------------------------------

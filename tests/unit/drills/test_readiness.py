@@ -5,17 +5,23 @@ from __future__ import annotations
 import pytest
 import yaml
 
-from kvmha.drills import readiness, readiness_cib
+from kvmha.core.errors import KvmhaError
+from kvmha.drills.preflight import hazards
+from kvmha.health.problems import status
+from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import CorosyncSettings
+from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.pillar import load
-from tests.planted import CASES, answers
+from tests import observed
+from tests.planted import CASES, refusals
+from tests.unit.health.test_status import SPEC, found_in
 
 
 @pytest.mark.parametrize("folder", CASES, ids=lambda folder: folder.name)
 def test_each_planted_fault_is_told(folder, example, changed):
     case = yaml.safe_load((folder / "case.yaml").read_text())
     spec = load(changed(example(case["example"]), case.get("changed", {})))
-    observed = answers(spec, (folder / "cib.xml").read_text(), case.get("seen", {}))
-    problems = readiness.problems(spec, observed)
+    problems = refusals(spec, (folder / "cib.xml").read_text(), case.get("seen", {}))
     assert problems == yaml.safe_load((folder / "problems.yaml").read_text())
 
 
@@ -25,18 +31,21 @@ def test_a_qdevice_with_lms_has_the_votes_of_all_nodes_but_one(example, changed)
     spec = load(changed(example("lab"), {"corosync.quorum": {"device": device}}))
     seen = {node.name: {"cmap": {"runtime.votequorum.ev_barrier": "5"}} for node in spec.nodes}
     cib = (CASES[0].with_name("fit") / "cib.xml").read_text()
-    assert "votes" not in " ".join(readiness.problems(spec, answers(spec, cib, seen)))
+    assert "votes" not in " ".join(refusals(spec, cib, seen))
 
 
-def test_a_node_that_was_not_asked_is_told(example):
-    assert readiness.problems(load(example("lab")), {})[0] == "ha-host1: does not respond"
+def test_unknown_settings_refuse_a_drill():
+    node = observed.observed("ha-host2", errors={"settings": "timed out"})
+    assert "ha-host2: cannot check settings: timed out" in hazards(SPEC, Snapshot(0, (node,)))
 
 
-def test_an_error_is_told_in_its_words(example):
-    observed = {f"ha-host{number}": {"error": "no module"} for number in (1, 2, 3)}
-    assert "ha-host2: no module" in readiness.problems(load(example("lab")), observed)
+def test_an_unsafe_setting_is_a_note_of_the_status():
+    seen = found_in("healthy").snapshot
+    odd = observed.changed(seen.nodes[0], corosync_settings=CorosyncSettings(5000, 3, True, True))
+    found = status(SPEC, Snapshot(seen.time, (odd, *seen.nodes[1:])))
+    assert not found.problems and found.note_codes.count("SETTING_UNSAFE") == 1
 
 
-def test_what_is_no_cib_is_told(example):
-    (line,) = readiness_cib.problems(load(example("lab")), "<html/>")
-    assert "not a CIB" in line
+def test_what_is_no_cib_is_told():
+    with pytest.raises(KvmhaError, match="not a CIB"):
+        of_cib(SPEC, "<html/>")

@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
+from itertools import pairwise
 from types import SimpleNamespace
 
 import pytest
 from salt.exceptions import CommandExecutionError
 
-from kvmha.core.serialize import from_dict, to_dict
-from kvmha.drills import readiness
+from kvmha.core.serialize import from_dict
+from kvmha.drills import preflight
+from kvmha.drills import system as orders
 from kvmha.drills import system_master as drill_runs
 from kvmha.drills.record import Record
 from kvmha.health.snapshot import Snapshot
-from kvmha.salt_adapter import signed_client
+from kvmha.salt_adapter.waiting import WORKING
 from tests.unit.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
@@ -25,30 +28,35 @@ class Nodes:
     def __init__(self):
         self.cluster = Cluster(NAMES, {"web1": "ha-host1"})
         self.asked = []
-        self.awaited = []
+        self.replies = {}  # (function, node) -> the reply that takes the place of the usual one
+        self.lag = {}  # node -> the seconds until it answers
 
-    def observe(self, _master, spec, *, awaits_members=False, **options):
-        assert spec["cluster"]["name"] == "alpha" and set(options) <= {"silent", "drift", "light"}
-        self.awaited.append(awaits_members)
-        return to_dict(self.cluster.observe())
+    def start(self, minions, _function, request, _progress):
+        verb, began = request["name"].rpartition(".")[2], self.cluster.clock()
+        self.asked.append(verb)
+        if verb == "observe":
+            results = {it.name: it.to_dict() for it in self.cluster.observe().nodes if it.answered}
+        else:
+            there = [name for name in minions if self.cluster.hosts[name].up]
+            results = {name: self._do(name, verb, request["arguments"]) for name in there}
 
-    def cmd(self, minions, function, kwarg, **_options):
-        self.asked.append(function)
-        there = [name for name in minions if self.cluster.hosts[name].up]
-        return {name: {"ret": self._do(name, function, kwarg), "retcode": 0} for name in there}
+        def poll():
+            self.cluster.pause(0.25)
+            return {
+                name: self.replies.get((verb, name), {"ret": {"result": result}})
+                for name, result in results.items()
+                if self.cluster.clock() - began >= self.lag.get(name, 0)
+            }
 
-    def _do(self, name, function, asked):
-        verb = function.partition(".")[2]
-        if asked.get("test"):
-            return {}
-        if function == "kvmha_fault.inject":
-            left = {key: value for key, value in asked.items() if key not in TOLD}
-            self.cluster.inject(name, asked["fault"], left)
-        elif function == "kvmha_fault.heal":
+        return nullcontext(SimpleNamespace(minions=minions, poll=poll, inquire=lambda _: None))
+
+    def _do(self, name, verb, asked):
+        if verb == "inject":
+            self.cluster.inject(name, asked["fault"], asked["arguments"])
+        elif verb == "heal":
             self.cluster.heal()
-        elif function == "kvmha_fault.status":
-            cuts = [cut for cut in self.cluster.cuts if cut[0] == name]
-            return {"faults": [{"fault": "cut", "in_force": True} for _ in cuts]}
+        elif verb == "in_force":
+            return ["cut" for cut in self.cluster.cuts if cut[0] == name]
         elif verb == "stop_all":
             self.cluster.stop_all(1.0)
         elif verb == "disable_fencing":
@@ -56,11 +64,8 @@ class Nodes:
         elif verb == "enable_fencing":
             self.cluster.resume()
         else:
-            assert verb in ("arm", "disarm", "readiness"), function
-        return {}
-
-
-TOLD = ("drill", "fault", "spec", "confirm")
+            assert verb in ("arm", "arm_healing", "disarm", "check_fault"), verb
+        return None
 
 
 @pytest.fixture(name="nodes")
@@ -73,13 +78,17 @@ def runner(nodes, make_master, example, monkeypatch):
     """Return a function that runs a drill as the runner does, by the simulation's clock."""
     pillar = {"kvmha": example("lab")}
     master = make_master(nodes, pillar)
-    clock = SimpleNamespace(monotonic=nodes.cluster.clock, time=nodes.cluster.clock)
-    monkeypatch.setattr(drill_runs, "time", clock)
-    monkeypatch.setattr(drill_runs, "pause", nodes.cluster.pause)
-    monkeypatch.setattr(drill_runs, "observe", nodes.observe)
+    clock, pause = nodes.cluster.clock, nodes.cluster.pause
+    for name, method in {
+        "start": nodes.start,
+        "clock": clock,
+        "now": clock,
+        "pause": pause,
+    }.items():
+        monkeypatch.setattr(type(master.world), name, method)
     monkeypatch.setattr(drill_runs, "validate", lambda _master, _spec: [])
     # The simulation has no corosync.conf and no disks of SBD's to judge.
-    monkeypatch.setattr(readiness, "problems", lambda _spec, _seen: [])
+    monkeypatch.setattr(preflight, "hazards", lambda _spec, _seen: [])
 
     def call(name, **asked):
         return master.call(drill_runs.run, name=name, spec=pillar["kvmha"], **asked)
@@ -93,14 +102,23 @@ def test_nothing_is_touched_without_the_clusters_name(options, run, nodes):
     assert "record" not in result
     assert bool(result["problems"]) == ("test" not in options)
     assert result["plan"][0].startswith("isolate on alpha")
-    assert set(nodes.asked) == {"kvmha_observe.readiness"}
+    assert set(nodes.asked) == {"observe"}
 
 
 def test_a_busy_member_is_awaited_only_before_the_first_fault(run, nodes):
     """Later a silent member is what a fault makes, and waiting would blur the times."""
-    run("isolate", confirm="alpha")
-    first, *later = nodes.awaited
-    assert first and later and not any(later)
+    nodes.lag = {"ha-host2": 20}
+    assert run("isolate", test=True)["problems"] == []
+    nodes.lag = {}
+    times = [it["time"] for it in run("isolate", confirm="alpha")["record"]["watched"]]
+    assert 5 < max(later - sooner for sooner, later in pairwise(times)) < 12
+
+
+def test_allow_limits_a_drill_and_does_not_confirm_it(run, nodes):
+    with pytest.raises(CommandExecutionError, match="allow=cluster_stop"):
+        run("partition3", confirm="alpha", fencing="off", allow="resource_restart")
+    assert "confirm=alpha" in run("isolate", allow="resource_restart")["problems"][0]
+    assert set(nodes.asked) == {"observe"}
 
 
 def test_drill_leaves_its_record_in_a_file(run):
@@ -116,44 +134,28 @@ def test_drill_leaves_its_record_in_a_file(run):
 def test_drill_without_fencing_over_salt(run, nodes):
     result = run("partition3", confirm="alpha", fencing=False)  # YAML's off
     assert result["record"]["verdict"] == "passed"
-    order = [name for name in nodes.asked if name.startswith("kvmha_drill_cluster")]
+    order = [name for name in nodes.asked if hasattr(orders, name)]
     assert order[:4] == [
-        "kvmha_drill_cluster.arm",
-        "kvmha_drill_cluster.stop_all",
-        "kvmha_drill_cluster.arm",
-        "kvmha_drill_cluster.disable_fencing",
+        "arm",
+        "stop_all",
+        "arm",
+        "disable_fencing",
     ]
-    assert order[-2:] == ["kvmha_drill_cluster.enable_fencing", "kvmha_drill_cluster.disarm"]
-    assert nodes.asked.index("kvmha_fault.arm") < nodes.asked.index("kvmha_fault.inject")
+    assert order[-2:] == ["enable_fencing", "disarm"]
+    assert nodes.asked.index("arm_healing") < nodes.asked.index("inject")
 
 
 def test_node_that_cannot_let_its_disks_hang_refuses_the_drill(run, nodes):
-    answer = nodes.cmd
-
-    def cmd(minions, function, kwarg, **options):
-        returned = answer(minions, function, kwarg, **options)
-        if function == "kvmha_fault.inject":
-            returned["ha-host3"] = {"ret": "ERROR: sdb is not a device-mapper map", "retcode": 1}
-        return returned
-
-    nodes.cmd = cmd
+    error = {"ret": "ERROR: sdb is not a device-mapper map", "retcode": 1}
+    nodes.replies["check_fault", "ha-host3"] = error
     result = run("lose_array", confirm="alpha")
     assert "record" not in result
     (problem,) = result["problems"]
     assert "ha-host3" in problem and "sdb is not a device-mapper map" in problem
 
 
-def test_array_is_healed_in_time_when_a_node_keeps_the_others_waiting(run, nodes, monkeypatch):
-    def publish(_config, minions, _function, _kwargs):
-        for name in minions[1:]:
-            nodes.cluster.pause(10)
-            nodes.cluster.inject(name, "san_hang", {})
-            yield {name: {"ret": {}, "retcode": 0}}
-        while True:
-            nodes.cluster.pause(1)
-            yield None
-
-    monkeypatch.setattr(signed_client, "publish", publish)
+def test_array_is_healed_in_time_when_a_node_keeps_the_others_waiting(run, nodes):
+    nodes.replies["inject", "ha-host1"] = WORKING
     result = run("lose_array", confirm="alpha")
     assert "did not reach all nodes within 15 s" in result["problems"][0]
     assert result["record"]["healed"]

@@ -160,6 +160,7 @@ class SbdDisks:
 
     slots: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     unreadable: Mapping[str, str] = field(default_factory=dict)
+    sbd_timeouts: Mapping[str, tuple[int, int]] = field(default_factory=dict)  # watchdog, msgwait
 
 
 @dataclass(frozen=True)
@@ -321,6 +322,37 @@ class Examination:
     unexamined: Mapping[str, str] = field(default_factory=dict)
 
 
+@dataclass(frozen=True)
+class CorosyncSettings:
+    """The settings of the running corosync, and ``two_node`` of its file."""
+
+    token: int  # milliseconds
+    expected_votes: int
+    two_node: bool
+    two_node_in_file: bool
+
+
+@dataclass(frozen=True)
+class CibSettings:
+    """The ``properties`` for fencing and quorum, and the pillar's constraints that the CIB lacks.
+
+    Each is a kind (order, colocation, or resource if the base is absent), a resource and its base.
+    """
+
+    properties: Mapping[str, str]
+    fencing_devices: tuple[str, ...]
+    lacking: tuple[tuple[str, str, str], ...]
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The settings in force; None for a service that is not in use. Only the DC reads the CIB."""
+
+    corosync_settings: CorosyncSettings | None = None
+    sbd_settings: Mapping[str, str] | None = None
+    cib_settings: CibSettings | None = None
+
+
 class Aspect(Enum):
     """The value names the field of ``ObservedNode``, and the function in ``system_{reader}.py``.
 
@@ -368,6 +400,7 @@ class Aspect(Enum):
     SCHEDULE = "schedule", Schedule, "cib", "scheduled actions"
     OVERRIDES = "overrides", Overrides, "cib", "marks"
     COMPARISON = "comparison", Comparison, "comparison", "drift"
+    SETTINGS = "settings", Settings, "settings", "settings"
     EXAMINATION = "examination", Examination, "examination", "examination"
 
 
@@ -375,5 +408,5 @@ class Aspect(Enum):
 BASIC = frozenset(aspect for aspect in Aspect if aspect.reader == "basic")
 # Still no shared disk: for frequent polling.
 LOCAL = BASIC | {aspect for aspect in Aspect if aspect.reader == "local"}
-# All but the two that can take minutes.
-USUAL = frozenset(Aspect) - {Aspect.COMPARISON, Aspect.EXAMINATION}
+# All but those that build the desired state, or can take minutes.
+USUAL = frozenset(Aspect) - {Aspect.COMPARISON, Aspect.SETTINGS, Aspect.EXAMINATION}

@@ -19,7 +19,7 @@ from kvmha.observing.facts.system_look import IF_LATE, Look
 from kvmha.pillar.document import PillarDiffers
 
 # These take Pacemaker's view as an argument. They run one after the other, with their own timeouts.
-_LATER = (Aspect.SCHEDULE, Aspect.OVERRIDES, Aspect.COMPARISON, Aspect.EXAMINATION)
+_LATER = (Aspect.SCHEDULE, Aspect.OVERRIDES, Aspect.COMPARISON, Aspect.SETTINGS, Aspect.EXAMINATION)
 
 
 @looks

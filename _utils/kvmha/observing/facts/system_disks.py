@@ -15,9 +15,11 @@ from kvmha.storage.iscsi import system as iscsi
 
 
 def sbd_disks(look: Look) -> SbdDisks:
-    """Read the slots on each SBD disk."""
+    """Read the slots and the timeouts on each SBD disk."""
     read, errors = look.parts({it: partial(sbd.read_disk, it) for it in look.spec.fencing.disks})
-    return SbdDisks({it: read[it][1] for it in look.spec.fencing.disks if it in read}, errors)
+    slots = {it: read[it][1] for it in look.spec.fencing.disks if it in read}
+    times = {it: read[it][0].timeouts for it in slots}
+    return SbdDisks(slots, errors, {disk: (it.watchdog, it.msgwait) for disk, it in times.items()})
 
 
 def devices(look: Look) -> Devices:

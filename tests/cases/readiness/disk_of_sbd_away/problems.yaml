@@ -1,1 +1,1 @@
-- 'ha-host2: /dev/disk/by-id/scsi-lab-sbd cannot be read: Input/output error'
+- 'ha-host2: SBD disk /dev/disk/by-id/scsi-lab-sbd: /dev/disk/by-id/scsi-lab-sbd cannot be read: Input/output error'

@@ -8,3 +8,8 @@ plant:
   - target-role
   - --parameter-value
   - Stopped
+seen:
+  all:
+    crm:
+      stopped:
+      - fencing-sbd

@@ -5,3 +5,8 @@ plant:
   - stonith-enabled
   - --update
   - 'false'
+seen:
+  all:
+    crm:
+      options:
+        stonith_enabled: false

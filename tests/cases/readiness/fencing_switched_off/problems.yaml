@@ -1,1 +1,1 @@
-- 'stonith-enabled is false: without fencing, a VM can run twice (hint: pacemaker.configured)'
+- 'fencing is disabled (hint: stonith-enabled)'

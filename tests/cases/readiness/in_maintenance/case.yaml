@@ -27,3 +27,16 @@ plant:
   - maintenance
   - --update
   - 'true'
+seen:
+  all:
+    crm:
+      options:
+        maintenance_mode: true
+      flags:
+        ha-host2:
+        - standby
+        ha-host3:
+        - maintenance
+      troubles:
+        vm-web1:
+        - unmanaged

@@ -1,4 +1,4 @@
-- 'maintenance-mode is on: nothing is recovered (hint: crm_attribute -D -n maintenance-mode)'
 - 'ha-host2 is in standby: it cannot take over resources'
 - 'ha-host3 is in maintenance: it cannot take over resources'
-- 'vm-web1 has is-managed=false: the cluster does not recover it'
+- 'maintenance-mode is on: nothing is recovered (hint: crm_attribute -D -n maintenance-mode)'
+- 'the cluster does not recover unmanaged resources: vm-web1'

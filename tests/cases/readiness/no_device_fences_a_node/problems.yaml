@@ -1,1 +1,1 @@
-- no device can fence ha-host3
+- 'ha-host1: fencing devices: no device can fence ha-host3'

@@ -1,1 +1,1 @@
-- 'there is no fencing device (hint: pacemaker.configured, part fencing)'
+- fencing device fencing-sbd is not active on any node

@@ -4,6 +4,6 @@ seen:
   ha-host2:
     cmap: null
   ha-host3:
-    errors:
-      the CIB: Pacemaker is not running on this node
-    cib: ''
+    crm:
+      pacemaker: false
+      dc: ''

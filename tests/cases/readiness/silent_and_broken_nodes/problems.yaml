@@ -1,3 +1,4 @@
-- 'ha-host1: does not respond'
-- 'ha-host2: corosync is not running (hint: run journalctl -b -u corosync on the node)'
-- 'ha-host3: Pacemaker is not running on this node'
+- 'no DC has reported the CIB (hint: see salt-run kvmha.status)'
+- 'ha-host1: no response over Salt'
+- 'ha-host2: corosync is not running (hint: run journalctl -b -u corosync -u sbd on the node)'
+- 'ha-host3: Pacemaker is not running'

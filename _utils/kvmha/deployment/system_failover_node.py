@@ -1,0 +1,38 @@
+"""A node's part in the test of a failover."""
+
+from __future__ import annotations
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.serialize import to_dict
+from kvmha.corosync import system as corosync
+from kvmha.deployment import failover
+from kvmha.fencing import system_fencer as fencers
+from kvmha.health import failover_result
+from kvmha.jobs.system_node_calls import NodeContext, acts
+from kvmha.pacemaker import retries
+from kvmha.pacemaker import system as pacemaker
+from kvmha.storage import system_marks as marks
+
+
+@acts
+def fence_and_measure(here: NodeContext, vm: str, node: str) -> failover.Times:
+    """Fence ``node``, and wait up to ``deadlines.failover`` for ``vm`` to start elsewhere."""
+    if node == here.node:
+        raise KvmhaError(f"{node} cannot fence itself", hint="run this on another node")
+
+    def hosts_now() -> list[str]:
+        return retries.hosts(pacemaker.status(here.runner), f"vm-{vm}")
+
+    return failover.measure(
+        fence=lambda: fencers.fence(here.runner, node),
+        is_lost=lambda: node not in corosync.status(here.runner)["members"],
+        hosts_now=hosts_now,
+        node=node,
+        timeout=here.cluster.deadlines.failover / 1000,
+    )
+
+
+@acts
+def keep_result(here: NodeContext, vm: str, result: failover_result.FailoverResult) -> None:
+    """Store ``result`` on the filesystem of ``vm``."""
+    marks.write_proof(here.cluster, vm, to_dict(result))

@@ -1,0 +1,177 @@
+"""Settings in force with which a failure would do harm: notes of the status, and no drill."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from kvmha.core.errors import Problem
+from kvmha.core.values import duration, milliseconds
+from kvmha.corosync import desired as corosync_desired
+from kvmha.corosync.quorum import rules_of
+from kvmha.fencing.desired_sbd import header
+from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import (
+    CibSettings,
+    CorosyncSettings,
+    SbdDisks,
+    Settings,
+)
+from kvmha.spec import timeouts
+from kvmha.spec.cluster import ClusterSpec
+
+_UNSAFE = "SETTING_UNSAFE"
+_MEND = "pacemaker.configured"
+_WATCHDOG_LEAST = 5  # seconds; sbd(8): below, slow storage fences healthy nodes
+
+
+def unsafe(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield the unsafe settings of the nodes that have reported theirs."""
+    disks = snapshot.each(SbdDisks)
+    for node, settings in snapshot.each(Settings).items():
+        lines = [*_membership(spec, it)] if (it := settings.corosync_settings) else []
+        if spec.fencing.sbd and settings.sbd_settings is not None:
+            for disk, times in disks[node].sbd_timeouts.items() if node in disks else ():
+                lines += _disk(spec, disk, *times)
+            lines += _sbd(spec, settings.sbd_settings)
+        yield from (Problem(node, line, code=_UNSAFE) for line in lines)
+        if cib := settings.cib_settings:
+            actual = _with_timeouts_in_force(spec, snapshot)
+            lines = [*_properties(actual, cib.properties), *_constraints(cib)]
+            yield from (Problem("", line, code=_UNSAFE) for line in lines)
+
+
+def _membership(spec: ClusterSpec, corosync: CorosyncSettings) -> Iterator[str]:
+    built = corosync_desired.build(spec)
+    quorum = next(iter(built.sections("quorum")), None)
+    desired = quorum is not None and quorum.get("two_node") == "1"
+    runs, configured = corosync.two_node, corosync.two_node_in_file
+    if runs and not desired:
+        yield (
+            f"corosync runs with two_node, but the cluster has {len(spec.nodes)} nodes: a single "
+            "vote gives quorum (hint: apply corosync.managed to remove it from corosync.conf)"
+        )
+    if desired and not runs:
+        yield "corosync runs without two_node: losing one node stops both (hint: reload corosync)"
+    if runs != configured:
+        yield (
+            f"corosync runs {'with' if runs else 'without'} two_node, but corosync.conf "
+            f"{'enables' if configured else 'disables'} it (hint: corosync-cfgtool -R)"
+        )
+    yield from _votes(spec, corosync.expected_votes)
+
+
+def _votes(spec: ClusterSpec, expected: int) -> Iterator[str]:
+    quorum = spec.corosync.quorum
+    desired = rules_of(spec).expected
+    if expected < desired and not quorum.allow_downscale:
+        yield (
+            f"corosync expects {expected} votes, but the cluster has {desired}: two partitions "
+            "could have quorum (hint: check corosync.quorum.expected_votes, then apply "
+            "corosync.managed)"
+        )
+    elif expected > desired:
+        yield (
+            f"corosync expects {expected} votes, but the cluster has {desired}: quorum is lost "
+            "too early (hint: if a node was removed, apply corosync.managed)"
+        )
+
+
+def _sbd(spec: ClusterSpec, settings: Mapping[str, str]) -> Iterator[str]:
+    if spec.fencing.diskless:
+        seconds = (_ms(settings.get("SBD_WATCHDOG_TIMEOUT") or "5") or 0) // 1000
+        yield from _watchdog_problems(spec, seconds, "SBD configuration")
+    listed = {path.strip() for path in settings.get("SBD_DEVICE", "").split(";") if path.strip()}
+    if listed != set(spec.fencing.disks):
+        desired = ", ".join(spec.fencing.disks) or "none"
+        configured = ", ".join(sorted(listed)) or "none"
+        yield (
+            f"sbd is configured with the disks {configured}, but the pillar lists {desired} "
+            "(hint: sbd.managed)"
+        )
+    delay, least = settings.get("SBD_DELAY_START", "no"), timeouts.derive(spec).delay_start
+    short = delay.isdecimal() and 1 < int(delay) < least // 1000
+    if short or delay in ("no", "false", "off", "0", ""):
+        yield (
+            f"SBD_DELAY_START is {delay or 'unset'}, less than {duration(least)}: a node that"
+            " boots fast joins while it is still being fenced (hint: sbd.managed)"
+        )
+
+
+def _disk(spec: ClusterSpec, disk: str, watchdog: int, msgwait: int) -> Iterator[str]:
+    yield from _watchdog_problems(spec, watchdog, disk)
+    if msgwait < 2 * watchdog:
+        yield (
+            f"{disk}: msgwait {msgwait}s is less than 2 * watchdog {watchdog}s: a node is "
+            "considered fenced before its watchdog has fired (hint: set consent.overwrite, then "
+            "apply sbd.initialized)"
+        )
+    desired = header(spec)
+    if 2 * watchdog <= msgwait < desired.msgwait:
+        yield f"{disk}: msgwait {msgwait}s is shorter than the pillar's {desired.msgwait}s"
+
+
+def _watchdog_problems(spec: ClusterSpec, watchdog: int, where: str) -> Iterator[str]:
+    desired = header(spec).watchdog
+    if watchdog < max(desired, _WATCHDOG_LEAST):
+        yield (
+            f"{where}: the watchdog fires after {watchdog}s, expected at least "
+            f"{max(desired, _WATCHDOG_LEAST)}s: slow storage would fence a healthy node"
+        )
+
+
+def _with_timeouts_in_force(spec: ClusterSpec, snapshot: Snapshot) -> ClusterSpec:
+    """Return ``spec`` with the timeouts of the slowest node and disk: fencing waits for those."""
+    running = (it.corosync_settings for it in snapshot.each(Settings).values())
+    tokens = [it.token for it in running if it]
+    corosync = replace(spec.corosync, token=max([spec.corosync.token, *tokens]))
+    sbd = spec.fencing.sbd
+    if sbd is None:
+        return replace(spec, corosync=corosync)
+    waits = [
+        max(watchdog, -(-msgwait // 2)) * 1000
+        for disks in snapshot.each(SbdDisks).values()
+        for watchdog, msgwait in disks.sbd_timeouts.values()
+    ]
+    slow = replace(sbd, watchdog_timeout=max([sbd.watchdog_timeout, *waits]))
+    return replace(spec, corosync=corosync, fencing=replace(spec.fencing, sbd=slow))
+
+
+def _properties(spec: ClusterSpec, properties: Mapping[str, str]) -> Iterator[str]:
+    least, name = timeouts.derive(spec), "stonith-watchdog-timeout"
+    yield from _short(properties, "stonith-timeout", least.stonith_timeout, default="60s")
+    if spec.fencing.diskless and properties.get(name) != "-1":
+        yield from _short(properties, name, least.watchdog_fencing, default="0")
+    elif not spec.fencing.diskless and _ms(properties.get(name, "0")) != 0:
+        yield (
+            f"{name} is {properties[name]} although fencing devices exist: a node is considered "
+            "down without having been fenced"
+        )
+    if (policy := properties.get("no-quorum-policy", "").lower()) == "ignore":
+        yield (
+            f"no-quorum-policy is {policy}: a partition without quorum keeps running resources "
+            f"(hint: use freeze or stop; {_MEND})"
+        )
+
+
+def _constraints(cib: CibSettings) -> Iterator[str]:
+    for kind, resource, base in cib.lacking:
+        if kind == "resource":
+            yield f"{resource} depends on {base}, which is not in the CIB (hint: {_MEND})"
+        else:
+            relation = "starts after" if kind == "order" else "runs with"
+            yield f"no {kind} constraint ensures that {resource} {relation} {base} (hint: {_MEND})"
+
+
+def _short(properties: Mapping[str, str], name: str, least: int, *, default: str) -> Iterator[str]:
+    value = properties.get(name, default)
+    if (_ms(value) or 0) < least:
+        observed = value if name in properties else f"unset, so {default}"
+        yield f"{name} is {observed}, less than the {duration(least)} that fencing takes here"
+
+
+def _ms(value: str) -> int | None:
+    try:
+        return milliseconds(value, unit="s")
+    except ValueError:
+        return None
