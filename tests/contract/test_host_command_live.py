@@ -35,14 +35,14 @@ def test_list_and_start(site, spec):
         return [line.split() for line in system_vms.listing(site.runner, "ha-host3")[1:]]
 
     start = partial(system_vms.start, site.runner, "ha-host3", tell=print)
-    assert rows() == [["ap1", "stopped", "-"], ["db1", "running", "ha-host1"]]
+    assert rows() == [["ap1", "stopped", "-"], ["db1", "started", "ha-host1"]]
     with pytest.raises(Refused, match="ap1"):
         start("ap2")
     folder = spec.folder_of(site.here.vm("ap1"))
     with vm_lock(folder, "a restore"), pytest.raises(Refused, match="busy with a restore"):
         start("ap1")
     print(*start("ap1"))
-    assert rows()[0] == ["ap1", "running", "ha-host1"]
+    assert rows()[0] == ["ap1", "started", "ha-host1"]
 
 
 @pytest.mark.slow

@@ -200,6 +200,8 @@ class SimulatedWorld:
             self.pillars[name] = fresh
         if function == "saltutil.refresh_pillar":
             return {"ret": True, "retcode": 0}
+        if kwargs.get("spec") and self.pillars[name]["kvmha"] != self.document:
+            self.pillars[name] = fresh  # as ``node_calls.Minion.document`` does
         node = Minion(self.cluster, self.cluster.hosts[name], self.pillars[name], fresh, self.keys)
         if call_log.is_changing(function):
             return _answer(node, function, kwargs)

@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.command.system_cluster import obstacle, require_status
 from kvmha.core.errors import Refused
+from kvmha.core.in_parallel import at_once
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.health.text import table
@@ -16,19 +17,31 @@ from kvmha.pacemaker import domains
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.rule_helpers import known
+from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_lock import vm_locks
+
+_LIBVIRT_SECONDS = 5.0
 
 
 def listing(runner: Runner, node: str) -> list[str]:
     """Return a table of the VMs as Pacemaker sees them, and why none can start."""
     status, configs = require_status(runner), _configs(runner)
-    rows = sorted(_row(status, item) for item in status["resources"] if item["id"] in configs)
+    found, _ = at_once({node: lambda: Libvirt(runner).domains()}, _LIBVIRT_SECONDS)
+    local = {f"vm-{name}": it.state for name, it in found.get(node, {}).items() if it.active}
+    rows = sorted(
+        _row(status, item, local) for item in status["resources"] if item["id"] in configs
+    )
     reason = obstacle(runner, node, status)
     return [*table([("VM", "STATE", "HOST", ""), *rows]), *([reason] if reason else [])]
 
 
-def _row(status: Mapping[str, Any], item: Mapping[str, Any]) -> tuple[str, str, str, str]:
-    state = "failed" if item["failed"] else item["role"].lower().replace("started", "running")
+def _row(
+    status: Mapping[str, Any], item: Mapping[str, Any], local: Mapping[str, str]
+) -> tuple[str, str, str, str]:
+    """Pacemaker calls a paused VM started; only the libvirt of its host knows more."""
+    state = "failed" if item["failed"] else item["role"].lower()
+    if state == "started":
+        state = local.get(item["id"], state)
     if not (status["quorate"] or item["nodes"]):
         state = "unknown"
     failures = (it for it in status["failures"] if it["resource"] == item["id"])

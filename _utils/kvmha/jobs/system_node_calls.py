@@ -11,7 +11,7 @@ import importlib
 import inspect
 import re
 import typing
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, MutableMapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
@@ -23,7 +23,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
 from kvmha.core.unknown import Unknown
 from kvmha.pillar import load_own
-from kvmha.pillar.document import PillarDiffers, own_document, secrets_of
+from kvmha.pillar.document import own_document, secrets_of
 from kvmha.salt_adapter.modules import refuse_options
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
@@ -34,7 +34,6 @@ if typing.TYPE_CHECKING:
 
 F = TypeVar("F", bound=Callable[..., Any])
 SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
-OTHER_PILLAR = "other_pillar"  # a key beside the result of a look that can do with any pillar
 _ENTRIES: dict[Callable[..., Any], str] = {}  # the function of kvmha_job that may call each
 
 
@@ -63,13 +62,25 @@ class Minion:
 
     @property
     def document(self) -> Mapping[str, Any]:
-        """The document in the minion's pillar; PillarDiffers unless it is the master's."""
-        return own_document(self.pillar, self.digest or None)
+        """The document in the minion's pillar, which is read again unless it is the master's.
+
+        Raises PillarDiffers if it is still another one then.
+        """
+        try:
+            return own_document(self.pillar, self.digest or None)
+        except KvmhaError:
+            if not (self.digest and self.opts.get("master_uri")):
+                raise
+        from kvmha.pillar.system_salt import renew  # noqa: PLC0415
+
+        self.salt["saltutil.refresh_pillar"](wait=True)  # first: it clears the master's cache
+        renew(self.opts, typing.cast(MutableMapping[str, Any], self.pillar), lambda: None)
+        return own_document(self.pillar, self.digest)
 
     def as_node(self) -> NodeContext:
         """Return the node in the minion's own pillar: a caller's document could name any file."""
         is_validated = self.only_looks and bool(self.digest)  # by the master
-        cluster = load_own(self.pillar, self.digest or None, rules=not is_validated)
+        cluster = load_own(self.pillar, self.document, rules=not is_validated)
         node = cluster.name_of_minion(self.opts["id"])
         return NodeContext(self.runner, cluster, node, self.tell, minion=self)
 
@@ -163,13 +174,7 @@ def answer(
         raise KvmhaError(f"{name}: invalid arguments: {error}", hint=SYNC) from None
     if entry != "look":
         return {"result": _plain(_act(minion, lambda: function(here, **given)))}
-    response = {"result": _plain(function(here, **given))}
-    if here is minion and minion.digest:
-        try:
-            own_document(minion.pillar, minion.digest)
-        except PillarDiffers:
-            response[OTHER_PILLAR] = True
-    return response
+    return {"result": _plain(function(here, **given))}
 
 
 def _act(minion: Minion, action: Callable[[], object]) -> object:

@@ -14,7 +14,6 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_node_calls import Minion, NodeContext
-from kvmha.pillar.document import DIFFERS
 from kvmha.salt_adapter import waiting
 from kvmha.salt_adapter.modules import AT_WORK
 from kvmha.salt_adapter.system_salt_master import Master
@@ -164,11 +163,9 @@ class Nodes:
     ) -> dict[str, R | Unknown]:
         """Call a Salt function by its name: one of Salt's own, or the check of the versions.
 
-        ``parse`` gets a node and its response. Nodes with another pillar than the master's read
-        theirs anew, and are asked again.
+        ``parse`` gets a node and its response.
         """
         answers: dict[str, R | Unknown] = {}
-        outdated: list[str] = []
 
         def read(replies: Replies) -> Mapping[str, Wait]:
             for node in replies.keys() - answers.keys():
@@ -177,16 +174,9 @@ class Nodes:
                 answers[node] = (
                     _failure(function, response) if has_failed else parse(node, response)
                 )
-                if _has_other_pillar(response):
-                    outdated.append(node)
             return waits(answers)
 
         read(self.replies(nodes, function, kwargs, read))
-        if again := sorted(outdated):
-            self.replies(again, "saltutil.refresh_pillar", {"wait": True})
-            first = {node: answers.pop(node) for node in again}
-            read(self.replies(again, function, kwargs, read))
-            answers = first | answers
         self.master.absent.difference_update(n for n in answers if not is_silent(answers[n]))
         return {node: answers.get(node, SILENT) for node in self.minions if node in nodes}
 
@@ -228,10 +218,3 @@ def _failure(function: str, response: object) -> Unknown:
     reason = str(response).removeprefix("ERROR: ")
     is_old = reason.startswith(f"'{function}' is not available")
     return Unknown(f"{reason} (hint: {node_calls.SYNC})" if is_old else reason)
-
-
-def _has_other_pillar(response: object) -> bool:
-    """A node says so as its error, or beside a result."""
-    if isinstance(response, Mapping):
-        return node_calls.OTHER_PILLAR in response
-    return DIFFERS in str(response)

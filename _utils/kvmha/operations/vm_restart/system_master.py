@@ -68,8 +68,7 @@ def _step(job: Job, vm: str, to: str, force: bool) -> Step:
     todo = job.ask(node, plan_restart, vm, to, force)
 
     def act() -> Plan:
-        for line in todo.impact:
-            job.master.progress(f"  {line}")
+        job.announce(todo)
         done = job.ask(node, restart, vm, to, force, todo.digest)
         # The VMs that stop with it may be anywhere after an earlier step.
         everywhere = job.master.in_service(job.cluster)

@@ -1,0 +1,109 @@
+"""A dead or slow host delays only the commands that need it. Times are by the simulated clock."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import KvmhaError
+from kvmha.health.snapshot import ObservedNode
+from kvmha.jobs import system_node_calls as node_calls
+from tests.simulated.simulated_world import Killed, Minion
+
+NEVER = 10_000
+SPARE = "ha-host3"  # runs no VM
+COMMANDS = ["vms", "console db1", "backup_vm db1", "stop_vm db1 confirm=db1", "start_vm db1"]
+
+
+def timed(site, command, lag=None):
+    world = site.world()
+    world.lag = lag or {}
+    began = site.cluster.time + 10  # for typing
+    return site.type(command, world), site.cluster.time - began
+
+
+def host_of(site, vm):
+    return next(host.name for host in site.cluster.hosts.values() if vm in host.domains)
+
+
+@pytest.fixture
+def fenced(site_with):
+    site = site_with()
+    site.fault("power_off", SPARE)
+    site.cluster.settle()
+    return site
+
+
+def test_no_command_for_a_vm_waits_for_a_fenced_host(fenced):
+    fenced.document = fenced.document | {"deadlines": {"check": "20s"}}  # the nodes' pillar is old
+    for command in [*COMMANDS[:-1], "snapshot_vm db1 cold", "start_vm db1"]:
+        outcome, seconds = timed(fenced, command)
+        assert outcome.status == 0 and seconds <= 3, (command, outcome.problems)
+
+
+def test_nor_for_a_slow_member_that_it_does_not_need(site_with):
+    site = site_with()
+    for command in COMMANDS:
+        outcome, seconds = timed(site, command, {SPARE: 25})
+        assert outcome.status == 0 and seconds <= 2, (command, outcome.problems)
+
+
+def test_the_disks_of_a_stopped_vm_need_every_member(site_with):
+    site = site_with()
+    site.type("stop_vm db1 confirm=db1")
+    assert timed(site, "snapshot_vm db1 cold", {SPARE: 25})[1] > 25
+
+
+def test_slow_is_not_absent(site_with):
+    site = site_with()
+    outcome, _ = timed(site, "vms", dict.fromkeys(site.cluster.hosts, 15))
+    assert [(it["state"], it["unknown"]) for it in outcome.answer["vms"].values()] == [
+        ("running", [])
+    ] * 2
+
+
+def test_pacemaker_speaks_for_a_silent_host(site_with):
+    site = site_with()
+    host = host_of(site, "db1")
+    outcome, seconds = timed(site, "vms", {host: NEVER})
+    row = outcome.answer["vms"]["db1"]
+    assert (outcome.status, row["state"], row["hosts"]) == (0, "running", [host]) and seconds < 10
+    assert row["unknown"] == [f"{host}: cannot check libvirt: no response over Salt"]
+    for command in ("snapshot_vm db1 now", "backup_vm db1", "console db1"):
+        assert f"Pacemaker has db1 on {host}" in timed(site, command, {host: NEVER})[0].problems[0]
+
+
+def test_nodes_with_older_code_give_an_unknown_state_and_the_way_on(site_with, monkeypatch):
+    def lacking(*_):
+        raise KvmhaError("kvmha_job.look has no step", hint=node_calls.SYNC)
+
+    site = site_with()
+    monkeypatch.setattr(node_calls, "marked", lacking)
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+    outcome = site.type("vms")
+    row = outcome.answer["vms"]["db1"]
+    assert (outcome.status, row["state"]) == (1, "unknown") and "kvmha.plan" in row["unknown"][0]
+    assert "kvmha.plan" in site.type("start_vm db1").problems[0]
+
+
+def test_a_status_hears_a_live_host_outside_the_cluster(site_with, fenced):
+    outcome, _ = timed(site_with(out=2), "status", {SPARE: 4})
+    assert all(node["answered"] for node in outcome.answer["snapshot"]["nodes"])
+    assert timed(fenced, "status")[1] < 10
+
+
+def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeypatch):
+    site, observe, looks = site_with(), Minion.facts__observe, []
+    slow = host_of(site, "web1")
+    with pytest.raises(Killed):
+        site.type("snapshot_vm web1 first", site.world(kill_after=1))
+
+    def busy_at_first(node, aspects, **_):
+        looks.append(node.host.name)
+        is_busy = node.host.name == slow and looks.count(slow) == 1
+        seen = observe(node, aspects).to_dict()
+        return ObservedNode.from_dict(seen | {"busy": ["kvmha_job.act"] if is_busy else []})
+
+    monkeypatch.setattr(Minion, "facts__observe", busy_at_first)
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+    assert timed(site, "snapshot_vm db1 second", {slow: 20})[1] > 40
+    assert timed(site, "snapshot_vm db1 third", {slow: 20})[1] == 2
