@@ -16,7 +16,6 @@ from kvmha.corosync import system as corosync
 from kvmha.deployment.system_layout import node_layout
 from kvmha.fencing.system_start_delay import start_delay
 from kvmha.health import gates, system_host
-from kvmha.health import system as health
 from kvmha.health.snapshot import Snapshot
 from kvmha.host import platforms, system_firewall
 from kvmha.host import system as host
@@ -25,6 +24,9 @@ from kvmha.host import system_installation as installation
 from kvmha.host import system_services as services
 from kvmha.host.desired_packages import modules, packages_for, refuse_unavailable
 from kvmha.host.system_services import Unit
+from kvmha.jobs.system_node_calls import Minion, NodeContext
+from kvmha.observing.facts.aspects import BASIC, known
+from kvmha.observing.facts.system import observe
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED, refuse_other_forms
@@ -110,8 +112,8 @@ def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
     """
     cluster = load_own(__pillar__, spec)
     name = cluster.name_of_minion(__opts__["id"])
-    observed = health.observe(Runner(), cluster, name, light=True)
-    if observed.resources:
+    observed = observe(NodeContext(Runner(), cluster, name, minion=Minion(salt=__salt__)), BASIC)
+    if (crm := known(observed.crm)) and crm.resources:
         return []
     return texts(gates.gate("quorate").problems(cluster, Snapshot(time.time(), (observed,))))
 

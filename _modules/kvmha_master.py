@@ -9,7 +9,6 @@ from kvmha.compat.layout import of_master
 from kvmha.compat.system_functions import former_functions
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import sls
-from kvmha.health import system_gather
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
@@ -49,14 +48,14 @@ def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 @user_errors
 def observe(
     spec: dict[str, Any] | None = None,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     light: bool = False,
     drift: bool | str = False,
 ) -> dict[str, Any]:
     """Return a snapshot of the cluster as its nodes see it. Changes nothing.
 
     ``light`` and ``drift`` work as in ``kvmha_observe.node``. An unresponsive node is skipped
-    ``silent`` seconds (default: 5) after the others have responded.
+    ``silent`` seconds (default: ``deadlines.check``) after the others have responded.
 
     CLI Example:
 

@@ -262,7 +262,7 @@ def explain(
     """
     return system_explain.explained(
         Runner(), vm, "" if always else load_own(__pillar__, spec).name_of_minion(__opts__["id"])
-    )
+    ).as_data()
 
 
 def _catch_error(call: Callable[[], Any]) -> Any:

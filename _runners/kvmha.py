@@ -17,7 +17,6 @@ from salt.version import __version__ as salt_version
 import kvmha
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
-from kvmha.health import system_gather
 from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, with_file
@@ -244,7 +243,7 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
 @typed
 def status(
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     drift: bool | str = True,
     pillar: dict[str, Any] | None = None,
     minion: str = "",
@@ -254,7 +253,7 @@ def status(
     Returns text, or structured data with ``--out=json`` and over salt-api. Exits with 1 if there
     are problems.
 
-    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param float silent: Seconds to wait for a node or a check. Default: ``deadlines.check``.
     :param drift: Compare with the pillar; ``all`` also compares VMs. Default: True.
     :param dict pillar: Pillar data for this run.
     :param str minion: A node whose pillar is used; needed with several clusters.
@@ -281,7 +280,7 @@ def status(
 def support(
     path: str = "",
     anonymous: bool = False,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any]:
@@ -292,7 +291,7 @@ def support(
 
     :param str path: File to write the report to. Not available over salt-api.
     :param bool anonymous: Replace host names, VM names, addresses and disks. Default: False.
-    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param float silent: Seconds to wait for a node or a check. Default: ``deadlines.check``.
     :param dict pillar: Pillar data for this run.
     :param str minion: A node whose pillar is used; needed with several clusters.
 
@@ -337,7 +336,7 @@ def support(
 @typed
 def explain(
     vm: str,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any]:
@@ -346,7 +345,7 @@ def explain(
     Changes nothing. Exits with 1 if no node can provide an explanation.
 
     :param str vm: Name of a VM or of any other resource.
-    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param float silent: Seconds to wait for a node or a check. Default: ``deadlines.check``.
     :param dict pillar: Pillar data for this run.
     :param str minion: A node whose pillar is used; needed with several clusters.
 
@@ -368,7 +367,7 @@ def explain(
 def watch(  # noqa: PLR0917 - Salt fills arguments by their names
     interval: float = 5,
     count: int = 0,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     light: bool = False,
     pillar: dict[str, Any] | None = None,
     minion: str = "",
@@ -380,7 +379,7 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
 
     :param float interval: Seconds between updates. Default: 5.
     :param int count: Number of updates. Default: 0, unlimited.
-    :param float silent: Seconds to wait for an unresponsive node. Default: 5.
+    :param float silent: Seconds to wait for a node or a check. Default: ``deadlines.check``.
     :param bool light: Do not read shared disks, and so miss some heartbeats. Default: False.
     :param dict pillar: Pillar data for this run.
     :param str minion: A node whose pillar is used; needed with several clusters.

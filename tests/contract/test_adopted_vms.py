@@ -13,8 +13,8 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.health import gates, status
-from kvmha.health.system import of_crm_mon
+from kvmha.health import gates
+from kvmha.health.problems import status
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.migration import system_master as migration
@@ -31,6 +31,7 @@ from tests import round_trip
 from tests.conftest import ROOT
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
+from tests.observed import flat_crm
 from tests.unit.health.conftest import healthy  # noqa: F401 - a fixture
 from tests.unit.master.conftest import make_master  # noqa: F401 - a fixture
 
@@ -44,7 +45,7 @@ class Nodes:
 
     def __init__(self, pillar, path, answers) -> None:
         self.pillar, self.runner, self.text = pillar, Reading(path), path.read_text()
-        seen = of_crm_mon(pacemaker.status(self.runner))
+        seen = flat_crm(pacemaker.status(self.runner))
         known = {"resources": seen["resources"], "adopted": adopted(self.text)}
         self.answers = {name: answer | to_dict(known) for name, answer in answers.items()}
         self.answers["ha-host1"]["domains"] = dict.fromkeys(("web1", "wiki", "mail"), "running")
@@ -84,7 +85,7 @@ def its_master(nodes, make_master):  # noqa: F811
 
 def test_the_status_lists_them_and_no_gate_waits_for_one_that_is_down(nodes, master):
     spec = load(nodes.pillar)
-    seen = status.status(spec, latest(master(), None))
+    seen = status(spec, latest(master(), None))
     assert {(vm.name, vm.resource, vm.nodes) for vm in seen.vms[1:]} == {
         ("wiki", "guest_wiki", ("ha-host1",)),
         ("mail", "p_mail", ("ha-host1",)),
@@ -94,7 +95,7 @@ def test_the_status_lists_them_and_no_gate_waits_for_one_that_is_down(nodes, mas
     for answer in nodes.answers.values():
         answer["resources"]["p_mail"] = []
     snapshot = latest(master(), None)
-    assert status.status(spec, snapshot).problems == (
+    assert status(spec, snapshot).problems == (
         "mail is not running (hint: salt-run kvmha.explain p_mail)",
     )
     assert gates.gate("validated").problems(spec, snapshot) == ()

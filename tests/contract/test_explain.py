@@ -44,8 +44,8 @@ class Told(Runner):
 def test_only_the_dc_explains():
     text = (CASES[0] / "cib.xml").read_text()
     dc, other = Told(text), Told(text)
-    assert explain.explained(dc, "web1", "ha-host1")["quorate"] is True
-    assert explain.explained(other, "web1", "ha-host2") == {"dc": "ha-host1"}
+    assert explain.explained(dc, "web1", "ha-host1").quorate is True
+    assert explain.explained(other, "web1", "ha-host2").as_data() == {"dc": "ha-host1"}
     assert (dc.started, other.started) == (1, 0)
 
 

@@ -18,16 +18,17 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.core.values import timestamp
-from kvmha.corosync import system as corosync
 from kvmha.health import fencing_history
-from kvmha.health import system as look
 from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.system_thorough import examine
+from kvmha.observing.facts import system_basic
+from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
+from kvmha.observing.facts.system_examination import settings_digest
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar import load
-from kvmha.vm_backup.format_records import History
+from kvmha.vms.libvirt.system_binding import Binding
 from tests.contract import cluster_of_one
 from tests.contract.cluster_of_one import Inside
+from tests.observed import changed, flat_crm, look_at
 
 DUMMY = '<primitive id="vm-web1" class="ocf" provider="pacemaker" type="Dummy"/>'
 
@@ -42,36 +43,42 @@ def node():
 
 @pytest.fixture
 def spec(example, monkeypatch, tmp_path):
-    monkeypatch.setattr(corosync, "CONF", tmp_path / "corosync.conf")
+    monkeypatch.setattr(system_basic, "COROSYNC_CONF", tmp_path / "corosync.conf")
     return load(example("lab") | {"deadlines": {"check": "120s"}})
 
 
-def test_a_look_is_four_programs_and_knows_all_of_the_cluster(node, spec):
+def test_a_basic_look_is_three_programs_and_knows_all_of_the_cluster(node, spec):
     node.run(["cibadmin", "--create", "--scope=resources", "--xml-text", DUMMY])
     before = node.started
-    observed = look.observe(node, spec, "ha-host1", light=True, seconds=120)
-    assert node.started - before == 4
-    assert observed.answered and observed.corosync and observed.pacemaker
-    assert observed.members == ("ha-host1",)
-    assert (observed.quorate, observed.votes, observed.needed) == (True, 1, 1)
-    assert observed.dc == "ha-host1" and observed.online == ("ha-host1",)
-    assert "vm-web1" in observed.resources
-    assert observed.options["no_quorum_policy"] == "stop"
-    assert observed.uptime > 0 and "/" in observed.mounts
-    assert set(observed.errors) <= {"libvirt"}
+    observed = look_at(node, spec, BASIC)
+    assert node.started - before == (2 if Binding.is_here() else 3)
+    assert observed.answered and observed.runs_corosync and observed.runs_pacemaker
+    assert observed.membership.members == ("ha-host1",)
+    assert (observed.membership.quorate, observed.membership.votes, observed.membership.needed) == (
+        True,
+        1,
+        1,
+    )
+    assert observed.crm.dc == "ha-host1" and observed.crm.online == ("ha-host1",)
+    assert "vm-web1" in observed.crm.resources
+    assert observed.crm.options["no_quorum_policy"] == "stop"
+    assert observed.host.uptime > 0 and "/" in observed.host.mounts
+    assert set(observed.unread) <= {"libvirt"}
     assert from_dict(ObservedNode, to_dict(observed)) == observed
 
 
 def test_a_node_that_somebody_says_is_off_proves_nothing(node, spec):
     before = int(time.time())
     node.run(["stonith_admin", "--confirm=ha-host2"], ok=None)
-    observed = look.observe(node, spec, "ha-host1", light=True, seconds=120)
-    (event,) = (fencing for fencing in observed.fencing_history if fencing["target"] == "ha-host2")
+    observed = look_at(node, spec, BASIC)
+    (event,) = (
+        fencing for fencing in observed.crm.fencing_history if fencing["target"] == "ha-host2"
+    )
     assert event["status"] == "success"
     assert before - 1 <= timestamp(event["completed"]) <= time.time() + 1
     known = fencing_history.merge(spec, {}, Snapshot(time.time(), (observed,)))
     assert known["ha-host2"].time == 0.0
-    by_a_device = replace(observed, fencing_history=({**event, "delegate": "ha-host1"},))
+    by_a_device = changed(observed, fencing_history=({**event, "delegate": "ha-host1"},))
     known = fencing_history.merge(spec, {}, Snapshot(time.time(), (by_a_device,)))
     assert known["ha-host2"].time > 0 and known["ha-host2"].delegate == "ha-host1"
 
@@ -83,31 +90,38 @@ def test_a_frozen_pacemaker_is_told_in_time(node, spec):
     for pid in frozen:
         os.kill(pid, signal.SIGSTOP)
     try:
-        observed = look.observe(node, impatient, "ha-host1")
+        observed = look_at(node, impatient, USUAL)
     finally:
         for pid in frozen:
             os.kill(pid, signal.SIGCONT)
-    assert re.search(r" 2(\.5)? s.* raise deadlines\.check", observed.errors["pacemaker"])
-    assert observed.corosync and not observed.pacemaker
+    assert re.search(r" (2|3\.5) s.* raise deadlines\.check", observed.unread["pacemaker"])
+    assert observed.runs_corosync and not observed.runs_pacemaker
 
 
 def test_without_a_cluster_the_host_is_seen_all_the_same(spec):
-    observed = look.observe(Runner(), spec, "ha-host1")
-    assert not observed.corosync and not observed.pacemaker and observed.dc == ""
-    assert observed.answered and observed.uptime > 0
+    observed = look_at(Runner(), spec, USUAL)
+    assert not observed.runs_corosync and not observed.runs_pacemaker and observed.crm.dc == ""
+    assert observed.answered and observed.host.uptime > 0
     (disk,) = spec.fencing.disks
-    assert f"slots of {disk}" in observed.errors
+    assert f"slots of {disk}" in observed.unread
 
 
-@pytest.mark.parametrize(
-    ("active", "told"), [((), True), (("ha-host1",), True), (("ha-host2",), False)]
-)
-def test_backups_are_told_by_the_host_of_a_vm_that_libvirt_does_not_have_yet(
-    spec, monkeypatch, active, told
-):
-    monkeypatch.setattr(look, "_pacemaker", lambda *_, **__: {"resources": {"vm-web1": active}})
-    monkeypatch.setattr(look.backups, "histories", lambda _: {"web1": History()})
-    assert ("web1" in look.observe(Runner(), spec, "ha-host1").backups) is told
+def test_a_reader_that_fails_hides_no_other_aspect(node, spec, monkeypatch):
+    monkeypatch.setattr(system_basic, "addresses", lambda: {}["key"])
+    observed = look_at(node, spec, BASIC)
+    assert observed.unknown(Aspect.HOST) == "cannot check mounts: KeyError: 'key'"
+    assert observed.is_quorate and observed.is_dc
+
+
+def test_the_basic_aspects_tell_of_a_stopped_vm_and_of_a_host_in_maintenance(node, spec):
+    node.run(["cibadmin", "--create", "--scope=resources", "-X", DUMMY.replace("web1", "db1")])
+    node.run(["crm_resource", "-r", "vm-db1", "--meta", "-p", "target-role", "-v", "Stopped"])
+    node.run(["cibadmin", "--create", "--scope=nodes", "-X", '<node id="3" uname="ha-host3"/>'])
+    node.run(["crm_attribute", "--node=ha-host3", "--name=kvmha-maintenance", "--update=true"])
+    snapshot = Snapshot(0, (look_at(node, spec, BASIC), ObservedNode.unseen("ha-host3")))
+    assert snapshot.is_stopped("vm-db1") and not snapshot.is_stopped("vm-web1")
+    assert snapshot.out_of_service == ("ha-host3",)
+    assert snapshot.is_unclean("ha-host3") != ("ha-host3" in snapshot.offline)
 
 
 def test_a_look_that_hangs_holds_up_nobody():
@@ -135,7 +149,7 @@ def test_a_look_that_hangs_holds_up_nobody():
 def test_addresses_are_those_that_ip_tells():
     output = Runner().run(["ip", "-o", "addr", "show", "scope", "global"]).stdout
     expected = sorted({line.split()[3].partition("/")[0] for line in output.splitlines()})
-    assert list(look.addresses()) == expected
+    assert list(system_basic.addresses()) == expected
 
 
 def test_addresses_are_read_from_the_kernels_tables(tmp_path):
@@ -150,7 +164,7 @@ def test_addresses_are_read_from_the_kernels_tables(tmp_path):
         "fe800000000000000000000000000001 02 40 20 80     eth0\n"
         "20010db8000000000000000000000010 02 40 00 80     eth0\n"
     )
-    assert look.addresses(tmp_path) == ("192.168.56.101", "2001:db8::10")
+    assert system_basic.addresses(tmp_path) == ("192.168.56.101", "2001:db8::10")
 
 
 def test_troubles_and_failures_are_told_by_their_resource():
@@ -159,7 +173,7 @@ def test_troubles_and_failures_are_told_by_their_resource():
     argv = ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"]
     env = {"CIB_file": str(folder / "cib.xml")}
     parsed = crm_mon.parse(runner.run(argv, env=env).stdout)
-    status = look.of_crm_mon(parsed)
+    status = flat_crm(parsed)
     assert status["resources"]["vm-web1"] == ("ha-host2",)
     assert status["resources"]["fs-vmstore"] == ("ha-host1", "ha-host2", "ha-host3")
     assert any("web1" in line and "does not answer" in line for line in status["failures"])
@@ -191,13 +205,12 @@ def _processes_of(node: Inside, *names: str) -> list[int]:
     return processes
 
 
-def test_corosync_conf_is_compared_by_its_settings(node, spec):
+def test_corosync_conf_is_compared_by_its_settings(tmp_path):
     """pcs and kvmha write the same settings in different layouts."""
 
     def digest(text: str) -> str:
-        corosync.CONF.write_text(text)
-        observed = examine(node, spec, ObservedNode("ha-host2"), [str(corosync.CONF)])
-        return observed.files[str(corosync.CONF)]
+        (tmp_path / "corosync.conf").write_text(text)
+        return settings_digest(str(tmp_path / "corosync.conf"))
 
     ours = digest("totem {\n\ttoken: 3000\n\tversion: 2\n}\n")
     assert digest("# by pcs\ntotem {\n    version: 2\n\n    token: 3000\n}\n") == ours

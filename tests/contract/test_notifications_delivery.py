@@ -14,7 +14,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.health.gates import GATES
 from kvmha.health.problems import status
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.notifications import desired, schema, system, system_watcher
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.schema import Mail, Notifications
@@ -25,6 +25,7 @@ from kvmha.pillar.loader import load
 from tests import receivers
 from tests.conftest import ROOT
 from tests.contract.test_monitoring_units import Node
+from tests.observed import observed
 
 LOOPBACK = "127.0.0.1"
 
@@ -145,7 +146,7 @@ def test_an_old_message_is_a_problem_that_closes_no_gate(deploy, tmp_path, examp
     spec, message = load(example("lab")), outbox.compose(deploy(), "test", "One.", "webhook")
     for seconds in (800, 1000):
         outbox.store(replace(message, time=message.time - seconds), tmp_path)
-        snapshot = Snapshot(0.0, (ObservedNode("ha-host1", answered=True, **for_status(tmp_path)),))
+        snapshot = Snapshot(0.0, (observed("ha-host1", **for_status(tmp_path)),))
         assert ("NOTIFY_UNDELIVERED" in status(spec, snapshot).problem_codes) == (seconds > 900)
     closing = {it.code for gate in GATES.values() for it in gate.problems(spec, snapshot)}
     assert "NOTIFY_UNDELIVERED" not in closing

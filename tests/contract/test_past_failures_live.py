@@ -6,14 +6,14 @@ import pytest
 
 from kvmha.core.wait import eventually
 from kvmha.health import problems_vms as vms
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import Status
-from kvmha.health.system import of_crm_mon
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import Inside, started
+from tests.observed import flat_crm, observed
 
 # In the place of a plugin of cluster-glue: its status fails as often as /run/failures has lines.
 AGENT = """
@@ -41,7 +41,7 @@ CIB = {"properties": {"stonith-enabled": True}, "resources": [FENCER]}
 
 def judged(spec, status):
     """Return what the status of a cluster says of this one: problems and notes."""
-    node = ObservedNode("ha-host1", corosync=True, members=("ha-host1",), **of_crm_mon(status))
+    node = observed("ha-host1", corosync=True, members=("ha-host1",), **flat_crm(status))
     whole = Status("alpha", Snapshot(0.0, (node,)), failures=node.failures)
     return list(vms.resources(spec, whole)), list(vms.past_failures(whole))
 

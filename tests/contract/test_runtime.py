@@ -16,7 +16,6 @@ import pytest
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.health.system_units import failed_units
 from kvmha.host import desired_runtime, platforms, system_runtime
 from kvmha.host.desired_runtime import LAUNCHER, LIBRARY
 from kvmha.jobs.system_node_calls import NodeContext
@@ -25,6 +24,7 @@ from kvmha.monitoring import system as monitoring
 from kvmha.notifications import system as notifications
 from kvmha.notifications.desired import SERVICE, UNIT, WATCHER, Settings
 from kvmha.notifications.schema import Notifications
+from kvmha.observing.facts.system_services import failed_units
 from kvmha.operations.node_removal.system_node import remove_own_services
 from kvmha.pillar import load
 from kvmha.vm_backup import system_timer as backups

@@ -9,18 +9,19 @@ import pytest
 from kvmha.core.errors import Refused, TimedOut, texts
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.corosync import system as corosync
 from kvmha.health import problems_vms
-from kvmha.health import system as look
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.health.system_explain import explained
+from kvmha.observing.facts import system_basic
+from kvmha.observing.facts.aspects import USUAL
 from kvmha.operations.vm_restart import system_node as restart
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
+from tests.observed import look_at
 
 DISK = {"file": "disk0.raw", "size": "1GiB"}
 
@@ -47,14 +48,14 @@ def node():
 
 @pytest.fixture
 def spec(example, changed, monkeypatch, tmp_path):
-    monkeypatch.setattr(corosync, "CONF", tmp_path / "corosync.conf")
+    monkeypatch.setattr(system_basic, "COROSYNC_CONF", tmp_path / "corosync.conf")
     vms = [{"name": name, "memory": "1GiB", "disks": [DISK]} for name in ("db1", "web1")]
     return load(changed(example("lab"), {"vms": vms, "deadlines": {"check": "120s"}}))
 
 
 def under_way(node, spec):
     """Return what the gates and the status say is in transition."""
-    snapshot = Snapshot(time.time(), (look.observe(node, spec, "ha-host1"),))
+    snapshot = Snapshot(time.time(), (look_at(node, spec, USUAL),))
     problems = problems_vms.places(spec, combined(spec, snapshot))
     return texts(problem for problem in problems if problem.code == "IN_TRANSITION")
 
@@ -79,7 +80,7 @@ def test_a_restart_is_told_from_its_scheduling_to_its_end(node, spec, tmp_path):
     db1, web1 = under_way(node, spec)
     assert db1 == "db1 is about to restart"
     assert web1.startswith("web1 is stopping on ha-host1 since 20")
-    assert explained(node, "web1")["headline"] == "vm-web1 is stopping on ha-host1"
+    assert explained(node, "web1").explanation.headline == "vm-web1 is stopping on ha-host1"
     with pytest.raises(Refused, match="web1 is stopping on ha-host1 since"):
         restart.plan(node, "web1")
 
@@ -109,9 +110,9 @@ def test_the_cluster_has_not_settled_while_its_last_action_runs(node):
         begun(node, "plain", "starting")
         with pytest.raises(TimedOut, match="plain"):
             pacemaker.settle(node, 0)
-        look.await_transitions(node, 1)  # a gate's wait ends without an error
+        look_at(node, spec, (), settle=1)  # a gate's wait ends without an error
         node.run(["sh", "-c", "(sleep 2; rm /run/hold-start) >/dev/null 2>&1 &"])
-        look.await_transitions(node, 120)
+        look_at(node, spec, (), settle=120)
         assert not pacemaker.status(node)["transitions"]
     finally:
         node.run(["rm", "-f", "/run/hold-start"])

@@ -9,12 +9,13 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.health import system, system_gather
+from kvmha.health import system
 from kvmha.health.problems import status
 from kvmha.host import system_uplinks
 from kvmha.notifications.system_uplinks import conditions
 from kvmha.pillar import load
 from tests.contract.uplink_hosts import A, B, C, Hosts
+from tests.observed import snapshot_from
 
 STATUS = {"resources": [{"clone": "uplink-watch-clone"}]}
 
@@ -135,4 +136,4 @@ def test_the_status_has_the_problem(hosts, example, monkeypatch):
     monkeypatch.setattr(system_uplinks, "reported", reported)
     spec = load(example("lab"))
     answers = {A: to_dict(system.observe(Runner(), spec, A, light=True))}
-    assert "UPLINK_DOWN" in status(spec, system_gather.snapshot(spec, answers, 0.0)).problem_codes
+    assert "UPLINK_DOWN" in status(spec, snapshot_from(spec, answers, 0.0)).problem_codes

@@ -32,7 +32,6 @@ from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
-from kvmha.health.system import of_crm_mon
 from kvmha.migration.offers import (
     Offer,
 )
@@ -45,6 +44,7 @@ from kvmha.pacemaker.transitions import Transition
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import is_refusal
 from kvmha.spec.cluster import ClusterSpec
+from tests.observed import flat_crm
 from tests.offers import offer_of
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
@@ -72,7 +72,7 @@ def recorded(function: str) -> Answer:
 @functools.cache
 def _pacemaker_view(cib: str, *, is_dc: bool) -> Answer:
     marks = system_archive.marks_as_data(cib, None, live=False) if is_dc else []
-    return of_crm_mon(status_of(cib)) | {"marks": marks}
+    return flat_crm(status_of(cib)) | {"marks": marks}
 
 
 @dataclass

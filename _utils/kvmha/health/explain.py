@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.serialize import to_dict
 from kvmha.core.typed_values import INFINITY, score_text
 from kvmha.core.values import canonical
 from kvmha.health.explain_nodes import NodeReason, on_node
@@ -36,6 +37,21 @@ class Explanation:
     then: tuple[str, ...] = ()
     reasons: tuple[str, ...] = ()
     nodes: tuple[NodeReason, ...] = ()
+
+
+@dataclass(frozen=True)
+class Placement:
+    """A node's answer: its ``dc``, and an ``explanation`` if it has run the scheduler."""
+
+    dc: str
+    explanation: Explanation | None = None
+    quorate: bool = False
+
+    def as_data(self) -> dict[str, Any]:
+        """Return the result of ``kvmha_observe.explain``."""
+        if self.explanation is None:
+            return {"dc": self.dc}
+        return {**to_dict(self.explanation), "quorate": self.quorate}
 
 
 def explain(cib: Any, simulation: Any, vm: str) -> Explanation:

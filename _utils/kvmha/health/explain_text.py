@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.typed_values import INFINITY, score_text
-from kvmha.health.answers import Observations
-from kvmha.health.explain import Explanation
+from kvmha.core.unknown import Unknown
+from kvmha.health.explain import Explanation, Placement
 from kvmha.health.explain_nodes import NodeReason
 from kvmha.health.text import wrapped
 
@@ -24,37 +24,35 @@ def text(explanation: Explanation) -> str:
     return "\n".join(lines) + "\n"
 
 
-def joined(vm: str, answers: Observations) -> dict[str, Any]:
-    """Return what the nodes that were asked say, the quorate partition first.
+def joined(
+    vm: str, answers: Mapping[str, Placement | Unknown], silent: Sequence[str]
+) -> dict[str, Any]:
+    """Return the nodes' explanations, the quorate partition first; raise KvmhaError without any.
 
-    Keys: ``vm``, ``text``, ``explanations`` (plain data of each partition's, with ``by``, who
-    says it, and ``quorate``), ``silent``. Raises KvmhaError when nobody can say.
+    Keys: ``vm``, ``text``, ``explanations`` (each with ``by`` and ``quorate``) and ``silent``.
     """
-    explained = {
-        name: answer for name, answer in answers.items() if answer and "headline" in answer
-    }
-    if not explained:
+    first: dict[Placement, str] = {}  # nodes of one partition say the same
+    for name, answer in answers.items():
+        if isinstance(answer, Placement) and answer.explanation:
+            first.setdefault(answer, name)
+    if not first:
         why = "; ".join(
-            f"{name}: {'no response' if answer is None else answer.get('error', 'no Pacemaker')}"
+            f"{name}: {'no response' if name in silent else answer.reason}"
             for name, answer in answers.items()
+            if isinstance(answer, Unknown)
         )
         message = f"cannot explain the placement of {vm}: {why}"
         raise KvmhaError(message, hint="see: salt-run kvmha.status")
-    order = sorted(explained, key=lambda name: not explained[name].get("quorate"))
-    # Nodes of one partition say the same; without a DC all of them were asked.
-    order = [
-        name for place, name in enumerate(order)
-        if not any(explained[name] == explained[other] for other in order[:place])
-    ]  # fmt: skip
-    silent = [name for name, answer in answers.items() if answer is None]
-    parts = []
-    for name in order:
-        head = "" if len(order) == 1 else f"According to {name}:\n"
-        parts.append(head + text(serialize.from_dict(Explanation, explained[name])))
+    order = sorted(first, key=lambda answer: not answer.quorate)
+    parts = [
+        (f"According to {first[it]}:\n" if len(order) > 1 else "") + text(it.explanation)
+        for it in order
+        if it.explanation
+    ]
     if silent:
         parts.append(f"no response: {', '.join(silent)}\n")
-    explanations = [{**explained[name], "by": name} for name in order]
-    return {"vm": vm, "text": "".join(parts), "explanations": explanations, "silent": silent}
+    explanations = [{**it.as_data(), "by": first[it]} for it in order]
+    return {"vm": vm, "text": "".join(parts), "explanations": explanations, "silent": list(silent)}
 
 
 def _node_lines(node: NodeReason, width: int) -> list[str]:

@@ -2,33 +2,41 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.core.serialize import to_dict
-from kvmha.health.explain import Explanation, explain
+from kvmha.health.explain import Explanation, Placement, explain
+from kvmha.jobs.system_node_calls import Minion, NodeContext, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 
 
-def explained(runner: Runner, vm: str, here: str = "") -> dict[str, Any]:
-    """Return why ``vm`` runs where it does, as plain data of ``Explanation``; two programs.
+def explained(runner: Runner, vm: str, here: str = "") -> Placement:
+    """Return why ``vm`` runs where it does; two programs. Raises KvmhaError without Pacemaker.
 
-    Beside it ``quorate``. With ``here``, the name of this node, only the DC answers: others
-    return ``{"dc": name}``, which costs them one program. Raises KvmhaError where Pacemaker does
-    not run.
+    With ``here``, the name of this node, only the DC explains; others name it, with one program.
     """
     text = pacemaker.query(runner)
     if text is None:
         raise KvmhaError(pacemaker.NOT_RUNNING_HERE)
     root = cib.parse(text)
     uuid = root.get("dc-uuid") or ""
-    nodes = root.xpath("configuration/nodes/node[@id=$id]/@uname", id=uuid)
-    if here and nodes != [here]:
-        return {"dc": nodes[0] if nodes else ""}
-    return {**to_dict(of_cib(runner, text, vm)), "quorate": root.get("have-quorum") == "1"}
+    dc = str(root.xpath("string(configuration/nodes/node[@id=$id]/@uname)", id=uuid))
+    if here and dc != here:
+        return Placement(dc)
+    return Placement(dc, of_cib(runner, text, vm), root.get("have-quorum") == "1")
+
+
+@looks
+def placement(here: NodeContext, vm: str) -> Placement:
+    """Explain ``vm`` if this node is the DC."""
+    return explained(here.runner, vm, here.node)
+
+
+@looks
+def own_placement(minion: Minion, vm: str) -> Placement:
+    """Explain ``vm`` by this node's CIB, whichever pillar it has."""
+    return explained(minion.runner, vm)
 
 
 def of_cib(runner: Runner, text: str, vm: str) -> Explanation:

@@ -9,10 +9,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from kvmha.core.unknown import Unknown
 from kvmha.core.values import timestamp
 from kvmha.health import failover_result
 from kvmha.monitoring.format_prometheus import Metric, Sample
 from kvmha.notifications.format_message import Delay
+from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup import schedule
@@ -23,7 +25,7 @@ _PHASES = ("seconds", "detection", "fencing", "start")
 
 @dataclass(frozen=True)
 class Observed:
-    """What was observed on ``node``; what could not be is empty, and named in ``errors``.
+    """The readings of ``node``. A part that is named in ``errors`` has no samples, never zeros.
 
     ``corosync`` and ``pacemaker`` are the answers of their tools' ``status``; ``disks`` are those
     of SBD with (error, slots); ``drift`` is part -> changes that the pillar wants; ``proofs`` are
@@ -32,8 +34,8 @@ class Observed:
     """
 
     node: str
-    corosync: Mapping[str, Any] = field(default_factory=dict)
-    pacemaker: Mapping[str, Any] = field(default_factory=dict)
+    corosync: Mapping[str, Any] | Unknown = field(default_factory=dict)
+    pacemaker: ClusterState | Unknown = field(default_factory=NOT_RUNNING.copy)
     disks: Mapping[str, tuple[str, Mapping[str, str]]] = field(default_factory=dict)
     drift: Mapping[str, int] = field(default_factory=dict)
     proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
@@ -96,8 +98,10 @@ def _gauges(name: str, text: str, label: str, values: Mapping[str, float]) -> Me
 
 def _membership(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     corosync = observed.corosync
-    runs = bool(corosync.get("running"))
     yield _gauge("kvmha_nodes_configured", "Nodes listed in the pillar.", len(spec.nodes))
+    if isinstance(corosync, Unknown):
+        return
+    runs = bool(corosync.get("running"))
     yield _gauge("kvmha_corosync_up", "Whether corosync runs on this node.", runs)
     if not runs:
         return
@@ -113,22 +117,24 @@ def _membership(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     yield Metric(
         "kvmha_link_up",
         "Whether the knet link from this node to a peer is connected.",
-        tuple(_links(spec, observed)),
+        tuple(_links(spec, observed.node, corosync)),
     )
 
 
-def _links(spec: ClusterSpec, observed: Observed) -> Iterator[Sample]:
+def _links(spec: ClusterSpec, own: str, corosync: Mapping[str, Any]) -> Iterator[Sample]:
     names = {str(node.id): node.name for node in spec.nodes}
-    for number, peers in observed.corosync.get("links", {}).items():
+    for number, peers in corosync.get("links", {}).items():
         for peer, state in peers.items():
             name = names.get(peer, peer)
-            if name != observed.node:
+            if name != own:
                 yield Sample(state == "connected", {"link": number, "peer": name})
 
 
 def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     pacemaker = observed.pacemaker
-    runs = bool(pacemaker.get("running"))
+    if isinstance(pacemaker, Unknown):
+        return
+    runs = pacemaker["running"]
     yield _gauge("kvmha_pacemaker_up", "Whether Pacemaker runs on this node.", runs)
     if not runs:
         return
@@ -164,7 +170,7 @@ def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     yield _gauge("kvmha_fencing_failures", "Failed actions in the fencing history.", failed)
 
 
-def _hosts(pacemaker: Mapping[str, Any], resource: str) -> list[str]:
+def _hosts(pacemaker: ClusterState, resource: str) -> list[str]:
     return [
         node
         for status in pacemaker["resources"]
@@ -173,7 +179,7 @@ def _hosts(pacemaker: Mapping[str, Any], resource: str) -> list[str]:
     ]
 
 
-def _fenced(history: list[Mapping[str, str]]) -> Iterator[tuple[str, float]]:
+def _fenced(history: list[dict[str, str]]) -> Iterator[tuple[str, float]]:
     """Yield node and time, oldest first, so that the last one stays."""
     for event in reversed(history):
         time = timestamp(event.get("completed"))

@@ -19,6 +19,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.core.unknown import Unknown
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_running as corosync_running
 from kvmha.fencing import system_sbd as sbd
@@ -103,8 +104,9 @@ def observe(
             errors.append(part)
             return default
 
-    membership = attempt("corosync", lambda: corosync.status(runner), {})
-    state = attempt("pacemaker", lambda: pacemaker.status(runner), {})
+    unread = Unknown("see kvmha_collect_error")
+    membership = attempt("corosync", lambda: corosync.status(runner), unread)
+    state = attempt("pacemaker", lambda: pacemaker.status(runner), unread)
     drift = {
         part: attempt(f"drift-{part}", count, None)
         for part, count in {
@@ -113,8 +115,10 @@ def observe(
         }.items()
     }
     # A mount whose lock manager waits would keep us waiting too: then filesystems are left out.
-    calm = membership.get("quorate") and not any(
-        flags["unclean"] for flags in state.get("nodes", {}).values()
+    calm = (
+        unread not in (membership, state)
+        and membership.get("quorate")
+        and not any(flags["unclean"] for flags in state.get("nodes", {}).values())
     )
     filesystems = spec.storage.filesystems if calm else ()
     # These may hang with the storage, which is when the metrics matter most.

@@ -10,6 +10,7 @@ from typing import Any
 from kvmha.core.values import timestamp
 from kvmha.pacemaker import format_attrd as attrd
 from kvmha.pacemaker.cib.history import FailedMigration
+from kvmha.pacemaker.format_crm_mon import ClusterState
 
 _UNREACHABLE = re.compile(r",(stalled|lost):([^,]+)")
 _STORAGE = (":Filesystem", ":LVM-activate", ":LVM", ":controld", ":lvmlockd", ":clvmd")  # agents
@@ -102,7 +103,7 @@ class Look:
         return 0 < self.oldest_action < time
 
     @classmethod
-    def of(cls, time: float, status: Mapping[str, Any], reports: str) -> Look:
+    def of(cls, time: float, status: ClusterState, reports: str) -> Look:
         """Read what ``crm_mon.parse`` returns, and attrd_updater's reports of storage-watch."""
         nodes = status["nodes"]
         unclean = tuple(name for name, node in nodes.items() if node["unclean"])
@@ -145,7 +146,7 @@ class Look:
 
 
 def _resource(
-    status: Mapping[str, Any], instances: Sequence[Mapping[str, Any]], online: Sequence[str]
+    status: ClusterState, instances: Sequence[Mapping[str, Any]], online: Sequence[str]
 ) -> Resource:
     well = (it for it in instances if it["role"] in ("Started", "Migrating") and not it["failed"])
     first = instances[0]
@@ -158,7 +159,7 @@ def _resource(
     )
 
 
-def _fencings(status: Mapping[str, Any], result: str) -> dict[str, Fencing]:
+def _fencings(status: ClusterState, result: str) -> dict[str, Fencing]:
     attempts = sorted(
         (timestamp(event.get("completed")) or 0.0, event["target"], event.get("delegate", ""))
         for event in status["fencing_history"]
@@ -168,7 +169,7 @@ def _fencings(status: Mapping[str, Any], result: str) -> dict[str, Fencing]:
 
 
 def _failures(
-    status: Mapping[str, Any], vms: Mapping[str, str], storage: Collection[str]
+    status: ClusterState, vms: Mapping[str, str], storage: Collection[str]
 ) -> Iterator[Failure]:
     """A probe is left out: it also fails on a host that has never run the VM."""
     blocked = {item["id"] for item in status["resources"] if item["blocked"]}

@@ -1,10 +1,10 @@
-"""What ``crm_mon --output-as=xml`` says of a cluster, as plain data."""
+"""The output of ``crm_mon --output-as=xml``, as typed plain data."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict
-from typing import Any
+from typing import Any, TypedDict
 from xml.sax.saxutils import unescape
 
 from kvmha.core import xml_text
@@ -14,7 +14,44 @@ from kvmha.pacemaker.cib.history import FailedMigration
 from kvmha.pacemaker.cib.read import number
 from kvmha.pacemaker.format_operation import resource_of
 
-NOT_RUNNING: dict[str, Any] = {
+
+class Resource(TypedDict):
+    """One instance of a resource."""
+
+    id: str
+    clone: str | None
+    group: str | None
+    agent: str | None
+    role: str
+    nodes: list[str]
+    active: bool
+    failed: bool
+    managed: bool
+    blocked: bool
+    orphaned: bool
+
+
+class ClusterState(TypedDict):
+    """Pacemaker's view of its partition."""
+
+    running: bool
+    dc: str | None
+    quorate: bool
+    nodes: dict[str, dict[str, Any]]  # id, each of _NODE_FLAGS, and perhaps POWEROFF
+    resources: list[Resource]
+    transitions: dict[str, dict[str, Any]]  # see ``transitions``
+    failures: list[dict[str, Any]]  # crm_mon's attributes, ``resource`` and ``recovered``
+    failed_migrations: list[dict[str, Any]]  # those that pin a VM: see ``FailedMigration``
+    given_up: dict[str, list[str]]  # resource -> the nodes where it is not tried again
+    fencing_history: list[dict[str, str]]
+    options: dict[str, str | bool]  # stonith_enabled, maintenance_mode, ...
+    disabled: list[str]  # resources with the target role Stopped
+    stopped: list[str]  # those, and the VMs that a restart keeps stopped
+    leaving: list[str]  # nodes that shut down
+    oldest_action: str  # the time of the first that Pacemaker remembers, if any
+
+
+NOT_RUNNING: ClusterState = {
     "running": False,
     "dc": None,
     "quorate": False,
@@ -34,7 +71,6 @@ NOT_RUNNING: dict[str, Any] = {
 
 POWEROFF = "kvmha-poweroff"  # a node attribute; a node that has it gets this key
 _NODE_FLAGS = ("online", "standby", "maintenance", "unclean", "pending")
-_RESOURCE_FLAGS = ("active", "failed", "managed", "blocked", "orphaned")
 _QUOTES = {"&apos;": "'", "&quot;": '"'}
 RUNS = ("Started", "Promoted", "Unpromoted", "Master", "Slave")
 _UNPROBED = "being checked after a failed migration"
@@ -42,17 +78,8 @@ _CHANGING = ("Starting", "Stopping", "Migrating")
 
 
 @output_of("crm_mon")
-def parse(xml: str) -> dict[str, Any]:
+def parse(xml: str) -> ClusterState:
     """Return the state of the cluster that ``xml`` tells.
-
-    Keys: running; dc (name or None); quorate; nodes ({name: {online, standby, maintenance,
-    unclean, pending, id}}); resources (one entry for each instance: id, clone, group, agent,
-    role, nodes, active, failed, managed, blocked, orphaned); failures (crm_mon's words,
-    resource, recovered); given_up ({resource: nodes where it has failed too often, or in its start,
-    and is not tried again}); fencing_history; options (stonith_enabled, maintenance_mode, ...);
-    transitions (see ``transitions``); failed_migrations (those that pin a VM: resource, source,
-    target, time, reason); stopped (resources that are kept stopped on purpose); leaving (nodes that
-    shut down); oldest_action (crm_mon's time of the first that Pacemaker remembers, if any).
 
     Pacemaker lists a failure until somebody clears it. It is ``recovered`` where the resource runs
     well by now, and can run where it failed: there it has not used up its tries. A fencing device
@@ -154,7 +181,7 @@ def _given_up(root: Any) -> dict[str, list[str]]:
 
 
 def _failure(
-    item: Any, resources: Sequence[Mapping[str, Any]], given_up: Mapping[str, Sequence[str]]
+    item: Any, resources: Sequence[Resource], given_up: Mapping[str, Sequence[str]]
 ) -> dict[str, Any]:
     name, node = resource_of(item.get("op_key") or ""), item.get("node")
     recovered = _runs_well(name, node, resources, is_given_up=node in given_up.get(name, ()))
@@ -162,9 +189,7 @@ def _failure(
     return {**item.attrib, "exitreason": reason, "resource": name, "recovered": recovered}
 
 
-def _runs_well(
-    name: str, node: str, resources: Sequence[Mapping[str, Any]], *, is_given_up: bool
-) -> bool:
+def _runs_well(name: str, node: str, resources: Sequence[Resource], *, is_given_up: bool) -> bool:
     for resource in resources:
         if (
             resource["id"].partition(":")[0] != name
@@ -181,11 +206,11 @@ def _runs_well(
 def _node(node: Any) -> dict[str, Any]:
     path = "string(../../node_attributes/node[@name=$node]/attribute[@name=$name]/@value)"
     request = str(node.xpath(path, node=node.get("name", ""), name=POWEROFF))
-    found = {"id": node.get("id"), **_flags(node, _NODE_FLAGS)}
+    found = {"id": node.get("id"), **{it: node.get(it) == "true" for it in _NODE_FLAGS}}
     return found | {POWEROFF: request} if request else found
 
 
-def _resource(item: Any) -> dict[str, Any]:
+def _resource(item: Any) -> Resource:
     around = {parent.tag: parent.get("id") for parent in item.iterancestors()}
     return {
         "id": item.get("id"),
@@ -194,12 +219,12 @@ def _resource(item: Any) -> dict[str, Any]:
         "agent": item.get("resource_agent"),
         "role": item.get("role"),
         "nodes": [node.get("name") for node in item.iterfind("node")],
-        **_flags(item, _RESOURCE_FLAGS),
+        "active": item.get("active") == "true",
+        "failed": item.get("failed") == "true",
+        "managed": item.get("managed") == "true",
+        "blocked": item.get("blocked") == "true",
+        "orphaned": item.get("orphaned") == "true",
     }
-
-
-def _flags(item: Any, names: tuple[str, ...]) -> dict[str, bool]:
-    return {name: item.get(name) == "true" for name in names}
 
 
 def _value(text: str) -> str | bool:

@@ -57,12 +57,14 @@ def _env(cib_file: str | None) -> Mapping[str, str] | None:
     return {"CIB_file": cib_file} if cib_file else None
 
 
-def status(runner: Runner, cib_file: str | None = None, *, timeout: float = 60.0) -> dict[str, Any]:
+def status(
+    runner: Runner, cib_file: str | None = None, *, timeout: float = 60.0
+) -> crm_mon.ClusterState:
     """Return the state of the cluster, from one ``crm_mon``; see ``crm_mon.parse``."""
     argv = ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"]
     done = runner.attempt(argv, ok=(0, *NOT_CONNECTED), timeout=timeout, env=_env(cib_file))
     if done is None or done.returncode in NOT_CONNECTED:
-        return dict(crm_mon.NOT_RUNNING)
+        return crm_mon.NOT_RUNNING.copy()
     return crm_mon.parse(done.stdout)
 
 
@@ -76,9 +78,9 @@ def status_and_limits(
     answer = status(runner, cib_file, timeout=timeout)
     text = query(runner, cib_file) if answer["given_up"] else None
     if not text:
-        return answer | {"limits": {}}
+        return {**answer, "limits": {}}
     limits = retries.limits(root := cib.parse(text), answer["given_up"])
-    return answer | {"limits": limits, "retried": sorted(retries.retried(root) & limits.keys())}
+    return {**answer, "limits": limits, "retried": sorted(retries.retried(root) & limits.keys())}
 
 
 def verify(runner: Runner, cib_file: str | None = None) -> list[str]:

@@ -1,22 +1,23 @@
-"""What the master tells of a cluster, from all its nodes: status, explanations, support data."""
+"""The views of a cluster that the master collects: status, explanations, support data."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
-from kvmha.health import explain_text, system_fencing_history, system_gather
+from kvmha.core.unknown import Unknown
+from kvmha.health import explain_text, system_explain, system_fencing_history, system_gather
 from kvmha.health import support as health_support
+from kvmha.health.explain import Placement
 from kvmha.health.problems import status as status_of
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_silence as silence
-from kvmha.jobs.system_nodes import Nodes
+from kvmha.jobs.system_nodes import SILENT, Nodes, Wait, is_silent
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
-from kvmha.salt_adapter.call_minions import Answers, Awaited, call_minions_fast, doubtful
+from kvmha.salt_adapter.call_minions import doubtful
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
 from kvmha.status.figures import Figures
 from kvmha.status.system_deleted import deleted_vms
 from kvmha.status.system_node import figures
@@ -25,23 +26,18 @@ from kvmha.status.system_node import figures
 def observe(
     master: Master,
     spec: dict[str, Any] | None = None,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     light: bool = False,
     drift: bool | str = False,
-    *,
-    awaits_members: bool = False,
 ) -> dict[str, Any]:
     """Return the cluster as its nodes see it now: see ``kvmha_master.observe``."""
-    snapshot = _observe(
-        master, spec, silent, light=light, drift=drift, awaits_members=awaits_members
-    )
-    return dict(serialize.to_dict(snapshot))
+    return dict(serialize.to_dict(_observe(master, spec, silent, LOCAL if light else USUAL, drift)))
 
 
 def status(
     master: Master,
     spec: dict[str, Any] | None = None,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     drift: bool | str = True,
 ) -> dict[str, Any]:
     """Return the cluster as plain data of ``Status``, and keep the history of fencing."""
@@ -53,7 +49,7 @@ def status(
     except KvmhaError as error:
         known = {}
         troubles.append(str(error))
-    snapshot = _observe(master, spec, silent, drift=drift, awaits_members=True)
+    snapshot = _observe(master, spec, silent, USUAL, drift)
     cluster_status = status_of(cluster, snapshot, known, deleted_vms(master, cluster, snapshot))
     try:
         if not troubles:
@@ -74,33 +70,43 @@ def explain(
     master: Master,
     vm: str,
     spec: dict[str, Any] | None = None,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
 ) -> dict[str, Any]:
     """Return why VM ``vm`` runs where it does, or does not run: ``text`` and its parts.
 
     The DC is asked; where partitions have one each, all of them, the quorate one first.
     """
-    pillar, cluster = master.cluster(spec)
+    nodes = Nodes.of(master, *master.cluster(spec), silent)
 
-    def dcs(answers: Sequence[Mapping[str, Any]]) -> Iterable[str]:
-        """The DC runs the scheduler, while the others only name it."""
-        return {str(answer["dc"]) for answer in answers if answer.get("dc")}
+    def waits(answers: Mapping[str, Placement | Unknown]) -> dict[str, Wait]:
+        dcs = {it.dc for it in answers.values() if isinstance(it, Placement) and it.dc}
+        return dict.fromkeys(nodes.minions.keys() - dcs, Wait.BRIEFLY) if dcs else {}
 
-    for always in (False, True):
-        arguments = {"spec": pillar, "vm": vm, "always": always}
-        answers = _ask(master, cluster, "kvmha_observe.explain", silent, arguments, awaited=dcs)
-        if any(answer and answer.get("headline") for answer in answers.values()):
-            break
-    return explain_text.joined(vm, answers)
+    answers = nodes.try_until(waits, nodes.minions, system_explain.placement, str(vm))
+    if not any(isinstance(it, Placement) and it.explanation for it in answers.values()):
+        alive = [node for node, it in answers.items() if not is_silent(it)]
+        answers |= nodes.try_each(alive, system_explain.own_placement, str(vm))
+    return explain_text.joined(vm, answers, [node for node, it in answers.items() if is_silent(it)])
 
 
 def support(
-    master: Master, spec: dict[str, Any] | None = None, silent: float = system_gather.SILENT
+    master: Master, spec: dict[str, Any] | None = None, silent: float = 0
 ) -> dict[str, Any]:
-    """Return what the support report tells beside plan and status: see ``kvmha.health.support``."""
-    cluster = master.cluster(spec)[1]
-    answers = _ask(master, cluster, "kvmha_observe.versions", silent, {})
-    return health_support.facts(cluster, master.document(spec), answers)
+    """Return the support report's facts beside plan and status: see ``kvmha.health.support``."""
+    pillar, cluster = master.cluster(spec)
+    nodes = Nodes.of(master, pillar, cluster, silent)
+
+    def parse(_node: str, response: Any) -> Mapping[str, Any] | Unknown:
+        return response if isinstance(response, Mapping) else Unknown("invalid response")
+
+    # By its released name: the versions matter most where a node has another one.
+    answers = nodes.salt(nodes.minions, "kvmha_observe.versions", {}, parse)
+    versions: dict[str, Mapping[str, Any] | None] = {
+        node: {"error": it.reason} if isinstance(it, Unknown) else it
+        for node, it in answers.items()
+    }
+    versions |= {node: None for node, it in answers.items() if it == SILENT}
+    return health_support.facts(cluster, master.document(spec), versions)
 
 
 def host_figures(master: Master) -> dict[str, Figures]:
@@ -110,25 +116,13 @@ def host_figures(master: Master) -> dict[str, Figures]:
     return {node: it for node, it in answers.items() if isinstance(it, Figures)}
 
 
-def _ask(
-    master: Master,
-    cluster: ClusterSpec,
-    function: str,
-    silent: float,
-    kwargs: dict[str, Any],
-    *,
-    awaited: Awaited | None = None,
-) -> Answers:
-    publish, clock = master.publish, master.world.clock
-    return call_minions_fast(
-        publish, cluster, function, kwargs, silent=float(silent), clock=clock, awaited=awaited
-    )
-
-
 def _observe(
-    master: Master, spec: dict[str, Any] | None, silent: float, **options: Any
+    master: Master,
+    spec: dict[str, Any] | None,
+    silent: float,
+    aspects: frozenset[Aspect],
+    drift: bool | str,
 ) -> Snapshot:
-    needs, drift = LOCAL if options.get("light") else USUAL, options.get("drift")
-    needs |= {Aspect.COMPARISON} if drift else set()
     nodes = Nodes.of(master, *master.cluster(spec), silent)
-    return system_gather.observe_cluster(nodes, needs, all_drift=drift == "all")
+    aspects = aspects | {Aspect.COMPARISON} if drift else aspects
+    return system_gather.observe_cluster(nodes, aspects, all_drift=drift == "all")

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from kvmha.core.errors import KvmhaError
 from kvmha.health.leader import leader
-from kvmha.health.system import of_crm_mon
 from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.observing.facts.crm import of_crm_mon
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, Attempts, History
@@ -47,7 +47,7 @@ def _own_vms(here: NodeContext) -> list[Vm]:
     if not (status["running"] and status["quorate"]):
         return []
     seen = of_crm_mon(status)
-    first = leader([node.name for node in here.cluster.nodes], seen["online"], seen["flags"])
+    first = leader([node.name for node in here.cluster.nodes], seen.online, seen.flags)
     places = [[here.node], []] if first == here.node else [[here.node]]
     vms = (vm for vm in here.cluster.vms if hosts_of(status, vm.name) in places)
     return [vm for vm in vms if Path(here.cluster.folder_of(vm)).is_dir()]

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import pause
 from kvmha.drills import system_records as drill_records
 from kvmha.drills.record import Record
 from kvmha.health import guests, system_gather
 from kvmha.health.snapshot import Snapshot
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.status.system_master import observe
 from kvmha.watch import changes, watch
+
+_SHOWN = (
+    LOCAL | guests.NEEDS | {Aspect.SCHEDULE, Aspect.ADOPTION, Aspect.FILESYSTEMS, Aspect.SBD_DISKS}
+)
 
 
 def follow(
@@ -22,7 +26,7 @@ def follow(
     spec: dict[str, Any] | None = None,
     interval: float = 5.0,
     count: int = 0,
-    silent: float = system_gather.SILENT,
+    silent: float = 0,
     light: bool = False,
 ) -> dict[str, Any]:
     """Look at the cluster every ``interval`` seconds and tell what changes; return ``looks``.
@@ -31,10 +35,13 @@ def follow(
     others. ``light`` looks touch no shared disk, and so see no heartbeat on a serial line. See
     ``kvmha.watch.watch``. Changes nothing.
     """
-    cluster = master.cluster(spec)[1]
+    pillar, cluster = master.cluster(spec)
+    nodes = Nodes.of(master, pillar, cluster, silent or cluster.deadlines.check / 1000)
+    aspects = LOCAL | {Aspect.CONFIGURATION} if light else _SHOWN
 
     def snapshot() -> Snapshot:
-        return serialize.from_dict(Snapshot, observe(master, spec, silent=silent, light=light))
+        master.absent.clear()  # a host that boots answers before it is a member
+        return system_gather.observe_cluster(nodes, aspects)
 
     looks = watch.follow(
         snapshot,

@@ -7,10 +7,12 @@ import json
 from kvmha.core import serialize
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills.record import Breach, Record, StepRecord
-from kvmha.health.snapshot import Link, ObservedNode, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.timeline import Sample
+from kvmha.observing.facts.aspects import Link
+from tests.observed import observed
 
-SEEN = ObservedNode(
+SEEN = observed(
     "ha-host1",
     answered=True,
     corosync=True,
@@ -23,7 +25,7 @@ SEEN = ObservedNode(
     domains={"web1": "running"},
     addresses=("192.168.56.200",),
 )
-SNAPSHOT = Snapshot(12.5, (SEEN, ObservedNode("ha-host3")))
+SNAPSHOT = Snapshot(12.5, (SEEN, ObservedNode.unseen("ha-host3")))
 
 
 def test_a_record_comes_back_as_it_was():
@@ -55,8 +57,8 @@ def test_keys_of_a_later_version_are_left_out():
 
 
 def test_partitions_are_told_once_and_largest_first():
-    other = ObservedNode("ha-host3", answered=True, corosync=True, members=("ha-host3",))
-    twin = ObservedNode("ha-host2", answered=True, corosync=True, members=("ha-host2", "ha-host1"))
+    other = observed("ha-host3", corosync=True, members=("ha-host3",))
+    twin = observed("ha-host2", corosync=True, members=("ha-host2", "ha-host1"))
     partitions = Snapshot(0.0, (other, SEEN, twin)).partitions
     assert partitions == (
         Partition(("ha-host1", "ha-host2"), quorate=True, dc="ha-host1"),

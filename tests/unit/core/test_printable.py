@@ -6,10 +6,10 @@ import pytest
 
 from kvmha.core import printable
 from kvmha.deployment import report
-from kvmha.health import system_gather
 from kvmha.pillar import load
 from kvmha.salt_adapter.call_minions import call_minions
 from tests.check_all import check_all
+from tests.observed import snapshot_from
 
 EVIL = "\x1b]0;owned\x07\x1b[2J\r\u202eok\u2066\x00\x9b1m\ud800\ufeff"
 FAKED = "lost\nThe cluster is up."
@@ -70,7 +70,7 @@ def test_answers_of_nodes_are_printable(example):
 def test_one_node_that_talks_nonsense_does_not_hide_the_others(example, answer):
     spec = load(example("lab"))
     first, second, _ = (node.name for node in spec.nodes)
-    snapshot = system_gather.snapshot(spec, {first: answer, second: {"dc": FAKED}}, 0.0)
+    snapshot = snapshot_from(spec, {first: answer, second: {"dc": FAKED}}, 0.0)
     assert snapshot.nodes[1].dc == "lost The cluster is up."
     assert snapshot.nodes[0].name == first
     assert "invalid response" in snapshot.nodes[0].errors["look"]

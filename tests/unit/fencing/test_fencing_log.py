@@ -9,9 +9,10 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.fencing import format_log as fencing_log
 from kvmha.health import fencing_history, system_fencing_history
-from kvmha.health import system as look
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.system_services import fenced
 from kvmha.pillar import load
+from tests.observed import observed
 
 NOW = datetime(2027, 1, 2, 3, 4, 5)
 PACEMAKER_21 = """\
@@ -51,9 +52,9 @@ def test_older_words_are_read_too():
 
 def test_the_end_of_the_log_is_read_and_a_missing_one_is_empty(tmp_path):
     path = tmp_path / "pacemaker.log"
-    assert look.fenced(path) == []
+    assert fenced(path) == []
     path.write_bytes(b"x" * 100 + b"\xff\n" + PACEMAKER_21.encode())
-    assert [event["device"] for event in look.fenced(path)] == ["fencing-sbd", "fencing-ipmi1"]
+    assert [event["device"] for event in fenced(path)] == ["fencing-sbd", "fencing-ipmi1"]
 
 
 @pytest.fixture
@@ -70,7 +71,7 @@ def test_each_device_has_its_own_proof(spec):
         "delegate": "ha-host1",
         "completed": "2026-11-27 20:53:44Z",
     }
-    node = ObservedNode("ha-host1", answered=True, fenced=logged, fencing_history=(event,))
+    node = observed("ha-host1", fenced=logged, fencing_history=(event,))
     known = fencing_history.merge(spec, {}, Snapshot(NOW.timestamp(), (node,)))
     assert known["ha-host2"].devices == ("sbd", "ipmi1")
     assert list(known["ha-host2"].proven) == ["sbd"]

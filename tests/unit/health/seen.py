@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from kvmha.core.errors import texts
 from kvmha.core.serialize import from_dict
-from kvmha.health import gates, system_gather
+from kvmha.health import gates
 from kvmha.health.facts import HostFacts
+from tests.observed import snapshot_from
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]
 SBD = "/dev/disk/by-id/scsi-lab-sbd"
@@ -27,7 +28,7 @@ def hosts(facts, cls=HostFacts):
 
 def problems(spec, answers, gate="validated"):
     """Return what keeps ``gate`` closed when the nodes answer ``answers``."""
-    return gates.gate(gate).problems(spec, system_gather.snapshot(spec, answers, 0.0))
+    return gates.gate(gate).problems(spec, snapshot_from(spec, answers, 0.0))
 
 
 def lines(spec, answers, gate="validated"):

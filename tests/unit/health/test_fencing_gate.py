@@ -5,9 +5,10 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import texts
-from kvmha.health import preflight, system_gather
+from kvmha.health import preflight
 from kvmha.health.problems import status
 from kvmha.pillar import load
+from tests.observed import snapshot_from
 from tests.unit.health.seen import NAMES, STORE, hosts, lines
 
 DISKS = [f"/dev/disk/by-id/sbd{number}" for number in range(3)]
@@ -28,7 +29,7 @@ def with_lost(healthy, count):
 def test_fencing_works_without_one_of_three_disks_and_that_is_a_note(three, healthy):
     answers = with_lost(healthy, 1)
     assert lines(three, answers) == []
-    judged = status(three, system_gather.snapshot(three, answers, 0.0))
+    judged = status(three, snapshot_from(three, answers, 0.0))
     assert judged.problems == ()
     assert judged.notes[0].startswith(f"ha-host1: SBD disk {DISKS[0]}: it is gone")
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import problems_storage, system_gather
+from kvmha.health import problems_storage
 from kvmha.health.status import combined
 from kvmha.pillar import load
+from tests.observed import snapshot_from
 
 BOTH = ["ha-host1", "ha-host2"]
 
@@ -15,7 +16,7 @@ def inactive(spec, **where):
     """Return what is wrong with the volumes when Pacemaker has them active on these nodes."""
     node = {"pacemaker": True, "corosync": True, "quorate": True, "members": BOTH, "online": BOTH}
     resources = {f"lv-vg--vms-{name}": nodes for name, nodes in where.items()}
-    snapshot = system_gather.snapshot(spec, {"ha-host1": {**node, "resources": resources}}, 0.0)
+    snapshot = snapshot_from(spec, {"ha-host1": {**node, "resources": resources}}, 0.0)
     problems = problems_storage.storage(spec, combined(spec, snapshot))
     return [problem.message for problem in problems if problem.code == "VOLUME_INACTIVE"]
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.health import gates, guests, system_gather
+from kvmha.health import gates, guests
+from tests.observed import snapshot_from
 from tests.unit.health.seen import SBD, STORE, change, lines, problems
 
 ALL = list(gates.GATES)
@@ -177,8 +178,7 @@ BEFORE_DISKS = ("quorate", "fencing")  # a node that has lost a disk can be a me
 )
 def test_heartbeat_must_go_on(spec, before, after, count):
     looks = [
-        system_gather.snapshot(spec, {"ha-host1": {"heartbeats": beats}}, 0.0)
-        for beats in (before, after)
+        snapshot_from(spec, {"ha-host1": {"heartbeats": beats}}, 0.0) for beats in (before, after)
     ]
     assert len(list(guests.standing(spec, *looks))) == count
 
@@ -186,7 +186,7 @@ def test_heartbeat_must_go_on(spec, before, after, count):
 def test_a_heartbeat_that_cannot_be_read_is_not_blamed_on_the_guest(spec):
     """Chaos, seed 193: the filesystem was slow, and both guests were said to stand still."""
     answer = {"domains": {"web1": "running"}, "errors": {"heartbeats": "no response"}}
-    look = system_gather.snapshot(spec, {"ha-host1": answer}, 0.0)
+    look = snapshot_from(spec, {"ha-host1": answer}, 0.0)
     (problem,) = guests.standing(spec, look, look)
     assert problem.message == "the heartbeat cannot be read on ha-host1: no response"
 
@@ -194,7 +194,7 @@ def test_a_heartbeat_that_cannot_be_read_is_not_blamed_on_the_guest(spec):
 @pytest.mark.parametrize("first", [{}, {"ha-host1": {"errors": {"heartbeats": "no response"}}}])
 def test_one_value_does_not_show_that_a_heartbeat_advances(spec, first):
     second = {"ha-host1": {"domains": {"web1": "running"}, "heartbeats": {"web1": 5}}}
-    looks = [system_gather.snapshot(spec, answers, 0.0) for answers in (first, second)]
+    looks = [snapshot_from(spec, answers, 0.0) for answers in (first, second)]
     (problem,) = guests.standing(spec, *looks)
     assert problem.message == "the heartbeat cannot be read on ha-host1: no response"
 

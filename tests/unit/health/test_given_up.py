@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import answers, gates, problems_vms, system_gather
+from kvmha.health import answers, gates, problems_vms
 from kvmha.health.status import combined
-from kvmha.health.system import of_crm_mon
+from tests.observed import flat_crm, snapshot_from
 from tests.unit.health.seen import NAMES, problems
 
 MENDED = "fix the cause, then crm_resource --cleanup"
@@ -56,7 +56,7 @@ def given_up(spec, healthy):
             "transitions": {},
         } | status
         for answer in healthy.values():
-            answer.update(of_crm_mon(status))
+            answer.update(flat_crm(status))
         closed = problems(spec, healthy, gate)
         return gates.is_final(closed), answers.grouped(closed, healthy)
 
@@ -155,7 +155,7 @@ def test_a_gate_that_needs_no_resource_is_not_ended_by_one(given_up):
 def test_a_vm_that_runs_and_can_still_move_is_a_note(spec, healthy, given_up, gate):
     runs = [resource("vm-web1", ["ha-host1"])]
     assert given_up("vm-web1", ["ha-host2"], runs, gate) == (False, [])
-    (note,) = problems_vms.past_failures(combined(spec, system_gather.snapshot(spec, healthy, 0.0)))
+    (note,) = problems_vms.past_failures(combined(spec, snapshot_from(spec, healthy, 0.0)))
     assert note.text() == (
         "vm-web1 is running, but is banned from the node where it failed:"
         " vm-web1_start_0 on ha-host2: not running"

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import gates, system, system_gather
+from kvmha.health import gates, system
 from kvmha.health.problems import status
 from kvmha.host import system as host
 from kvmha.pillar import load
+from tests.observed import snapshot_from
 
 MONITOR = {"vms[0].heartbeat": "cpu", "vms[0].monitor": {"guest_agent": True}}
 
@@ -38,7 +39,7 @@ MONITOR = {"vms[0].heartbeat": "cpu", "vms[0].monitor": {"guest_agent": True}}
 def test_a_guest_answers_only_while_its_monitor_passes(example, changed, healthy, answer, state):
     spec = load(changed(example("lab"), MONITOR))
     healthy["ha-host1"] |= {"monitored": ["web1"]} | answer
-    (vm,) = status(spec, system_gather.snapshot(spec, healthy, 30.0)).vms
+    (vm,) = status(spec, snapshot_from(spec, healthy, 30.0)).vms
     assert vm.state == state
 
 

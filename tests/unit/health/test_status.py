@@ -8,24 +8,19 @@ node, then for each node by its name (null: silent). Keys replace whole keys of 
 from __future__ import annotations
 
 import json
-from contextlib import nullcontext
-from types import SimpleNamespace
 
 import pytest
 import yaml
 
 from kvmha.core import serialize
-from kvmha.core.errors import KvmhaError
 from kvmha.core.values import timestamp
-from kvmha.health import fencing_history, system_gather
-from kvmha.health.explain import Explanation
+from kvmha.health import fencing_history
 from kvmha.health.problems import status
 from kvmha.health.status import Status
 from kvmha.health.text import WIDTH, text
 from kvmha.pillar import load
-from kvmha.salt_adapter import call_minions as ask
-from kvmha.status import system_master
 from tests.conftest import ROOT
+from tests.observed import snapshot_from
 
 FOLDER = ROOT / "tests/cases/status"
 CASES = sorted(path for path in FOLDER.iterdir() if path.is_dir())
@@ -51,7 +46,7 @@ def read(name):
 
 def found_in(name):
     now, answers, proofs = read(name)
-    return status(SPEC, system_gather.snapshot(SPEC, answers, now), proofs)
+    return status(SPEC, snapshot_from(SPEC, answers, now), proofs)
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
@@ -96,109 +91,26 @@ def test_a_case_other_than_the_healthy_ones_has_something_to_say():
 
 def test_a_node_with_an_error_in_place_of_an_answer_lives():
     answers = read("healthy")[1] | {"ha-host2": {"error": "no lxml"}}
-    node = system_gather.snapshot(SPEC, answers, 0.0).node("ha-host2")
-    assert node.answered and node.errors == {"look": "no lxml"}
-
-
-class Master:
-    """Minions that answer after so many seconds, or never, on a clock of its own."""
-
-    def __init__(self, **after):
-        self.after = {f"ha-host{name[1:]}": seconds for name, seconds in after.items()}
-        self.now = 0.0
-
-    def publish(self, minions, function, kwargs):
-        assert minions == ["ha-host1", "ha-host2", "ha-host3"]
-        assert (function, kwargs) == ("test.ping", {})
-        for _ in range(1000):
-            for name, seconds in self.after.items():
-                if self.now - 0.25 < seconds <= self.now:
-                    yield {name: {"ret": {"at": self.now}}}
-            yield None
-            self.now += 0.25
-
-    def ask(self, silent):
-        return ask.call_minions_fast(
-            self.publish, SPEC, "test.ping", {}, silent=silent, clock=lambda: self.now
-        )
-
-
-@pytest.mark.parametrize(
-    ("after", "seconds", "silent"),
-    [
-        ({"n1": 1, "n2": 2, "n3": 2}, 2, []),
-        ({"n1": 1, "n2": 2}, 7.25, ["ha-host3"]),
-        ({"n1": 9, "n2": 9, "n3": 13}, 13, []),  # a busy cluster is no dead one
-        ({"n1": 8, "n2": 9, "n3": 17}, 17, []),
-        ({"n1": 9, "n2": 9}, 18.25, ["ha-host3"]),
-        ({"n1": 1, "n2": 1, "n3": 7}, 6.25, ["ha-host3"]),
-        ({}, 15.25, ["ha-host1", "ha-host2", "ha-host3"]),
-    ],
-)
-def test_a_silent_node_costs_no_more_than_was_said(after, seconds, silent):
-    master = Master(**after)
-    answers = master.ask(silent=5)
-    assert [name for name, answer in answers.items() if answer is None] == silent
-    assert master.now == seconds
-
-
-@pytest.mark.parametrize(
-    ("members", "delay", "is_heard", "seconds"),
-    [
-        (["ha-host1", "ha-host3"], 12, True, 12),
-        (["ha-host1", "ha-host3"], 99, False, 16.25),
-        (["ha-host1"], 12, False, 6.25),
-        ([], 12, True, 12),  # those that have responded are out of service
-    ],
-)
-def test_the_status_waits_longer_for_a_busy_member(members, delay, is_heard, seconds):
-    master = Master(n1=1, n2=1, n3=delay)
-
-    def publish(minions, *_):
-        for more in master.publish(minions, "test.ping", {}):
-            yield more and {name: {"ret": {"answered": True, "members": members}} for name in more}
-
-    snapshot = system_gather.observe_cluster(
-        publish, lambda: master.now, SPEC, "", 0.0, awaits_members=True
-    )
-    assert (snapshot.node("ha-host3").answered, master.now) == (is_heard, seconds)
-
-
-@pytest.mark.parametrize(
-    ("early", "is_heard"),
-    [({"dc": "ha-host3"}, True), ({"error": "no Pacemaker"}, True), ({"dc": "ha-host2"}, False)],
-)
-def test_an_explanation_waits_longer_for_the_dc(early, is_heard):
-    nodes = Master(n1=1, n2=1, n3=12)
-    late = serialize.to_dict(Explanation("web1", "web1 runs on ha-host3"))
-
-    def publish(minions, *_):
-        nodes.now = 0.0
-        for more in nodes.publish(minions, "test.ping", {}):
-            yield more and {name: {"ret": late if name == "ha-host3" else early} for name in more}
-
-    world = SimpleNamespace(clock=lambda: nodes.now)
-    master = SimpleNamespace(publish=publish, world=world, cluster=lambda _: ("", SPEC))
-    with nullcontext() if is_heard else pytest.raises(KvmhaError, match="ha-host3: no response"):
-        assert "runs on ha-host3" in system_master.explain(master, "web1")["text"]
+    node = snapshot_from(SPEC, answers, 0.0).node("ha-host2")
+    assert node.answered and node.failure == "no lxml"
 
 
 @pytest.mark.parametrize(("responding", "word"), [(1, "unknown"), (3, "nowhere")])
 def test_without_pacemaker_nothing_is_known_to_be_down_while_a_node_is_silent(responding, word):
     answers = {node.name: {"answered": True} for node in SPEC.nodes[:responding]}
-    words = text(status(SPEC, system_gather.snapshot(SPEC, answers, 0.0))).split()
+    words = text(status(SPEC, snapshot_from(SPEC, answers, 0.0))).split()
     assert {"unknown", "nowhere"}.intersection(words) == {word}
 
 
 def test_the_ledger_outlives_the_history_of_the_cluster():
     now, answers, _ = read("healthy")
-    first = fencing_history.merge(SPEC, {}, system_gather.snapshot(SPEC, answers, now))
+    first = fencing_history.merge(SPEC, {}, snapshot_from(SPEC, answers, now))
     assert first["ha-host3"].time == timestamp("2026-11-24 18:00:00Z")
     assert first["ha-host1"] == fencing_history.NodeFencing("ha-host1", ("sbd",))
     assert first["ha-host3"].proven == {"sbd": first["ha-host3"].time}
     for answer in answers.values():
         answer["fencing_history"] = []
-    assert fencing_history.merge(SPEC, first, system_gather.snapshot(SPEC, answers, now)) == first
+    assert fencing_history.merge(SPEC, first, snapshot_from(SPEC, answers, now)) == first
 
 
 def test_the_manual_shows_what_is_printed():

@@ -9,9 +9,10 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
-from kvmha.health import guests, system_gather
+from kvmha.health import guests
 from kvmha.health.problems import status
 from kvmha.status import system_deleted
+from tests.observed import snapshot_from
 from tests.unit.health.test_status import SPEC, read
 
 HAS, LACKS = '<primitive id="vm-ap2"/>', '<primitive id="vm-ap22"/>'
@@ -22,7 +23,7 @@ def snapshot(case: str, **answers: dict):
     now, recorded, _ = read(case)
     for node, answer in recorded.items():
         recorded[node] = answer and answer | answers.get(node[3:], {})
-    return system_gather.snapshot(SPEC, recorded, now)
+    return snapshot_from(SPEC, recorded, now)
 
 
 @pytest.fixture(scope="module")

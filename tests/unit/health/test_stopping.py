@@ -4,16 +4,17 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.stopping import reset, resets
 from kvmha.operations.maintenance import system_services
 from kvmha.operations.node_removal import system_node as removal
 from kvmha.operations.rolling_restart import system_node as rolling_restart
+from tests.observed import observed
 
 
 def test_a_watchdog_that_could_not_be_read_is_an_obstacle_but_a_dead_host_is_none():
-    unread = ObservedNode("ha-host1", answered=True, errors={"watchdog": "no response within 4 s"})
-    dead = ObservedNode("ha-host2", errors={EVERYTHING: "its minion does not respond"})
+    unread = observed("ha-host1", errors={"watchdog": "no response within 4 s"})
+    dead = observed("ha-host2", answered=False, errors={"look": "its minion does not respond"})
     [reason] = resets(Snapshot(0.0, (unread, dead)), ["ha-host1", "ha-host2"])
     assert reason.startswith("ha-host1: cannot check whether its watchdog can be stopped: no resp")
 

@@ -11,12 +11,14 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.fencing import system_sbd as sbd
-from kvmha.health import gates, system, system_gather, system_incidents
+from kvmha.health import gates, system_incidents
 from kvmha.health.problems import status
 from kvmha.monitoring import system as monitoring
 from kvmha.monitoring.desired import MetricsSettings
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.storage import system_answers, system_health
 from kvmha.storage.format_health import Paths
+from tests.observed import look_at, snapshot_from
 from tests.unit.health.seen import SBD, lines
 
 # In the format of multipath_status in the kernel's drivers/md/dm-mpath.c, with service-time.
@@ -62,11 +64,11 @@ def host(tmp_path, monkeypatch):
 
 
 def judged(spec, answers):
-    return status(spec, system_gather.snapshot(spec, answers, 0.0))
+    return status(spec, snapshot_from(spec, answers, 0.0))
 
 
 def test_a_light_look_sees_unreachable_storage_and_that_is_a_problem(host, spec, healthy):
-    observed = to_dict(system.observe(Runner(), spec, "ha-host1", light=True))
+    observed = to_dict(look_at(Runner(), spec, [Aspect.HOST, Aspect.STORAGE]))
     assert observed["power_cuts"] == {"web1": 1798259245}
     assert observed["failed_migrations"] == {"db1": 1798259200}
     healthy["ha-host1"]["unreachable"] = observed["unreachable"]
@@ -83,7 +85,9 @@ def test_a_host_without_storage_watch_and_multipath_has_nothing_to_tell(host, mo
 
 
 def test_a_failed_path_is_a_problem_that_closes_no_gate(host, spec, healthy):
-    healthy["ha-host1"]["paths"] = to_dict(system.observe(Host(), spec, "ha-host1").paths)
+    healthy["ha-host1"]["paths"] = to_dict(
+        look_at(Host(), spec, [Aspect.REDUNDANCY]).redundancy.paths
+    )
     (problem,) = judged(spec, healthy).problems
     assert problem.startswith("ha-host1: multipath map vmstore has 1 of 2 paths up")
     assert not any(lines(spec, healthy, gate) for gate in gates.GATES)

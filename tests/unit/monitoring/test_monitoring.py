@@ -7,6 +7,7 @@ import json
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
+from kvmha.core.unknown import Unknown
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
 from kvmha.monitoring import desired as monitoring
@@ -124,6 +125,14 @@ def test_a_partition_a_failure_and_a_fencing_are_in_the_figures(example):
         "kvmha_collect_error drift-sbd": 1,
         "kvmha_collect_seconds": 0.25,
     }
+
+
+@pytest.mark.parametrize("part", ["corosync", "pacemaker"])
+def test_a_service_that_does_not_respond_is_not_counted_as_zero(example, part):
+    spec = load(example("lab"))
+    values = figures(spec, seen(**{part: Unknown("too slow")}))
+    assert f"kvmha_{part}_up" not in values
+    assert values.items() < figures(spec, seen()).items()
 
 
 def test_a_node_without_a_cluster_says_so_and_no_more(example):

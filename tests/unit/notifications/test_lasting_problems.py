@@ -15,7 +15,7 @@ from kvmha.core import files, records
 from kvmha.core.runner import Runner
 from kvmha.core.values import timestamp, utc
 from kvmha.health import fencing_history
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications import system_watcher as watcher
 from kvmha.notifications.condition import Condition
@@ -26,6 +26,7 @@ from kvmha.notifications.system_state import STATE, for_status
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar.loader import load
 from tests.conftest import ROOT
+from tests.observed import observed
 
 HOSTS = H1, H2, H3 = "ha-host1", "ha-host2", "ha-host3"
 REASON = "Cannot access storage file"
@@ -241,7 +242,7 @@ def test_problems_and_history_outlast_a_blackout_which_is_told_once(site, exampl
         kept = {it: list(outbox.messages(site.folder / it, outbox.HISTORY)) for it in hosts}
         kinds = [it.kind for it in merged(kept)]
         assert kinds == ["fencing", "vm_failed", "blackout", "resolved", "resolved"]
-    snapshot = Snapshot(site.now, (ObservedNode(H2, **for_status(site.folder / H2)),))
+    snapshot = Snapshot(site.now, (observed(H2, **for_status(site.folder / H2)),))
     assert fencing_history.merge(load(example("lab")), {}, snapshot)[H3].time
 
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import problems_storage, system_gather
+from kvmha.health import problems_storage
 from kvmha.health.status import combined
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
 from kvmha.pacemaker.resources import shorthand
 from kvmha.pillar import load
+from tests.observed import snapshot_from
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]
 
@@ -26,7 +27,7 @@ def problems(spec, **mounts):
         name: {**node, "mounts": ["/srv/vmstore", *mounts.get(name.replace("-", "_"), ())]}
         for name in NODES
     }
-    status = combined(spec, system_gather.snapshot(spec, answers, 0.0))
+    status = combined(spec, snapshot_from(spec, answers, 0.0))
     return [problem.message for problem in problems_storage.storage(spec, status)]
 
 
@@ -71,7 +72,7 @@ def test_only_shared_filesystems_are_read_by_all(spec):
         name: {"test_files": {"vmstore": dict.fromkeys(NODES, "aa"), "dbfiles": {name: name}}}
         for name in NODES
     }
-    status = combined(spec, system_gather.snapshot(spec, files, 0.0))
+    status = combined(spec, snapshot_from(spec, files, 0.0))
     assert list(problems_storage.test_files(spec, status)) == []
 
 

@@ -18,12 +18,13 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import utc
 from kvmha.health import problems_backups, text
 from kvmha.health.problems import problems
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.monitoring import metrics
 from kvmha.monitoring import system as monitoring
+from kvmha.observing.facts.aspects import Crm
 from kvmha.pillar import load
 from kvmha.storage import system_answers
 from kvmha.vm_backup import schedule, system_due, system_probe, system_timer
@@ -34,6 +35,7 @@ from kvmha.vms import system_backup_state
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.system_lock import holder, vm_lock
 from kvmha.vms.tasks.system import Cancelled, running
+from tests.observed import observed
 
 SETTINGS = {"directory": "/mnt/nas", "every": "1d", "hour": 22, "prove_every": "7d"}
 
@@ -101,7 +103,7 @@ def test_a_failed_or_overdue_run_is_a_problem_and_a_metric(cluster):
         "off1": History(),
         "other1": History().after(BACKUP, Attempt(now, freeze_error="VSS failed")),
     }
-    node = ObservedNode("ha-host1", answered=True, backups=histories, backups_since=since)
+    node = observed("ha-host1", backups=histories, backups_since=since)
     status = combined(cluster, Snapshot(now, (node,)))
     found = problems_backups.of_vms(cluster, status)
     assert [(problem.code, problem.message) for problem in found] == [
@@ -186,7 +188,7 @@ def here(document, changed, tmp_path, monkeypatch):
     resources = [{"id": f"vm-{vm}", "active": bool(on), "nodes": on} for vm, on in places.items()]
     status = {"running": True, "quorate": True, "resources": resources}
     monkeypatch.setattr(system_due.pacemaker, "status", lambda _: status)
-    monkeypatch.setattr(system_due, "of_crm_mon", lambda _: {"online": ["ha-host1"], "flags": {}})
+    monkeypatch.setattr(system_due, "of_crm_mon", lambda _: Crm(online=("ha-host1",)))
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {}})
     monkeypatch.setattr(system_timer, "POLL_SECONDS", 0.01)
     for name in (*places, "nas"):
@@ -263,7 +265,7 @@ def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, 
     assert not system_backup_state.directory_error(tmp_path), "that pillar is not deployed"
     system_timer.Dispatcher(lambda: here, tmp_path).run()
     error = system_backup_state.directory_error(tmp_path)
-    node = ObservedNode("ha-host1", answered=True, backups_error=error)
+    node = observed("ha-host1", backups_error=error)
     (problem,) = problems(here.cluster, combined(here.cluster, Snapshot(0, (node,))), ["backups"])
     assert (problem.code, problem.message) == ("BACKUP_DIRECTORY_UNUSABLE", words)
     seen = metrics.Observed("ha-host1", backups_error=error)

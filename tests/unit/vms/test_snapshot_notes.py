@@ -8,6 +8,7 @@ from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.operations.vm_snapshot.system_master import text
 from kvmha.vms.snapshots import listing
 from kvmha.vms.snapshots.format_catalogue import DELETE, Begun, Catalogue, Saved, Usage
+from tests.observed import observed
 
 DAY, MIB = 86_400, 1024**2
 SAVED = (Saved("one", 1, 0.0, "kernel", is_quiesced=True), Saved("two", 2, DAY))
@@ -15,7 +16,7 @@ SAVED = (Saved("one", 1, 0.0, "kernel", is_quiesced=True), Saved("two", 2, DAY))
 
 def notes(days: float, size: int, begun: Begun | None = None) -> dict[str, str]:
     usage = Usage(Catalogue(SAVED, begun), {"one": size, "two": size}, 100 * MIB)
-    sent = serialize.to_dict(ObservedNode("a", vm_snapshots={"web1": usage}))
+    sent = serialize.to_dict(observed("a", vm_snapshots={"web1": usage}))
     node = serialize.from_dict(ObservedNode, sent)
     return {it.code: it.hint for it in problems_vms.snapshots(Snapshot(days * DAY, (node, node)))}
 
@@ -29,7 +30,7 @@ def test_old_large_and_unfinished_snapshots_get_a_note_with_the_command():
 
 
 def test_a_job_that_two_nodes_see_gets_one_note():
-    nodes = tuple(ObservedNode(name, jobs={"web1": "a restore on a"}) for name in "ab")
+    nodes = tuple(observed(name, jobs={"web1": "a restore on a"}) for name in "ab")
     (note,) = problems_vms.busy(Snapshot(0, nodes))
     assert str(note) == "web1 is busy with a restore on a [VM_BUSY]"
 

@@ -11,10 +11,12 @@ from rich.console import Console
 
 from kvmha.core.errors import KvmhaError
 from kvmha.drills.record import Record, StepRecord
-from kvmha.health.snapshot import Link, ObservedNode, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.aspects import Link
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Unreachable
 from kvmha.watch import changes, frame, watch
+from tests.observed import changed, observed
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
 VIPS = {"vip-ap": "192.168.56.200"}
@@ -35,7 +37,7 @@ def seen(name, members=NAMES, **more):
         "online": members,
         "uptime": 100.0,
     }
-    return ObservedNode(name, **(answer | more))
+    return observed(name, **(answer | more))
 
 
 def whole(time=0.0):
@@ -54,7 +56,8 @@ def cut(time=5.0):
     moved = {"domains": {"web1": "running"}, "addresses": (VIPS["vip-ap"],)}
     two = ("ha-host2", "ha-host3")
     return Snapshot(
-        time, (seen(NAMES[0], NAMES[:1]), seen(NAMES[1], two, **moved), ObservedNode(NAMES[2]))
+        time,
+        (seen(NAMES[0], NAMES[:1]), seen(NAMES[1], two, **moved), ObservedNode.unseen(NAMES[2])),
     )
 
 
@@ -95,25 +98,25 @@ def test_what_somebody_has_to_see_is_marked():
 
 
 def test_what_runs_twice_is_on_both():
-    nodes = [dataclasses.replace(node, domains={"web1": "running"}) for node in whole().nodes]
+    nodes = [changed(node, domains={"web1": "running"}) for node in whole().nodes]
     twice = Snapshot(5.0, tuple(nodes[:2]))
     assert "web1: is on ha-host1 and ha-host2" in told(whole(), twice)
 
 
 def test_a_boot_and_lost_daemons_are_told():
     first, *rest = whole().nodes
-    booted = dataclasses.replace(first, uptime=3.0, pacemaker=False, errors={"slots": "no disk"})
+    booted = changed(first, uptime=3.0, pacemaker=False, errors={"slots of a": "no disk"})
     lines = told(whole(), Snapshot(5.0, (booted, *rest)))
     assert lines == [
         "ha-host1: pacemaker is not running",
         "ha-host1: booted 3 s ago",
-        "ha-host1: slots: no disk",
+        "ha-host1: slots of a: no disk",
     ]
 
 
 def with_first(time, **fields):
     first, *rest = whole().nodes
-    return Snapshot(time, (dataclasses.replace(first, **fields), *rest))
+    return Snapshot(time, (changed(first, **fields), *rest))
 
 
 def told_of(name, *looks):

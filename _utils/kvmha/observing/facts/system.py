@@ -47,7 +47,8 @@ def observe(
     look = Look(node, spec, seconds or spec.deadlines.check / 1000, planned, all_drift, differs)
     later = [aspect for aspect in _LATER if aspect in aspects]
     together = {*aspects, *([Aspect.CRM] if later else [])} - {Aspect.MINION, *later}
-    readers = {aspect.value: partial(_reader(aspect), look) for aspect in together}
+    # Each thread has its own memory, so that the table of mounts is not read for every VM.
+    readers = {it.value: partial(one_look()(_reader(it)), look) for it in together}
     if settle:
         basic.await_transitions(look, settle)
     facts = {Aspect.MINION: _read(Aspect.MINION, look)} if Aspect.MINION in aspects else {}

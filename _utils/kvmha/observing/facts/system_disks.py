@@ -25,7 +25,8 @@ def sbd_disks(look: Look) -> SbdDisks:
 def devices(look: Look) -> Devices:
     """Identify the disks of the pillar."""
     disks = {path: Disk(**identity.device(path)) for path in spec_devices.paths(look.spec)}
-    return Devices(disks, iscsi.initiator_name() if look.spec.storage.iscsi.targets else "")
+    initiator = iscsi.initiator_name() if look.spec.storage.iscsi.targets else None
+    return Devices(disks, initiator or "")
 
 
 def redundancy(look: Look) -> Redundancy:

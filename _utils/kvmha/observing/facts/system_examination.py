@@ -32,7 +32,7 @@ def examination(look: Look, crm: Crm | Unknown) -> Examination | Unknown:
         return crm
     paths = look.here.minion.platform.shared_files
     readers: dict[str, Callable[[], Any]] = {
-        "files": lambda: {path: _content(path) for path in paths},
+        "files": lambda: {path: settings_digest(path) for path in paths},
         "test files": lambda: marks.read(look.spec),
         _VERIFY: lambda: pacemaker.verify(look.runner),
     }
@@ -44,7 +44,7 @@ def examination(look: Look, crm: Crm | Unknown) -> Examination | Unknown:
     return Examination(results.get("files", {}), results.get("test files", {}), faults, errors)
 
 
-def _content(path: str) -> str:
+def settings_digest(path: str) -> str:
     """Return a digest of the settings that all nodes share; pcs names each node in ``SBD_OPTS``."""
     text = files.read(path) if Path(path).name in ("sbd", "corosync.conf") else None
     if text is None:

@@ -65,10 +65,8 @@ def pending(
     ``planned``: of the XML that a deployment would write. Raises KvmhaError where the filesystem of
     one does not answer.
     """
-    libvirt, listed = Libvirt(runner), {}
-    for vm in system_live.running(libvirt, cluster):
-        waiting = system_live.compare(libvirt, cluster, vm, planned=planned)
-        listed[vm.name] = tuple(change.text() for change in waiting.outstanding)
+    compared = system_live.compare_all(Libvirt(runner), cluster, planned=planned)
+    listed = {vm: tuple(it.text() for it in live.outstanding) for vm, live in compared.items()}
     return {name: changes for name, changes in listed.items() if changes}
 
 

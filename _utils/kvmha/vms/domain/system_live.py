@@ -44,6 +44,17 @@ def compare(libvirt: Libvirt, cluster: ClusterSpec, vm: Vm, *, planned: bool) ->
     return Live() if desired is None else live(vm.name, _running(libvirt, vm.name), desired)
 
 
+def compare_all(libvirt: Libvirt, cluster: ClusterSpec, *, planned: bool) -> dict[str, Live]:
+    """Do the same for each VM that runs here, with two programs in all."""
+    vms = running(libvirt, cluster)
+    texts = libvirt.xmls([vm.name for vm in vms])
+    return {
+        vm.name: live(vm.name, domain_format.parse(texts[vm.name]), desired)
+        for vm in vms
+        if (desired := _desired(cluster, vm, planned=planned)) is not None
+    }
+
+
 def plan(libvirt: Libvirt, cluster: ClusterSpec) -> Plan:
     """Return what the VMs that run here take at once, when their XML is as the pillar says."""
     return Plan.joined(_plan(vm, todo) for vm, todo in _planned(libvirt, cluster))

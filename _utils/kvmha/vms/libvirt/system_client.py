@@ -6,7 +6,8 @@ goes: by libvirt's Python binding where this Python can import it, by ``virsh`` 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import shlex
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -151,6 +152,18 @@ class Libvirt:
         flags, more = (_INACTIVE[kind], ["--inactive"]) if inactive else (0, [])
         command = (f"{_PREFIX[kind]}dumpxml", name, *more)
         return self._ask(command, _on(kind, name, lambda it: str(it.XMLDesc(flags))), str)
+
+    def xmls(self, names: Sequence[str]) -> dict[str, str]:
+        """Return the ``xml`` of several domains, with one program.
+
+        virsh goes on after a failed command. That one is repeated alone, to raise its error.
+        """
+        parts: list[str] = []
+        if isinstance(self._does, Virsh) and len(names) > 1:
+            commands = (f"dumpxml {shlex.quote(name)}; echo {_MARK}" for name in names)
+            parts = self._does.run("; ".join(commands)).split(_MARK)[:-1]
+        read = dict(zip(names, parts, strict=True)) if len(parts) == len(names) else {}
+        return {name: read.get(name, "").strip() or self.xml(name) for name in names}
 
     def volumes(self, pool: str) -> dict[str, str]:
         """Return name -> path of the volumes of an active pool, read anew."""
