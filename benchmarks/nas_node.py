@@ -15,7 +15,6 @@ import yaml
 
 from benchmarks.forked import forked
 from kvmha.core import files
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.jobs.system_node_calls import NodeContext
@@ -72,7 +71,7 @@ def _convert(source: str, target: str) -> None:
 
 def _clone(here: NodeContext) -> None:
     request = Request(_VM, to="clone")
-    restore(here, request, Plan.from_dict(preview(here, request).plan).digest)
+    restore(here, request, preview(here, request).plan.digest)
 
 
 def _timed(job: str, act: Callable[[], object]) -> dict[str, float]:

@@ -138,7 +138,7 @@ def main() -> None:
     Path(opts["root_dir"]).mkdir(exist_ok=True)
     whole = salt.config.minion_config(None) | opts
     minions = Minions(whole)
-    signed_client.cmd, signed_client.sync = minions.cmd, minions.sync
+    signed_client.start, signed_client.sync = minions.start, minions.sync
     salt.loader.grains = lambda *_, **__: opts["grains"]  # runners ask for them at each call
     load = salt.loader.runner if asked["runners"] else salt.loader.minion_mods
     functions = load(whole, context={})

@@ -144,11 +144,15 @@ class Site:
             if re.fullmatch(r"kvmha\..*\.signed_client", name):
                 module.cmd = lambda _, *call, **__: self._replies(*call)
                 module.publish = lambda _, *call: iter([self._replies(*call)])
+                module.start = lambda _, *call: self._job(self._replies(*call[:3]))
                 module.sync = lambda *_, **__: None
             if name.startswith("kvmha.") and hasattr(module, "without_libvirt"):
                 module.without_libvirt = tuple  # the QEMU of another test would change the plan
             if name.startswith("kvmha.") and hasattr(module, "Master"):
                 module.Master.load = classmethod(lambda cls, *_, **__: cls(opts, self.pillar))
+
+    def _job(self, replies):
+        return nullcontext(SimpleNamespace(minions=[*replies], poll=lambda: replies, inquire=list))
 
     def _replies(self, minions, name, kwargs):
         return {

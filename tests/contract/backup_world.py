@@ -324,7 +324,7 @@ class World:
 
     def _restore(self, request: Request) -> None:
         seen = restores.preview(self.here, request)
-        restores.restore(self.here, request, Plan.from_dict(seen.plan).digest)
+        restores.restore(self.here, request, seen.plan.digest)
         self.counts["restores"] += 1
 
 

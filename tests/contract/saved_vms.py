@@ -46,13 +46,13 @@ class Site:
         return domain_system.apply(here.runner, MINION, here.cluster, here.vm(vm), None, live=False)
 
     def preview(self, vm: str, **options: Any) -> Plan:
-        return Plan.from_dict(system_node.preview(self.here, Request(vm, **options)).plan)
+        return system_node.preview(self.here, Request(vm, **options)).plan
 
     def restore(self, vm: str, **options: Any) -> dict[str, Any]:
         """Restore as the preview says; return the entry for the pillar."""
         request = Request(vm, **options)
         seen = system_node.preview(self.here, request)
-        system_node.restore(self.here, request, Plan.from_dict(seen.plan).digest)
+        system_node.restore(self.here, request, seen.plan.digest)
         return dict(seen.entry)
 
     def disks(self, vm: str) -> dict[str, tuple[str, str]]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.core.plan import Plan
 from kvmha.vm_backup import system_node
 from kvmha.vm_backup.restore import system_node as restores
 from kvmha.vm_backup.restore import system_survey
@@ -17,9 +16,7 @@ from tests.contract.test_vm_backups import assert_equal, host, vm  # noqa: F401
 def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mended(vm, monkeypatch):
     def restore():
         request = system_survey.Request("saved", last.name, to="clone")
-        restores.restore(
-            vm.here, request, Plan.from_dict(restores.preview(vm.here, request).plan).digest
-        )
+        restores.restore(vm.here, request, restores.preview(vm.here, request).plan.digest)
 
     def damaged():
         return [it.name for it in system_node.listing(vm.here).backups if it.error]

@@ -144,7 +144,7 @@ def started(folder: Path) -> Iterator[Cluster]:
             minions[host] = Minion(commands[host], opts)
             stack.callback(minions[host].end)
         patch = stack.enter_context(pytest.MonkeyPatch.context())
-        patch.setattr(signed_client, "cmd", Minions({}, minions).cmd)
+        patch.setattr(signed_client, "start", Minions({}, minions).start)
         minions["ha-host1"]["pacemaker.apply"](part="vms")
         mounted = f"mountpoint -q {folder / 'vmstore'} || echo nothing is mounted"
         cluster = Cluster(folder, pillar, commands, minions)

@@ -3,9 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import nullcontext
+from types import SimpleNamespace
 from typing import Any
 
 import salt.loader
+
+
+def finished_job(replies: dict[str, dict[str, Any]]) -> Any:
+    """Return a stand-in for ``World.start`` that has all ``replies`` at once."""
+    return nullcontext(SimpleNamespace(minions=list(replies), poll=lambda: replies, inquire=list))
 
 
 class Minions:
@@ -14,16 +21,11 @@ class Minions:
     def __init__(self, opts: Mapping[str, Any], functions: Mapping[str, Any] | None = None) -> None:
         self.opts, self.functions = opts, dict(functions or {})
 
-    def cmd(
-        self,
-        _conf_file: str,
-        minions: list[str],
-        function: str,
-        kwargs: dict[str, Any],
-        **_options: Any,
-    ) -> dict[str, dict[str, Any]]:
-        """Return what ``function`` of each minion answers, as ``signed_client.cmd`` does."""
-        return {minion: self._answer(minion, function, kwargs) for minion in minions}
+    def start(
+        self, _conf_file: str, minions: list[str], function: str, kwargs: dict[str, Any], _tell: Any
+    ) -> Any:
+        """Stand in for ``signed_client.start``."""
+        return finished_job({minion: self._answer(minion, function, kwargs) for minion in minions})
 
     def sync(self, _conf_file: str, _minions: list[str], **_options: Any) -> None:
         """Fetch nothing: all of them have this checkout."""

@@ -97,7 +97,7 @@ class Pair:
         move = Move(self.vm["name"], f"vm-{self.vm['name']}", *HOSTS, is_live=True)
         # The master asks only minions that have its pillar.
         with _minions(self.hosts, self.pillar) as minions, pytest.MonkeyPatch.context() as patch:
-            patch.setattr(signed_client, "cmd", Minions({}, minions).cmd)
+            patch.setattr(signed_client, "start", Minions({}, minions).start)
             reasons = "\n".join(system_migration.check_moves(master, [move]))
         print("objections:", reasons or "none")
         return reasons

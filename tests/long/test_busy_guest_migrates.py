@@ -104,7 +104,7 @@ def matrix(cluster, pillar, monkeypatch):
             minions[host] = two_libvirts.Minion(command, opts)
             stack.callback(minions[host].end)
         patch = stack.enter_context(monkeypatch.context())
-        patch.setattr(signed_client, "cmd", Minions({}, minions).cmd)
+        patch.setattr(signed_client, "start", Minions({}, minions).start)
         opts = options(cluster.folder, MASTER, {"kvmha": pillar}, test=False)
         return system_migration.matrix(Master(opts, {"kvmha": pillar}))
 

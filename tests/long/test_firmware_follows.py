@@ -47,7 +47,7 @@ def cluster():
             minions[name] = two_libvirts.Minion(command, opts)
             stack.callback(minions[name].end)
         patch = stack.enter_context(pytest.MonkeyPatch.context())
-        patch.setattr(signed_client, "cmd", Minions({}, minions).cmd)
+        patch.setattr(signed_client, "start", Minions({}, minions).start)
         minions["ha-host1"]["pacemaker.apply"](part="vms")
         until(Host(site, commands["ha-host1"]), f"mountpoint -q {site.store}")
         yield two_libvirts.Cluster(site.folder, pillar, commands, minions), site

@@ -23,13 +23,13 @@ class NodeWithRestores(Node):
         name = request["to"] or request["vm"]
         if not request["to"]:
             change = Change(Action.UPDATE, "file:x", "old", "new", Disruption.DATA_LOSS, (name,))
-            return Preview(_BACKUP, Plan((change,)).to_dict())
+            return Preview(_BACKUP, Plan((change,)))
         new = {_disk(name)} - {*self.cluster.files}
         changes = tuple(Change(Action.CREATE, f"file:{path}", None, "new") for path in new)
-        return Preview(_BACKUP, Plan(changes).to_dict(), {"name": name})
+        return Preview(_BACKUP, Plan(changes), {"name": name})
 
     def restore__restore(self, request: dict[str, Any], expect: str) -> Plan:
-        Plan.from_dict(self.restore__preview(request).plan).refuse_stale(expect)
+        self.restore__preview(request).plan.refuse_stale(expect)
         if request["to"]:
             self.cluster.files.append(_disk(request["to"]))
             return Plan()

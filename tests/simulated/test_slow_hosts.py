@@ -10,7 +10,7 @@ from kvmha.jobs import system_node_calls as node_calls
 from tests.simulated.simulated_world import Killed, Minion
 
 NEVER = 10_000
-SPARE = "ha-host3"  # runs no VM
+SPARE = "ha-host1"  # runs no VM
 COMMANDS = ["vms", "console db1", "backup_vm db1", "stop_vm db1 confirm=db1", "start_vm db1"]
 
 
@@ -86,7 +86,7 @@ def test_nodes_with_older_code_give_an_unknown_state_and_the_way_on(site_with, m
 
 
 def test_a_status_hears_a_live_host_outside_the_cluster(site_with, fenced):
-    outcome, _ = timed(site_with(out=2), "status", {SPARE: 4})
+    outcome, _ = timed(site_with(out=0), "status", {SPARE: 4})
     assert all(node["answered"] for node in outcome.answer["snapshot"]["nodes"])
     assert timed(fenced, "status")[1] < 10
 

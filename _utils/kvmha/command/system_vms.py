@@ -10,8 +10,8 @@ from kvmha.command.system_cluster import obstacle, require_status
 from kvmha.core.errors import Refused
 from kvmha.core.in_parallel import at_once
 from kvmha.core.plan import Disruption
+from kvmha.core.printable import table
 from kvmha.core.runner import Runner
-from kvmha.health.text import table
 from kvmha.jobs import system_vm_power as vm_power
 from kvmha.pacemaker import domains
 from kvmha.pacemaker import system as pacemaker

@@ -8,7 +8,7 @@ escapes (``\\x1b``). What a format needs beyond that (HTML, XML, Prometheus) its
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 _LAYOUT = "\n\t"
@@ -52,6 +52,16 @@ def data(value: Any, clean: Callable[[str], str] = text) -> Any:
 def indented(block: str, width: int) -> str:
     """Return ``block`` with ``width`` blanks before each line but the first."""
     return block.replace("\n", f"\n{' ' * width}")
+
+
+def table(rows: Iterable[Sequence[str]], gap: str = "  ") -> list[str]:
+    """Return ``rows`` as lines with their columns aligned."""
+    listed = [list(row) for row in rows]
+    widths = [max(map(len, column)) for column in zip(*listed, strict=True)]
+    return [
+        gap.join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
+        for row in listed
+    ]
 
 
 def _shown(character: str) -> str:

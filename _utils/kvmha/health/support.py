@@ -10,9 +10,9 @@ from typing import Any
 import yaml
 
 from kvmha.core import printable
+from kvmha.core.printable import table
 from kvmha.core.secrets import HIDDEN, sets_secret, without_secrets
 from kvmha.core.values import utc
-from kvmha.health.text import table
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import of_kind, paths

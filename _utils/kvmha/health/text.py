@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from textwrap import wrap
 from typing import Any
 
 from kvmha.core import serialize
-from kvmha.core.printable import short
+from kvmha.core.printable import short, table
 from kvmha.core.values import age, utc
 from kvmha.corosync.quorum import Partition
 from kvmha.health.fencing_history import NodeFencing
@@ -42,16 +42,6 @@ def text(status: Status) -> str:
 def of_data(data: Mapping[str, Any]) -> str:
     """Return the text of a status that comes as plain data."""
     return text(serialize.from_dict(Status, data))
-
-
-def table(rows: Iterable[Sequence[str]], gap: str = "  ") -> list[str]:
-    """Return ``rows`` as lines with their columns aligned."""
-    listed = [list(row) for row in rows]
-    widths = [max(map(len, column)) for column in zip(*listed, strict=True)]
-    return [
-        gap.join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
-        for row in listed
-    ]
 
 
 def _title(status: Status) -> str:

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import Crm, Host
 
 
 def is_down(snapshot: Snapshot, name: str) -> bool:
     """Return True if a partition with quorum has ``name`` offline, and nobody is fencing it."""
     is_open = any(
-        name in node.online or {"unclean", "pending"} & set(node.flags.get(name, ()))
-        for node in snapshot.nodes
+        name in view.online or {"unclean", "pending"} & set(view.flags.get(name, ()))
+        for view in snapshot.each(Crm).values()
     )
     return (
-        any(node.quorate and node.dc for node in snapshot.trusted)
+        any(node.is_quorate and node.require(Crm).dc for node in snapshot.trusted)
         and not (is_open or snapshot.is_member(name))
         and _fencing(snapshot, name) <= {"success", "failed"}
     )
@@ -35,11 +36,12 @@ def needs_start_delay(snapshot: Snapshot, name: str) -> bool:
     A host with masked services cannot have joined since the others saw it down, and if all are
     masked, no fencer runs.
     """
-    is_stopped = all(node.held for node in snapshot.nodes)
-    return not (snapshot.node(name).held and (is_stopped or is_down(snapshot, name)))
+    held = {node for node, host in snapshot.each(Host).items() if host.held}
+    is_stopped = all(node.name in held for node in snapshot.nodes)
+    return not (name in held and (is_stopped or is_down(snapshot, name)))
 
 
 def _fencing(snapshot: Snapshot, name: str) -> set[str]:
     """Return the status of each attempt to fence ``name``."""
-    events = (event for node in snapshot.nodes for event in node.fencing_history)
+    events = (event for view in snapshot.each(Crm).values() for event in view.fencing_history)
     return {event.get("status", "") for event in events if event.get("target") == name}

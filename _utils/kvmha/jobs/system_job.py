@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from kvmha.core import files, printable
+from kvmha.core import files
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Disruption, Plan
@@ -23,7 +23,6 @@ from kvmha.jobs.system_focus import FirstLook, Focus, first_look
 from kvmha.jobs.system_health import keep_as_latest, observe
 from kvmha.jobs.system_nodes import C, Nodes, Wait, required
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect, Crm, MinionState
-from kvmha.salt_adapter.call_minions import call_all_minions, call_minions
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -196,12 +195,6 @@ class Job:
         """Return the nodes that are not members."""
         return [node.name for node in self.cluster.nodes if not self.snapshot.is_member(node.name)]
 
-    def activity(self, nodes: Collection[str]) -> dict[str, dict[str, Any]]:
-        """Return what ``kvmha_maintenance.activity`` says on ``nodes``; empty for a silent one."""
-        function = "kvmha_maintenance.activity"
-        answers = call_minions(self.master.cmd, self.cluster, function, {}, timeout=5, nodes=nodes)
-        return {node: answer or {} for node, answer in answers.items()}
-
     def leave_out(self, nodes: Collection[str]) -> None:
         """From now on, neither ask ``nodes`` nor wait for them."""
         self.master.run.out = tuple(nodes)
@@ -215,27 +208,6 @@ class Job:
         names = sorted((node.name for node in nodes), key=lambda name: name not in preferring)
         view = nodes[0].require(Crm)
         return leader(names, view.online, view.flags)
-
-    def call(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
-        """Call ``function``, by default one of ``kvmha_maintenance``; return node -> answer."""
-        function = function if "." in function else f"kvmha_maintenance.{function}"
-        kwargs = {"spec": self.pillar, **kwargs}
-        answers = call_all_minions(self.master.cmd, self.cluster, function, kwargs, nodes=nodes)
-        self._told_cuts = {
-            node
-            for node, answer in answers.items()
-            if incidents.remember_answer(self.master, node, answer)
-        }
-        return answers
-
-    def order(self, nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
-        """Call a disruptive ``function``, which needs the cluster's name as its confirmation."""
-        return self.call(nodes, function, **kwargs, confirm=self.cluster.cluster.name)
-
-    def announce(self, todo: Plan) -> None:
-        """Print the impact of a plan that is applied next."""
-        for line in todo.impact:
-            self.master.progress(f"  {line}")
 
     def node_for(self, vm: str) -> str:
         """Return the node that runs ``vm``, else the leader; Refused without quorum there."""
@@ -297,18 +269,6 @@ class Job:
             if (it := first.responses.get(request["name"]))
         }
 
-    def plan(self, node: str, noun: str, **kwargs: Any) -> Plan:
-        """Return what ``NOUN_plan`` answers on ``node``."""
-        return plan_of(node, self.call([node], f"{noun}_plan", **kwargs)[node])
-
-    def apply(self, node: str, noun: str, todo: Plan, **kwargs: Any) -> Plan:
-        """Have ``node`` carry out ``todo``, which ``plan`` has returned for the same arguments."""
-        for line in todo.impact:
-            self.master.progress(f"  {line}")
-        with self.master.showing_progress():
-            done = self.call([node], f"{noun}_apply", expect=todo.digest, **kwargs)
-        return plan_of(node, done[node])
-
     def allowance(self, allow: AllowanceLike) -> Allowance:
         """Return what ``allow`` of the command and the pillar permit; live migration always."""
         given = Allowance.from_pillar(allow or {})
@@ -342,16 +302,6 @@ class Job:
         self.master.progress(f"  waiting for {gates.gate(gate).waits_for}")
         limit = gates.gate(gate).deadline(self.cluster) / 1000
         self.master.wait(missing, timeout=limit, interval=2)
-
-
-def plan_of(node: str, answer: Any) -> Plan:
-    """Return the plan that ``node`` has answered; raise KvmhaError where it is none."""
-    try:
-        plan = Plan.from_dict(printable.data(answer, printable.line))
-        plan.text()
-    except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise KvmhaError(f"{node}: invalid response: {error}") from None
-    return plan
 
 
 def refuse(reasons: Sequence[str]) -> None:

@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Disruption, Plan
+from kvmha.core.printable import table as aligned
 from kvmha.core.values import canonical
 from kvmha.health.snapshot import Snapshot
-from kvmha.health.text import table as aligned
 from kvmha.migration import shortages
 from kvmha.migration.offers import (
     ABSENT,

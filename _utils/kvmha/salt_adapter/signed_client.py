@@ -7,7 +7,7 @@ master keep it in the job cache. For the master's side only.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
-from contextlib import closing
+from contextlib import closing, contextmanager
 from typing import Any
 
 from salt.client import LocalClient
@@ -112,6 +112,19 @@ class SignedJob:
         if data["jid"] != self._jid:
             return {data["id"]: WORKING} if data["return"] else {}
         return {data["id"]: {"ret": data["return"], "retcode": data["retcode"]}}
+
+
+@contextmanager
+def start(
+    conf_file: str,
+    minions: list[str],
+    function: str,
+    kwargs: dict[str, Any],
+    tell: Callable[[str], None],
+) -> Iterator[SignedJob]:
+    """Publish ``function`` through the master whose configuration is ``conf_file``."""
+    with SignedClient(conf_file, minions) as client:
+        yield SignedJob(client, minions, function, kwargs, tell)
 
 
 def cmd(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any, Protocol
 
@@ -58,15 +58,13 @@ class SaltWorld:
 
     opts: Mapping[str, Any]
 
-    @contextmanager
     def start(
         self, minions: list[str], function: str, kwargs: dict[str, Any], tell: Callable[[str], None]
-    ) -> Iterator[SaltJob]:
+    ) -> AbstractContextManager[SaltJob]:
         """Publish a job whose replies are signed."""
         if function in _READ_PILLAR:
             forget(self.opts, minions)
-        with signed_client.SignedClient(self.opts["conf_file"], minions) as client:
-            yield signed_client.SignedJob(client, minions, function, kwargs, tell)
+        return signed_client.start(self.opts["conf_file"], minions, function, kwargs, tell)
 
     def cmd(
         self, minions: list[str], function: str, kwargs: dict[str, Any], **options: Any

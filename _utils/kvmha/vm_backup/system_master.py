@@ -9,9 +9,9 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.printable import table
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import age, rounded_size
-from kvmha.health.text import table
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named

@@ -6,10 +6,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kvmha.core import printable, values
+from kvmha.core.printable import table
 from kvmha.core.unknown import Unknown
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.system_gather import snapshot_of
-from kvmha.health.text import table
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_nodes import Nodes, Wait
 from kvmha.observing.facts.aspects import (

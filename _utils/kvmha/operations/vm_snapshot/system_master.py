@@ -10,7 +10,7 @@ from typing import Any
 from kvmha.core import printable, values
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
-from kvmha.health.text import table
+from kvmha.core.printable import table
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named

@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.printable import table
 from kvmha.core.values import age
-from kvmha.health.text import table
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named, vms_named

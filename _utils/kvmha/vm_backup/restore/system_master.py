@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import DEPLOY, Plan
-from kvmha.jobs.system_job import Job, plan_of, refuse
+from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.observing.facts.aspects import (
     BASIC,
@@ -48,7 +48,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     refuse([f"{name} runs on {host}, and not as a VM of the pillar {hint}" for host in others])
     node = _node(job, name)
     seen = job.ask(node, system_node.preview, request)
-    todo, request = plan_of(node, seen.plan), replace(request, backup=printable.line(seen.backup))
+    todo, request = seen.plan, replace(request, backup=printable.line(seen.backup))
     entry |= printable.data(seen.entry, printable.line)
     adding = [entry_note(entry)] if entry else []
     closing = [*adding, f"add that entry, then: {DEPLOY}"] if entry else []

@@ -47,10 +47,10 @@ _FREEING_SECONDS = 120.0
 
 @dataclass(frozen=True)
 class Preview:
-    """The restore of ``backup``: the data of its ``Plan``, and the VM's ``entry`` if it is new."""
+    """The restore of ``backup``: its ``plan``, and the VM's ``entry`` if it is new."""
 
     backup: str
-    plan: Mapping[str, Any]
+    plan: Plan
     entry: Mapping[str, Any] = field(default_factory=dict)
 
 
@@ -60,7 +60,7 @@ def preview(here: NodeContext, request: Request) -> Preview:
     work = survey(here, request)
     notes = refuse_busy(str(work.folder))
     todo = _plan(work, stop.plan(here, work))
-    return Preview(work.backup.name, todo.noted(*notes).to_dict(), work.entry)
+    return Preview(work.backup.name, todo.noted(*notes), work.entry)
 
 
 @lasts
