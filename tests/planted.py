@@ -13,6 +13,7 @@ from typing import Any
 
 from lxml import etree
 
+from kvmha.core.errors import texts
 from kvmha.drills.preflight import hazards
 from kvmha.fencing import desired_sbd as sbd
 from kvmha.health.gates import gate
@@ -79,7 +80,7 @@ def refusals(spec: ClusterSpec, text: str, observed: dict[str, Any]) -> list[str
     snapshot = Snapshot(0, tuple(nodes))
     unhealthy = gate("validated").problems(spec, snapshot)  # these nodes have no VMs and no disks
     codes = ("FAULT", "FENCING", "NODE_SILENT", "COROSYNC_STOPPED", "PACEMAKER_STOPPED")
-    return [*hazards(spec, snapshot), *(str(it) for it in unhealthy if it.code.startswith(codes))]
+    return [*hazards(spec, snapshot), *texts(it for it in unhealthy if it.code.startswith(codes))]
 
 
 def _node(spec: ClusterSpec, name: str, text: str, seen: dict[str, Any] | None) -> ObservedNode:
