@@ -10,10 +10,11 @@ import salt.loader
 
 from kvmha.host import system as host
 from kvmha.migration import system_master as master_migration
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.system_salt_world import SaltWorld
 from kvmha.vms.libvirt import desired as libvirt_host
 from kvmha.vms.libvirt import desired_migration as migration_access
 from kvmha.vms.libvirt import system_openssh as openssh
+from tests.fleet.minions import finished_job
 from tests.salt.conftest import MASTER, ROOT
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
@@ -79,15 +80,14 @@ def loaded_states(make_opts, connected):
 def master_that_asks(states, homes, pillar, monkeypatch):
     """Return a function: a state of the master, whose nodes are the homes of this test."""
 
-    def cmd(minions, asked, kwarg, timeout, patience):
-        assert timeout == patience == 30
+    def start(_world, minions, asked, kwarg, _progress):
         answers = {}
         for minion in minions:
             homes(minion)
             answers[minion] = {"ret": states(minion, pillar)[1][asked](**kwarg), "retcode": 0}
-        return answers
+        return finished_job(answers)
 
-    monkeypatch.setattr(Master, "cmd", lambda _master, *args, **more: cmd(*args, **more))
+    monkeypatch.setattr(SaltWorld, "start", start)
 
     def run(function, test=False):
         return states(MASTER, pillar, test=test)[0][function]("it", spec=pillar["kvmha"])

@@ -30,7 +30,6 @@ from kvmha.observing.facts.aspects import (
     Aspect,
     Host,
     Storage,
-    known,
 )
 from kvmha.spec.cluster import ClusterSpec
 
@@ -184,7 +183,7 @@ class Expectations:
             has_left = snapshot.partitions and not snapshot.is_member(name)
             if name in unclean(snapshot):
                 yield f"{name} is being fenced"
-            elif name in self.down and (has_left or known(snapshot.node(name).host)):
+            elif name in self.down and (has_left or name in snapshot.each(Host)):
                 yield f"{name} was fenced or reset"
         aborted = [fault.arguments["vm"] for fault in faults if fault.fault == ABORT_MIGRATION]
         for vm in vms:

@@ -133,7 +133,8 @@ class Host:
             outputs = done.stdout.split(_MARK)
             if not done.stderr.strip() and len(outputs) == len(commands):
                 for words, output in zip(commands, outputs, strict=True):
-                    self._printed[(*virsh, *words, None)] = output.lstrip("\n")
+                    key = (*virsh, *words, None)
+                    self._printed[key] = output.lstrip("\n")
 
     def _run(self, *argv: str, stdin: str | None = None) -> str:
         key = (*argv, stdin)

@@ -124,5 +124,5 @@ def _observe(
     drift: bool | str,
 ) -> Snapshot:
     nodes = Nodes.of(master, *master.cluster(spec), silent)
-    aspects = aspects | {Aspect.COMPARISON} if drift else aspects
+    aspects = aspects | {Aspect.COMPARISON, Aspect.SETTINGS} if drift else aspects
     return system_gather.observe_cluster(nodes, aspects, all_drift=drift == "all")

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from kvmha.drills.backend import NoAnswer
 from kvmha.health.snapshot import ObservedNode, Snapshot
-from tests.observed import observed as observed_node
+from kvmha.observing.facts import aspects
 
 DETECT, FENCE, BOOT, START, LATE = 6.0, 20.0, 40.0, 15.0, 70.0
 STORAGE_LOSS, UNEVEN = 30.0, 180.0
@@ -349,30 +349,32 @@ class Cluster:
             for other, machine in self.hosts.items()
             if machine.fence_at is not None
         }
-        return observed_node(
-            name,
-            answered=True,
-            corosync=host.corosync,
-            members=members,
-            quorate=self._quorate(name),
-            votes=len(members),
-            expected_votes=len(self.names),
-            pacemaker=host.corosync and host.pacemaker,
-            sbd=host.sbd,
+        crm = aspects.Crm(
+            host.corosync and host.pacemaker,
             dc=members[0] if members and not ("no DC" in self.wrong and self.done) else "",
             online=members,
             flags=unclean,
-            domains=runs,
-            processes=tuple(sorted({*runs, *left})),
-            pids=dict.fromkeys(runs, self.pid),
             resources={f"vm-{vm}": (where,) for vm, where in self.vms.items() if where},
             troubles={
                 f"vm-{vm}": ("blocked",) for vm in self.vms if self.time < self.blocked_until
             },
             failures=tuple(self.failed),
-            failed=self.failed,
-            heartbeats=dict.fromkeys(self.vms, self.beats * 10),
-            mounts=() if unmounted else ("/srv/vmstore",),
-            errors={"storage at /srv/vmstore": "no response"} if stuck else {},
-            uptime=self.time - host.booted,
+            failed=dict(self.failed),
+        )
+        failing = {"/srv/vmstore": "no response"} if stuck else {}
+        return ObservedNode(
+            name,
+            answered=True,
+            membership=aspects.Membership(
+                host.corosync, members, self._quorate(name), len(members), len(self.names)
+            ),
+            crm=crm,
+            watchdog=aspects.Watchdog(host.sbd),
+            hypervisor=aspects.Hypervisor(runs),
+            qemu=aspects.Qemu(tuple(sorted({*runs, *left})), dict.fromkeys(runs, self.pid)),
+            serial=aspects.Serial(dict.fromkeys(self.vms, self.beats * 10)),
+            storage=aspects.Storage(failing=failing),
+            host=aspects.Host(
+                self.time - host.booted, mounts=() if unmounted else ("/srv/vmstore",)
+            ),
         )

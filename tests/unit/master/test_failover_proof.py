@@ -6,6 +6,7 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.deployment import system_failover as failover
+from tests.fleet.minions import finished_job
 
 TIMES = {"host": "ha-host2", "seconds": 60.0, "detection": 9.0, "fencing": 30.0, "start": 21.0}
 IN_USE = ["ha-host1: Pacemaker has run there before"]
@@ -18,25 +19,21 @@ class Nodes:
         self.proofs: dict = {}
         self.fenced: list[str] = []
 
-    def cmd(self, minions, function, kwarg, **_options):
-        answer = getattr(self, function.partition(".")[2])
-        return {name: {"ret": answer(name, kwarg), "retcode": 0} for name in minions}
+    def start(self, minions, _function, request, _progress):
+        answer, asked = getattr(self, request["name"].rpartition(".")[2]), request["arguments"]
+        assert answer == self.observe or request["confirm"] == "alpha"
+        return finished_job({name: {"ret": {"result": answer(name, asked)}} for name in minions})
 
-    def node(self, name, _asked):
+    def observe(self, name, _asked):
         running = {"web1": "running"} if name == "ha-host1" else {}
-        return {"answered": True, "domains": running, "proofs": self.proofs}
+        return {"name": name, "answered": True, "domains": running, "proofs": self.proofs}
 
-    def activity(self, _name, _asked):
-        return {"busy": []}
-
-    def prove_failover(self, _name, asked):
-        assert asked["confirm"] == asked["node"]
+    def fence_and_measure(self, _name, asked):
         self.fenced.append(asked["node"])
         return TIMES
 
-    def write_failover_result(self, _name, asked):
-        self.proofs = {asked["vm"]: asked["proof"]}
-        return {}
+    def keep_result(self, _name, asked):
+        self.proofs = {asked["vm"]: asked["result"]}
 
 
 @pytest.fixture
@@ -52,6 +49,7 @@ def deploy(nodes, make_master, example, changed, monkeypatch):
     def call(in_use=(), pillar=None, function=failover.apply, **asked):
         document = changed(example("lab"), pillar or {})
         master = make_master(nodes, {"kvmha": document}, in_use=list(in_use))
+        monkeypatch.setattr(type(master.world), "start", nodes.start)
         return function(master, **asked)
 
     return call
