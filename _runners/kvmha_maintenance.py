@@ -81,12 +81,15 @@ def patch(
 
 
 @typed
-def stop(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+def stop(
+    confirm: str = "", test: bool = False, minion: str = "", allow: str | dict[str, Any] = ""
+) -> dict[str, Any]:
     """Shut down all VMs in tier order, and stop the cluster until ``kvmha.start``.
 
     :param str confirm: The cluster's name. Required to make changes.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Highest permitted disruption. ``cluster_stop`` replaces ``confirm``.
 
     CLI Example:
 
@@ -96,16 +99,19 @@ def stop(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, A
     """
     from kvmha.operations.shutdown import system_master as system_shutdown
 
-    return _job("stop", system_shutdown.stop, minion, test=test, confirm=confirm)
+    return _job("stop", system_shutdown.stop, minion, allow=allow, test=test, confirm=confirm)
 
 
 @typed
-def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+def start(
+    confirm: str = "", test: bool = False, minion: str = "", allow: str | dict[str, Any] = ""
+) -> dict[str, Any]:
     """Start the cluster on all nodes, and wait until its storage and VMs are running.
 
     :param str confirm: The cluster's name. Required to make changes.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Highest permitted disruption. It does not replace ``confirm``.
 
     CLI Example:
 
@@ -115,12 +121,16 @@ def start(confirm: str = "", test: bool = False, minion: str = "") -> dict[str, 
     """
     from kvmha.operations.shutdown import system_master as system_shutdown
 
-    return _job("start", system_shutdown.start, minion, test=test, confirm=confirm)
+    return _job("start", system_shutdown.start, minion, allow=allow, test=test, confirm=confirm)
 
 
 @typed
 def rotate_key(
-    confirm: str = "", live: bool = False, test: bool = False, minion: str = ""
+    confirm: str = "",
+    live: bool = False,
+    test: bool = False,
+    minion: str = "",
+    allow: str | dict[str, Any] = "",
 ) -> dict[str, Any]:
     """Create a new corosync key, which the next deployment activates with a cluster stop.
 
@@ -131,6 +141,7 @@ def rotate_key(
         corosync loses a node during the switch, and that node is fenced. Default: False.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Highest permitted disruption. It does not replace ``confirm``.
 
     CLI Example:
 
@@ -140,7 +151,8 @@ def rotate_key(
     """
     from kvmha.operations.key_rotation import system_master as system_rotation
 
-    return _job("rotate_key", system_rotation.apply, minion, live=live, test=test, confirm=confirm)
+    options = {"live": live, "allow": allow, "confirm": confirm}
+    return _job("rotate_key", system_rotation.apply, minion, test=test, **options)
 
 
 @typed

@@ -14,6 +14,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.maintenance.system_master import end_command
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
@@ -34,7 +35,7 @@ def apply(
 ) -> dict[str, Any]:
     """Adopt ``vm`` from ``node``, by default its only host; see ``salt-run kvmha.adopt_vm``."""
     work, title = partial(_work, vm=vm, node=node, live=live), f"the adoption of {vm}"
-    return run(master, title, work, allow=allow, confirm=confirm, test=test, node=node)
+    return run(master, title, work, allow=allow, confirm=confirm, test=test, node=node, needs=BASIC)
 
 
 def _work(job: Job, vm: str, node: str, *, live: bool) -> Work:

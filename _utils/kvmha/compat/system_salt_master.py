@@ -20,13 +20,13 @@ from kvmha.jobs import system_health as health
 from kvmha.jobs import system_preflight
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes
-from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
+from kvmha.observing.facts.aspects import BASIC, LOCAL, USUAL, Aspect, Failovers
 from kvmha.salt_adapter.system_salt_master import Master
 
 
 def adoption_plan(master: Master, vm: str, node: str = "", live: bool = False) -> dict[str, Any]:
     """Return the steps that adopt ``vm``, and as ``snippet`` its item for the pillar."""
-    job = Job.begin(master, f"the adoption of {vm}", test=True, node=node)
+    job = Job.begin(master, f"the adoption of {vm}", test=True, node=node, needs=BASIC)
     case = adoption.case_of(job, vm, node, live=live)
     return case.todo.to_dict() | {"snippet": case.snippet}
 
@@ -44,7 +44,8 @@ def adoption_apply(
 def failover_plan(master: Master) -> dict[str, Any]:
     """Return the host to fence, unless a failover of the cluster in the pillar is proven."""
     job = Job.of(master)
-    proofs = {vm: proof for node in job.snapshot.nodes for vm, proof in node.proofs.items()}
+    read = job.snapshot.each(Failovers).values()
+    proofs = {vm: proof for it in read for vm, proof in it.proofs.items()}
     known = failover_result.readable(proofs)
     if known and not failover_result.doubts(job.cluster, proofs):
         return Plan().noted(*(f"{vm}: proven: {it.text()}" for vm, it in known.items())).to_dict()

@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
+from kvmha.jobs.absence import is_fenced
 from kvmha.core import printable, serialize
 from kvmha.core.unknown import Unknown
 from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
@@ -39,8 +40,9 @@ def observe_cluster(
     def waits(answers: Mapping[str, ObservedNode | Unknown]) -> dict[str, Wait]:
         seen = snapshot_of(nodes, answers)
         offline = set(seen.offline if seen.quorate_view else absent) if answers else set()
+        skipped = {it for it in offline if nodes.master.run.skips_fenced and is_fenced(seen, it)}
         return dict.fromkeys(offline - {*needed}, Wait.BRIEFLY) | dict.fromkeys(
-            (name for name in offline & absent if not seen.is_member(name)), Wait.NO
+            (name for name in (offline & absent) | skipped if not seen.is_member(name)), Wait.NO
         )
 
     asked, now = nodes.minions if names is None else names, nodes.master.world.now()

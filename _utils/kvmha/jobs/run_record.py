@@ -70,6 +70,7 @@ class Run:
     is_synced: bool = False  # the nodes have the master's code
     in_use: Sequence[str] = ("they were not checked when this run began",)  # why hosts are not new
     is_new: bool = False  # Pacemaker has never run on any of the hosts
+    skips_fenced: bool = False  # a fenced host gets no time to show that it is up again
     latest: Snapshot | None = None
     earlier: Snapshot | None = None  # the snapshot before the latest
     is_unjudged: bool = False  # a validation may begin with the latest snapshot

@@ -8,17 +8,22 @@ from typing import Any
 
 from kvmha.core.errors import Problem, texts
 from kvmha.core.unknown import Unknown
-from kvmha.health import answers, gates, guests, problems_cluster, problems_vms, system_gather
+from kvmha.health import (
+    answers,
+    gates,
+    guests,
+    problems_cluster,
+    problems_vms,
+    sickness,
+    system_gather,
+)
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_checks import write_test_files
 from kvmha.jobs.system_nodes import Nodes, is_silent
-from kvmha.observing.facts.aspects import (
-    USUAL,
-    Aspect,
-)
+from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -127,7 +132,7 @@ def observe(
     )
     snapshot = replace(snapshot, time=master.world.now())
     snapshot = excuses.applied(
-        master, snapshot, is_partial=nodes is not None or not USUAL.issubset(needs)
+        master, snapshot, is_partial=nodes is not None or not sickness.NEEDS.issubset(needs)
     )
     keep_as_latest(master, snapshot, is_unjudged=False)
     return snapshot

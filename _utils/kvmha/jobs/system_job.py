@@ -54,10 +54,12 @@ class Job:
     _told_cuts: set[str] = field(default_factory=set)  # nodes, in their answers to the last call
 
     @classmethod
-    def of(cls, master: Master, spec: dict[str, Any] | None = None) -> Job:
+    def of(
+        cls, master: Master, spec: dict[str, Any] | None = None, needs: frozenset[Aspect] = USUAL
+    ) -> Job:
         """Look at the cluster for a step of a deployment, which has the lock already."""
         pillar, cluster = master.cluster(spec)
-        return cls(master, pillar, cluster, observe(master, cluster, pillar))
+        return cls(master, pillar, cluster, observe(master, cluster, pillar, needs), needs=needs)
 
     @classmethod
     def begin(
@@ -296,7 +298,7 @@ class Job:
         """Look until ``gate`` is open; raise TimedOut with what keeps it closed."""
 
         def missing() -> str:
-            self.look()
+            self.look(self.needs | gates.gate(gate).needs)
             return "\n".join(self.problems(gate))
 
         self.master.progress(f"  waiting for {gates.gate(gate).waits_for}")

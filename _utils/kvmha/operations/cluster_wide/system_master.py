@@ -19,6 +19,7 @@ from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import perform
 from kvmha.jobs.system_states import require_states
+from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, Membership, SbdDisks
 from kvmha.operations.cluster_wide import system_node
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.shutdown import system_master as shutdown
@@ -96,10 +97,14 @@ def _subject(job: Job) -> str:
 
 def _away(job: Job) -> Iterator[str]:
     """Yield the nodes that would keep the old values. Hosts that never joined are none."""
-    known = max(node.expected_votes for node in job.snapshot.nodes)
-    present = max(node.votes for node in job.snapshot.nodes)
+    memberships = job.snapshot.each(Membership).values()
+    if not memberships:
+        yield from job.snapshot.unknown(Aspect.MEMBERSHIP)
+        return
+    expected = max(it.expected_votes for it in memberships)
+    present = max(it.votes for it in memberships)
     names = job.away()
-    if names and present < known:
+    if names and present < expected:
         yield (
             f"this change needs all nodes, but {', '.join(names)} is unavailable (hint: bring it "
             "back)"
@@ -111,6 +116,8 @@ def _away(job: Job) -> Iterator[str]:
 def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
     if removal.former_minions(job.master, job.cluster):
         yield "no node is removed in a run that stops the cluster (hint: deploy them separately)"
+    members = [node.name for node in job.cluster.nodes if job.snapshot.is_member(node.name)]
+    yield from job.snapshot.unknown(Aspect.HYPERVISOR, members)
     for vm in set(job.snapshot.places) - set(_running(job)) if job.snapshot.trusted else ():
         yield f"{vm} runs outside the cluster, and could lose its storage (hint: shut it down)"
     for problem in sickness.of_vms(job.cluster, job.snapshot):
@@ -118,7 +125,10 @@ def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
             yield problem.text()
     ours = {node.name for node in job.cluster.nodes} | set(removal.retired_ids(job).values())
     for disk in cluster_wide.disks(todo.to_dict()):
-        slots = {name for node in job.snapshot.nodes for name in node.slots.get(disk, ())}
+        read = [it.slots[disk] for it in job.snapshot.each(SbdDisks).values() if disk in it.slots]
+        if not read:
+            yield f"{disk}: no node could read its slots (hint: salt-run kvmha.status)"
+        slots = {name for names in read for name in names}
         if others := ", ".join(sorted(slots - ours)):
             yield f"{disk} has slots of {others} (hint: docs/how-to/fencing.md#with-sbd-disks)"
     try:
@@ -153,7 +163,10 @@ def plan(master: Master) -> dict[str, Any]:
 
 def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
     """Make them; return them with the outages as notes, and each minion's other changes."""
-    job, todo = Job.of(master), master.run.deployment.cluster_wide
+    job, todo = (
+        Job.of(master, needs=BASIC | {Aspect.ADOPTION, Aspect.TASKS}),
+        master.run.deployment.cluster_wide,
+    )
     todo.refuse_stale(expect)
     try:
         _add_journals(job, todo)
@@ -171,7 +184,7 @@ def _add_journals(job: Job, todo: Plan) -> None:
     addresses = {change.address for change in todo.changes}
     for item in job.cluster.storage.filesystems:
         if f"gfs2:{item.device}{cluster_wide.JOURNALS}" in addresses:
-            hosts = [node.name for node in job.snapshot.nodes if item.mount in node.mounts]
+            hosts = [node.name for node in job.snapshot.nodes if node.has_mounted(item.mount)]
             job.ask(hosts[0] if hosts else job.leader(), system_node.add_journals, item.name)
 
 
@@ -189,7 +202,7 @@ def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
         master.keep(cluster, shutdown.CHANGING, replace(stop, written=""))
         made += _write(job, stop).items()
         master.keep(cluster, shutdown.CHANGING, replace(stop, written=job.pillar))
-        job.look()
+        job.look(BASIC)
     if stop.kind == "services":
         perform(job, [shutdown.start_services(job)])
         made += require_states(master, None, "kvmha.node.fencing").items()  # before anything runs
@@ -198,7 +211,8 @@ def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
     files.remove(master.folder_of(cluster) / shutdown.CHANGING)
     if is_fresh:
         master.keep(cluster, _TIMES, _times(job) | {stop.kind: seconds})
-    places = job.look().places
+    now = job.look(BASIC | {Aspect.ADOPTION})
+    places = {vm for vm in stop.vms if now.hosts(vm) or now.unconfirmed(now.resource_of(vm))}
     notes = tuple(
         f"{vm} was down for at most {seconds} s" if vm in places else f"{vm} did not start again"
         for vm in stop.vms
@@ -214,9 +228,13 @@ def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
 def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
     """Stop as much as needed, and make the changes. Each step may have been taken before."""
     names, addresses = [node.name for node in job.cluster.nodes], list(stop.addresses)
-    if any(node.pacemaker and node.quorate for node in job.snapshot.nodes):
+    if any(node.runs_pacemaker and node.is_quorate for node in job.snapshot.nodes):
         perform(job, [shutdown.stop_resources(job)])
         job.ask(job.leader(), system_node.write_storage, addresses)
+    else:  # the step may be skipped only in a cluster that is known to be stopped
+        for node in job.snapshot.nodes:
+            node.require(Membership)
+            node.require(Crm)
     if stop.kind == "services":
         perform(job, [shutdown.stop_services(job, names)])
         job.master.progress("writing the new settings")

@@ -15,6 +15,7 @@ from kvmha.core.plan import Plan
 from kvmha.corosync import system_node_key as node_key
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.salt_adapter.system_salt_master import Master
@@ -34,7 +35,7 @@ def apply(
     name = store.find(date)
     saved = backup.select(store.load(name), only)
     work = partial(_work, keys=store.keys, name=name, saved=saved, only=only)
-    return run(master, "a restore", work, allow=allow, confirm=confirm, test=test)
+    return run(master, "a restore", work, allow=allow, confirm=confirm, test=test, needs=BASIC)
 
 
 def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> Work:
@@ -109,8 +110,11 @@ def _shares(
 def _left_out(job: Job, name: str, text: str) -> str:
     kind, _, node = name.partition("/")
     if kind not in backup.OF_NODE:
-        can = any(other.pacemaker and other.quorate for other in job.snapshot.nodes)
-        return "" if can else "start the cluster, then repeat the command"
+        can = any(other.runs_pacemaker and other.is_quorate for other in job.snapshot.nodes)
+        doubts = (it.unknown(Aspect.MEMBERSHIP) for it in job.snapshot.trusted)
+        return (
+            "" if can else next(filter(None, doubts), "start the cluster, then repeat the command")
+        )
     if not job.snapshot.node(node).answered:
         return f"{node} does not respond, or is no longer a node"
     in_use = cluster_key.current(job.master, job.cluster) if kind == "authkey" else None

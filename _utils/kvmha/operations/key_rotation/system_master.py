@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.config_backup import system_master as backups
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.corosync import system_node_key as node_key
@@ -15,6 +16,7 @@ from kvmha.deployment.cluster_wide import SWITCH
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.cluster_key import system_master as master_key
 from kvmha.operations.cluster_wide.system_node import plan_changes
 from kvmha.operations.key_rotation import system_node
@@ -29,11 +31,24 @@ _RISK = (
 
 
 def apply(
-    master: Master, *, live: bool = False, confirm: str = "", test: bool = False
+    master: Master,
+    *,
+    live: bool = False,
+    allow: AllowanceLike = "",
+    confirm: str = "",
+    test: bool = False,
 ) -> dict[str, Any]:
     """Replace the key that the master keeps; see ``salt-run kvmha.rotate_key``."""
     work = partial(_work, live=live)
-    return run(master, "the rotation of its key", work, confirm=confirm, test=test)
+    return run(
+        master,
+        "the rotation of its key",
+        work,
+        allow=allow,
+        confirm=confirm,
+        test=test,
+        needs=BASIC,
+    )
 
 
 def _work(job: Job, *, live: bool) -> Work:
@@ -82,6 +97,8 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
     if SWITCH not in (it.address for it in begun.changes):  # else a node may be waiting for it
         yield from job.problems("quorate")
         yield from (f"{node} is out of service" for node in job.snapshot.out_of_service)
+    else:  # each member must end the switch
+        yield from job.snapshot.unknown(Aspect.MEMBERSHIP)
     for change in begun.changes:
         if not change.address.startswith("corosync:authkey"):
             yield f"deploy this first: {change.text()}"
@@ -92,7 +109,7 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
 def _switch(job: Job) -> None:
     """Give all nodes the new key, then have corosync change over on all at once."""
     members = job.snapshot.partitions[0].members
-    nodes = [node.name for node in job.snapshot.nodes if node.corosync]
+    nodes = [node.name for node in job.snapshot.nodes if node.runs_corosync]
     job.master.progress("writing corosync's key on all nodes")
     keys = job.ask_each([node.name for node in job.cluster.nodes], system_node.write_key)
     if len(set(keys.values())) > 1:

@@ -5,7 +5,7 @@ Each step is read from the cluster, so the same command continues a run that was
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -16,7 +16,7 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
 from kvmha.deployment.stages import before_start, steps
-from kvmha.health import sickness
+from kvmha.health import gates, sickness
 from kvmha.health.problems import problems as problems_of
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
@@ -32,13 +32,13 @@ from kvmha.jobs.system_states import require_states
 from kvmha.migration import system_master as migration
 from kvmha.migration.moves import moves
 from kvmha.migration.offers import Offers
-from kvmha.observing.facts.aspects import (
-    Aspect,
-)
+from kvmha.observing.facts.aspects import Aspect, Host, known
 from kvmha.operations.maintenance import system_node
 from kvmha.operations.vm_tasks.system_node import make_way, vacate
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.tasks.record import cancellation, gives_way, is_task
+
+NEEDS = gates.gate("vms").needs | {Aspect.AUTHKEY, Aspect.REDUNDANCY}  # for a host to leave
 
 
 def apply(
@@ -61,14 +61,19 @@ def apply(
         confirm=confirm,
         test=test,
         node=node or "?",
+        needs=sickness.NEEDS if end else NEEDS,
     )
 
 
 def _begin(job: Job, node: str) -> Work:
     def closing() -> list[str]:
-        foreign = foreign_vms(job, node)
+        foreign, answering = (
+            foreign_vms(job, node),
+            [node] if job.snapshot.node(node).answered else [],
+        )
         return [
             *(f"{vm} is not in the cluster and still runs there" for vm in foreign),
+            *job.snapshot.unknown(Aspect.HYPERVISOR, answering),
             f"{node} may be switched off; afterwards: {end_command(node)}",
         ]
 
@@ -84,10 +89,11 @@ def _begin(job: Job, node: str) -> Work:
 
 
 def _end(job: Job, node: str) -> Work:
-    if not (job.snapshot.reason_of(node) or job.snapshot.node(node).held):
+    observed = job.snapshot.node(node)
+    if not (job.snapshot.reason_of(node) or (observed.answered and observed.require(Host).held)):
         return Work(notes=[f"{node} is not in maintenance"])
     job.leave_out(set(job.away()) - {node})  # a host that is down must not keep this one out
-    if any(other.pacemaker and other.quorate for other in job.snapshot.nodes):
+    if any(other.runs_pacemaker and other.is_quorate for other in job.snapshot.nodes):
         back = job.ask(job.leader(), system_node.plan_standby, [node], reason="")
     else:
         back = _regaining_quorum(job, node)
@@ -131,7 +137,7 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     try:
         todo = job.ask(job.leader(without=[node]), system_node.plan_standby, [node], reason)
         if is_member and not job.snapshot.is_parked(node):
-            reasons += failing_moves(job, todo, waited_for=observed.jobs)
+            reasons += failing_moves(job, todo, waited_for=_jobs(job, node))
     except KvmhaError as error:
         reasons.append(str(error))
     refuse(reasons)
@@ -142,10 +148,22 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     if not (is_member or observed.answered):
         return [empty]
     text = "stop and mask Pacemaker and corosync; SBD releases the watchdog"
-    stop = Plan(() if observed.held else (Change(Action.RUN, f"cluster:{node}.stop", None, text),))
+    stop = Plan(
+        () if is_held(job, node) else (Change(Action.RUN, f"cluster:{node}.stop", None, text),)
+    )
     title = f"{node}: stopping the cluster services"
     leave = Step(stop, lambda: job.ask(node, system_node.hold), title, "vms" if is_member else "")
     return [*_ending_jobs(job, node), empty, leave]
+
+
+def is_held(job: Job, node: str) -> bool:
+    """Return True if its services are known to be masked. Masking them again does no harm."""
+    return bool((host := known(job.snapshot.node(node).host)) and host.held)
+
+
+def _jobs(job: Job, node: str) -> Mapping[str, str]:
+    """Return VM -> job. Unknown ones hold up nothing: a host must be able to leave hung disks."""
+    return tasks.jobs if (tasks := known(job.snapshot.node(node).tasks)) else {}
 
 
 def busy_vms(job: Job, node: str) -> tuple[str, ...]:
@@ -154,13 +172,15 @@ def busy_vms(job: Job, node: str) -> tuple[str, ...]:
         cancellation(vm, work)
         if is_task(work)
         else f"{vm} is busy with {work}, which is waited for"
-        for vm, work in job.snapshot.node(node).jobs.items()
+        for vm, work in _jobs(job, node).items()
     )
 
 
 def _in_the_way(job: Job, todo: Plan) -> list[tuple[str, str, str]]:
     """Return node, VM and job of each backup or proof of a VM that ``todo`` moves."""
-    found = ((node.name, vm, work) for node in job.snapshot.nodes for vm, work in node.jobs.items())
+    found = (
+        (it.name, vm, work) for it in job.cluster.nodes for vm, work in _jobs(job, it.name).items()
+    )
     return [it for it in found if f"vm-{it[1]}" in todo.placement and gives_way(it[2])]
 
 
@@ -186,8 +206,12 @@ def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
 def behind(job: Job, node: str) -> list[str]:
     """Return the hosts whose replicated disks may still need the data on ``node``."""
     hint = "wait until drbdadm status shows that it has synchronized"
-    others = (other for other in job.snapshot.nodes if other.name != node and other.is_behind)
-    return [f"{other.name}: a DRBD disk is not up to date (hint: {hint})" for other in others]
+    others = [it for it in job.snapshot.nodes if it.name != node]
+    late = (it.name for it in others if (disks := known(it.redundancy)) and disks.is_behind)
+    return [
+        *(f"{name}: a DRBD disk is not up to date (hint: {hint})" for name in late),
+        *job.snapshot.unknown(Aspect.REDUNDANCY, [it.name for it in others if it.runs_corosync]),
+    ]
 
 
 def failing_moves(
@@ -214,7 +238,7 @@ def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:
         job.ask(node, system_node.start, delay=delay)
 
     change = Change(Action.RUN, f"cluster:{node}.start", None, "start corosync, SBD and Pacemaker")
-    starts = Plan(() if job.snapshot.node(node).pacemaker else (change,))
+    starts = Plan(() if job.snapshot.node(node).runs_pacemaker else (change,))
     gate = "fencing" if set(job.away()) - {node} else "quorate"  # a dead host is fenced first
     return [
         Step(missed, lambda: _catch_up(job, node)),
@@ -225,7 +249,7 @@ def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:
 
 def _regaining_quorum(job: Job, node: str) -> Plan:
     """Return the fencings that follow when the vote of ``node`` restores the quorum."""
-    if not any(other.pacemaker for other in job.snapshot.nodes):
+    if not any(other.runs_pacemaker for other in job.snapshot.nodes):
         hint = f"salt-run kvmha.start confirm={job.cluster.cluster.name}"
         raise Refused("the cluster runs on no node", hint=hint)
     text = "is fenced when the cluster has quorum again"

@@ -21,17 +21,12 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_health import observe
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes, is_silent
+from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
 from kvmha.jobs.system_runner import Step, perform, preview
-from kvmha.jobs.system_silence import still_silent
-from kvmha.operations.maintenance.system_master import failing_moves, obstacles
+from kvmha.observing.facts.aspects import BASIC, Aspect, Membership
+from kvmha.operations.maintenance.system_master import NEEDS, failing_moves, obstacles
 from kvmha.operations.maintenance.system_node import plan_standby, set_standby
-from kvmha.operations.node_removal.system_node import (
-    Departure,
-    depart,
-    former_ids,
-    plan_departure,
-)
+from kvmha.operations.node_removal.system_node import Departure, depart, former_ids, plan_departure
 from kvmha.operations.vm_tasks.system_node import listed
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
@@ -59,7 +54,7 @@ def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     pillar, cluster = master.cluster(spec)
     if not former_minions(master, cluster):
         return Plan().to_dict()
-    return of_snapshot(master, pillar, cluster, observe(master, cluster, pillar)).to_dict()
+    return of_snapshot(master, pillar, cluster, observe(master, cluster, pillar, NEEDS)).to_dict()
 
 
 def of_snapshot(master: Master, pillar: str, cluster: ClusterSpec, snapshot: Snapshot) -> Plan:
@@ -71,7 +66,7 @@ def apply(
     master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
     """Apply ``plan``. Nodes stop one at a time, so that the rest always has quorum."""
-    job = Job.of(master, spec)
+    job = Job.of(master, spec, NEEDS)
     steps = _steps(job)
     preview(steps).refuse_stale(expect)
     perform(job, steps)
@@ -80,18 +75,21 @@ def apply(
 
 def _removal(job: Job) -> _Removal:
     removal, minions = _Removal(), former_minions(job.master, job.cluster)
-    present = {name for node in job.snapshot.nodes for name in node.members}
+    present = {name for it in job.snapshot.each(Membership).values() for name in it.members}
     removal.running = sorted(present - {node.name for node in job.cluster.nodes})
-    if minions and any(node.pacemaker for node in job.snapshot.nodes):
+    if minions and any(node.runs_pacemaker for node in job.snapshot.nodes):
         removal.ids = job.ask(job.leader(), former_ids)
+    elif minions and (
+        doubts := job.snapshot.unknown(Aspect.CRM, sorted(present - {*removal.running}))
+    ):
+        raise Refused("\n".join(doubts), hint="salt-run kvmha.status")
     silent = job.master.run.silent
     fenced = {name for name in removal.ids if is_fenced(job.snapshot, name)}
-    if fenced:  # only the minion of a host that answers can tell its node's name
-        dead = {*minions} if fenced == {*removal.ids} else {*minions} & fenced
-        silent |= still_silent(job.master, dead - silent)
+    # Only the minion of a host that answers can tell its node's name.
+    dead = {*minions} if fenced == {*removal.ids} else {*minions} & fenced
     asked = [minion for minion in minions if removal.ids and minion not in silent]
     reasons = []
-    for minion, answer in _departures(job, asked).items():
+    for minion, answer in _departures(job, asked, dead).items():
         if is_silent(answer):
             silent.add(minion)
         elif not isinstance(answer, Unknown) and (name := answer.plan.base) in removal.ids:
@@ -145,7 +143,10 @@ def _leave(job: Job, minion: str, leave: Plan, *, is_running: bool) -> Step:
 
 def _retire(job: Job, removal: _Removal) -> Step:
     def still_there() -> str:  # by the word of those that stay
-        names = ", ".join(filter(job.look().is_member, removal.running))
+        now = job.look(BASIC)
+        if not now.each(Membership):
+            return "\n".join(now.unknown(Aspect.MEMBERSHIP))
+        names = ", ".join(filter(now.is_member, removal.running))
         return f"{names}: still a member of the cluster" if names else ""
 
     def act() -> None:
@@ -183,7 +184,7 @@ def _tasks(job: Job, nodes: Collection[str]) -> Iterator[str]:
         readers = [
             it.name
             for it in job.snapshot.nodes
-            if it.quorate and mount in {*it.mounts} - {*it.failing_mounts}
+            if it.is_quorate and it.has_mounted(mount) and mount not in it.failing_mounts
         ]
         for task in job.ask(readers[0], listed, mount) if readers else ():
             if task.node in nodes and task.state == RUNNING and is_blocking(task.job):
@@ -198,7 +199,7 @@ def _objections(job: Job, removal: _Removal) -> Iterator[str]:
             "unreachable (hint: docs/how-to/nodes.md#a-node-that-salt-cannot-reach)"
         )
     for name in removal.ids:
-        if any("unclean" in node.flags.get(name, ()) for node in job.snapshot.trusted):
+        if any("unclean" in view.flags.get(name, ()) for view in job.snapshot.views.values()):
             yield f"{name}: is not fenced yet (hint: docs/how-to/nodes.md#a-host-has-died)"
     away = job.away()
     if removal.running and away:
@@ -221,7 +222,8 @@ def _reused_ids(job: Job, leaving: Mapping[str, str]) -> Iterator[str]:
 def _too_many(job: Job) -> Iterator[str]:
     """New nodes count before they vote: the members must have quorum without them."""
     away = job.away()
-    in_use = any(node.quorate and node.resources for node in job.snapshot.nodes)
+    views = (node.crm for node in job.snapshot.nodes if node.is_quorate)
+    in_use = any(isinstance(view, Unknown) or view.resources for view in views)
     if in_use and away and not restarts.keeps_quorum(job.cluster, *away):
         yield (
             f"the cluster would lose quorum until {', '.join(away)} have joined (hint: add fewer"
@@ -240,10 +242,11 @@ def _former(job: Job, minions: list[str]) -> Nodes:
     return replace(job.nodes, minions={minion: minion for minion in minions}, pillar="")
 
 
-def _departures(job: Job, minions: list[str]) -> dict[str, Departure | Unknown]:
+def _departures(job: Job, minions: list[str], dead: set[str]) -> dict[str, Departure | Unknown]:
     """Ask them for their plans. No deployment has given them the master's version of kvmha."""
     nodes, cluster = _former(job, minions), job.cluster.cluster.name
-    answers = nodes.try_each(minions, plan_departure, cluster)
+    waits = dict.fromkeys(dead, Wait.BRIEFLY)
+    answers = nodes.try_until(lambda _: waits, minions, plan_departure, cluster)
     failed = [name for name, it in answers.items() if isinstance(it, Unknown) and not is_silent(it)]
     job.master.sync_minions(failed)
     return answers | nodes.try_each(failed, plan_departure, cluster)

@@ -41,7 +41,15 @@ def apply(
     now = datetime.fromtimestamp(master.world.now())
     turns = partial(_work, until=until, end=next_time(until, now) if until else None)
     work = beside_sick_vms("patch", turns, test=test)
-    return run(master, "the update of its hosts", work, allow=allow, confirm=confirm, test=test)
+    return run(
+        master,
+        "the update of its hosts",
+        work,
+        allow=allow,
+        confirm=confirm,
+        test=test,
+        needs=maintenance.NEEDS,
+    )
 
 
 def _work(job: Job, until: str, end: datetime | None) -> Work:
@@ -145,7 +153,7 @@ def _wait_for_replicas(job: Job, node: str) -> None:
     """Wait until the host before ``node`` has caught up with the writes that it missed."""
 
     def missing() -> str:
-        job.look()
+        job.look(maintenance.NEEDS)
         return "\n".join(maintenance.behind(job, node))
 
     if maintenance.behind(job, node):

@@ -28,6 +28,8 @@ from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
+_NEEDS = gates.gate("vms").needs
+
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return the nodes whose cluster services must restart for new settings, and the impact.
@@ -52,7 +54,7 @@ def apply(
     todo.refuse_stale(expect)
     turns = list(filter(None, map(restarts.node_of, todo.changes)))
     if turns:
-        _restart(Job.of(master, spec), {node: nodes[node] for node in turns})
+        _restart(Job.of(master, spec, _NEEDS), {node: nodes[node] for node in turns})
     if restarts.shortens(todo):
         leader, allow = leader_of_run(master, pillar, cluster), allowance(master.pillar).to_dict()
         Nodes.of(master, pillar, cluster).ask(leader, system_node.shorten_wait, allow)
@@ -109,14 +111,14 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
         )
 
     def blamed() -> str:
-        return "\n".join(excuses.blamed(master, job.look()))
+        return "\n".join(excuses.blamed(master, job.look(_NEEDS)))
 
     if excuses.blamed(master, job.snapshot):  # the VMs of the last turn may still be starting
         master.wait(blamed, timeout=limit, interval=2)
         known = _check_gates(job)[1]
 
     def missing() -> str:
-        job.look()
+        job.look(_NEEDS)
         away, others = _check_gates(job)
         return "\n".join([*away, *(line for line in others if line not in known)])
 

@@ -14,18 +14,20 @@ from typing import Any
 
 from kvmha.config_backup.system_master import around_change
 from kvmha.core import files
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
-from kvmha.health import guests
+from kvmha.health import guests, sickness
 from kvmha.health.stopping import resets
 from kvmha.health.waiting import waits_for_all
 from kvmha.jobs.absence import dead, is_down, needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
+from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, known
 from kvmha.operations.maintenance import system_node as maintenance_node
-from kvmha.operations.maintenance.system_master import busy_vms, end_command
+from kvmha.operations.maintenance.system_master import busy_vms, end_command, is_held
 from kvmha.operations.shutdown.system_node import plan_stop_all, stop_all, stop_waiting
 from kvmha.operations.vm_tasks.system_node import vacate
 from kvmha.salt_adapter.system_salt_master import Master
@@ -41,32 +43,39 @@ class Absent:
     hosts: tuple[str, ...] = ()
 
 
-def stop(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
+def stop(
+    master: Master, *, allow: AllowanceLike = "", confirm: str = "", test: bool = False
+) -> dict[str, Any]:
     """Shut down all VMs and the cluster services of all nodes; see ``salt-run kvmha.stop``."""
+    master.run.skips_fenced = True  # power may be running out
     work = beside_sick_vms("stop", _stop, test=test)
-    return run(master, "its stop", work, confirm=confirm, test=test)
+    needs = sickness.NEEDS | {Aspect.WATCHDOG}
+    return run(master, "its stop", work, allow=allow, confirm=confirm, test=test, needs=needs)
 
 
-def start(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
+def start(
+    master: Master, *, allow: AllowanceLike = "", confirm: str = "", test: bool = False
+) -> dict[str, Any]:
     """Start the cluster services of all nodes, then all VMs; see ``salt-run kvmha.start``."""
     work = beside_sick_vms("start", _start, test=test)
-    return run(master, "its start", work, confirm=confirm, test=test)
+    needs = sickness.NEEDS | guests.NEEDS
+    return run(master, "its start", work, allow=allow, confirm=confirm, test=test, needs=needs)
 
 
 def _stop(job: Job) -> Work:
     name, nodes = job.cluster.cluster.name, job.snapshot.nodes
     absent = _leave_out_dead(job)
     again = f"to start the cluster: salt-run kvmha.start confirm={name}"
-    names = [node.name for node in nodes if not node.held and node.name not in absent]
+    names = [node.name for node in nodes if not is_held(job, node.name) and node.name not in absent]
     if not names:
         return Work(notes=["the cluster is already stopped", again])
     refuse(resets(job.snapshot, names))
 
     def closing() -> list[str]:
-        job.look()  # for power cuts
+        job.look(BASIC)  # for power cuts
         return [*_skipped(absent), "the hosts may be switched off", again]
 
-    is_active = any(any(node.resources.values()) for node in nodes)
+    is_active = any(any(crm.resources.values()) for crm in job.snapshot.each(Crm).values())
     return Work(
         [
             Step(Plan(), lambda: _record(job, absent)),
@@ -84,7 +93,7 @@ def _stop(job: Job) -> Work:
 def _start(job: Job) -> Work:
     absent = _leave_out_dead(job)
     services = start_services(job)
-    is_stopped = any(node.options.get("stop_all_resources") for node in job.snapshot.nodes)
+    is_stopped = any(it.options.get("stop_all_resources") for it in job.snapshot.each(Crm).values())
     if not services.plan and not is_stopped:
         return Work(notes=["the cluster is already running"])
     steps = [replace(services, gate=""), _fence(job, absent)] if absent else [services]
@@ -113,9 +122,10 @@ def _fence(job: Job, absent: Collection[str]) -> Step:
     """Return the step that lets the new cluster fence the ``absent`` hosts, and waits for that."""
 
     def missing() -> str:
-        snapshot = job.look()
+        snapshot = job.look(job.needs)
         for node in snapshot.trusted:
-            if not node.quorate and waits_for_all(node.quorum_flags, node.votes, node.needed):
+            own = known(node.membership)
+            if own and not own.quorate and waits_for_all(own.quorum_flags, own.votes, own.needed):
                 job.ask(node.name, stop_waiting)
         return "; ".join(
             f"{name} is not fenced (hint: make sure that it is off, then on another host: "
@@ -135,7 +145,7 @@ def _fence(job: Job, absent: Collection[str]) -> Step:
 def stop_resources(job: Job) -> Step:
     """Return the step that cancels all tasks, and stops all resources."""
     todo = job.ask(job.leader(), plan_stop_all, stopped=True)
-    busy = [node.name for node in job.snapshot.nodes if node.jobs]
+    busy = [node.name for node in job.snapshot.nodes if busy_vms(job, node.name)]
     ended = (line for node in busy for line in busy_vms(job, node))
 
     def act() -> Plan:
@@ -164,7 +174,7 @@ def stop_services(job: Job, nodes: Collection[str]) -> Step:
 def start_services(job: Job) -> Step:
     """Return the step that starts the cluster services wherever they do not run."""
     nodes = map(job.snapshot.node, job.master.in_service(job.cluster))
-    names = [node.name for node in nodes if node.held or not node.pacemaker]
+    names = [node.name for node in nodes if is_held(job, node.name) or not node.runs_pacemaker]
     if not names:
         return Step.wait_for("quorate")
 
@@ -199,18 +209,20 @@ def is_changing(job: Job) -> bool:
 def _leave_out_dead(job: Job) -> list[str]:
     """Return the dead hosts; raise Refused if another is missing, which the start would fence."""
     recorded = job.master.cached(job.cluster, ABSENT, Absent) or Absent()
-    known = {*dead(job.snapshot), *recorded.hosts}
-    absent = [it for it in job.away() if it in known and not job.snapshot.node(it).answered]
+    down = {*dead(job.snapshot), *recorded.hosts}
+    absent = [it for it in job.away() if it in down and not job.snapshot.node(it).answered]
     job.leave_out(absent)
     half = f"a deployment stopped the cluster, and was interrupted (hint: {restarts.COMMAND})"
     reasons = [half] if is_changing(job) else []
     for node in (node for node in job.snapshot.nodes if node.name not in absent):
         if job.snapshot.reason_of(node.name):
             reasons.append(f"{node.name} is in maintenance (hint: {end_command(node.name)})")
-        elif not node.answered or node.is_unobserved("pacemaker"):
+        elif not node.answered:
             hint = "docs/how-to/maintenance.md#without-one-host"
             reasons.append(
                 f"{node.name} does not respond, and would be fenced at the start (hint: {hint})"
             )
+        elif reason := node.unknown(Aspect.CRM):
+            reasons.append(f"{node.name}: {reason} (hint: salt-run kvmha.status)")
     refuse(reasons or job.undeployed_votes())
     return absent

@@ -19,6 +19,7 @@ from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.migration import system_master as migration
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
@@ -26,7 +27,7 @@ from kvmha.salt_adapter.system_salt_master import Master
 
 def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
     """Store the cluster's records on this master; see ``salt-run kvmha.take_over``."""
-    return run(master, "its takeover", _work, confirm=confirm, test=test)
+    return run(master, "its takeover", _work, confirm=confirm, test=test, needs=BASIC)
 
 
 def _work(job: Job) -> Work:

@@ -9,8 +9,10 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.health import gates
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm_deletion.system_node import delete_files, plan_deletion
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -30,7 +32,8 @@ def apply(
         raise KvmhaError("no VM was named", hint="salt-run kvmha.delete_disks NAME test=True")
     work, title = partial(_work, vms=vms), f"the deletion of {', '.join(vms)}"
     allow = {"data_loss": list(vms)} if test else allow  # every preview would be refused
-    return run(master, title, work, allow=allow, confirm=confirm, test=test)
+    needs = gates.gate("storage").needs
+    return run(master, title, work, allow=allow, confirm=confirm, test=test, needs=needs)
 
 
 def _work(job: Job, vms: Sequence[str]) -> Work:
@@ -39,6 +42,7 @@ def _work(job: Job, vms: Sequence[str]) -> Work:
     reasons += [f"{vm} runs on {host}" for vm in vms for host in job.snapshot.hosts(vm)]
     hint = "(hint: set state: absent for it, and deploy first)"
     refuse([*(f"{reason} {hint}" for reason in reasons), *job.problems("storage")])
+    refuse(job.snapshot.unknown(Aspect.HYPERVISOR, job.master.in_service(job.cluster)))
     steps = {vm: _step(job, vm) for vm in vms}
     absent = [vm.name for vm in job.cluster.former_vms if vm.name in vms]
     empty = [vm for vm in vms if not steps[vm].plan]
