@@ -109,7 +109,7 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
     left = []
     for step in ("shut_down", "write_xml", "undefine", "add_resource"):
         left.append(addresses(master.call(adopt.apply, vm="moves1", test=True)))
-        minion.last = f"kvmha_adopt.{step}"
+        minion.last = f"adoption.system_node_vm.{step}"
         with pytest.raises(KeyboardInterrupt):
             master.call(adopt.apply, vm="moves1", confirm="moves1")
     minion.last = ""

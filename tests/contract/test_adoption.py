@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.vms.adopt import system as adoption
+from kvmha.vms.adopt.desired import PathFacts
 
 
 def test_only_files_and_devices_where_disks_may_be_are_told(tmp_path, example, changed):
@@ -17,6 +18,6 @@ def test_only_files_and_devices_where_disks_may_be_are_told(tmp_path, example, c
     around = f"{mount}/../other.raw"
     asked = [str(disk), str(other), around, str(mount), "/dev/null", "/dev/--help"]
     answer = adoption.reach(Runner(), spec, asked, ["../../../tmp"], [])
-    assert answer["bridges"] == []
-    assert answer["paths"].pop(str(disk))["size"] == 4096
-    assert answer["paths"] == {path: {"there": False} for path in asked[1:]}
+    assert answer.bridges == ()
+    assert answer.paths.pop(str(disk)).size == 4096
+    assert answer.paths == {path: PathFacts() for path in asked[1:]}

@@ -58,7 +58,7 @@ class Minion:
     def _call(self, function: str, **arguments: Any) -> Any:
         self._write([function, arguments])
         answer = json.loads(self._process.stdout.readline())
-        if function == self.last:
+        if self.last in (function, arguments.get("name")):
             raise KeyboardInterrupt
         if "error" in answer:
             raise RuntimeError(answer["error"])

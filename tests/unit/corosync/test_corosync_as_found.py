@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 import pytest
 
@@ -30,7 +31,9 @@ def found(case: str, version: int):
         "sbd": {"devices": ["/dev/disk/by-id/scsi-sbd"]},
         "cib": {},
     }
-    return format_conf.parse(text), {name: common | {"name": name} for name in names.values()}
+    return format_conf.parse(text), {
+        name: adoption.Found(name, **common) for name in names.values()
+    }
 
 
 @pytest.mark.parametrize(
@@ -60,6 +63,14 @@ def test_all_nodes_have_to_be_named_and_to_agree():
     _, nodes = found("sle16_crm_knet", 3)
     with pytest.raises(Refused, match="list the minions of all nodes"):
         adoption.document({"ha-host1": nodes["ha-host1"]})
-    nodes["ha-host2"]["key"] = "0badcafe"
+    nodes["ha-host2"] = replace(nodes["ha-host2"], key="0badcafe")
     with pytest.raises(Refused, match="differ in authkey"):
         adoption.document(nodes)
+
+
+@pytest.mark.parametrize("damage", [{"nodelist": 7}, {"nodelist": ["a"]}, {"totem": 7}])
+def test_a_report_of_another_form_is_refused(damage):
+    _, nodes = found("sle16_crm_knet", 3)
+    damaged = {name: replace(it, corosync=it.corosync | damage) for name, it in nodes.items()}
+    with pytest.raises(Refused, match="ha-host1: invalid response"):
+        adoption.document(damaged)

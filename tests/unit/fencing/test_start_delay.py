@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import importlib.util
-from types import SimpleNamespace
 
 import pytest
 
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.runner import Runner
 from kvmha.fencing import system_start_delay
+from kvmha.operations.maintenance import system_services
 from kvmha.pillar.document import PLANNED, digest, own_document
 from tests.conftest import ROOT
 
@@ -27,11 +28,13 @@ def start(example, tmp_path, monkeypatch):
         else:  # daemon-reload, or a verb that implies it
             loaded.append(drop_in.exists())
 
+    monkeypatch.setattr(Runner, "run", staticmethod(run))
+
     def module(name, pillar):
         source = importlib.util.spec_from_file_location(name, ROOT / f"_modules/{name}.py")
         source.loader.exec_module(made := importlib.util.module_from_spec(source))
         made.__pillar__, made.__opts__ = pillar, {"id": "ha-host1"}
-        made.Runner = lambda: SimpleNamespace(run=run)
+        made.__grains__ = {}
         return made
 
     def call(*, new=False, was_node=True, **options):
@@ -40,7 +43,7 @@ def start(example, tmp_path, monkeypatch):
         kvmha, maintenance = module("kvmha", pillar), module("kvmha_maintenance", pillar)
         kvmha._services = lambda *_: (Plan(), Plan(), START)
         monkeypatch.setattr(kvmha.host, "was_node", lambda: was_node)
-        monkeypatch.setattr(maintenance.restart, "wait_online", lambda *_: None)
+        monkeypatch.setattr(system_services, "wait_online", lambda *_: None)
         maintenance.__salt__ = {"kvmha.services_apply": lambda _: kvmha.services_apply(expect="x")}
         monkeypatch.setattr(Plan, "refuse_stale", lambda *_: None)
         if options:

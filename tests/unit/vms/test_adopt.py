@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from kvmha.core import serialize
 from kvmha.pillar import load
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.domain import desired as build
@@ -22,15 +23,16 @@ HOST = "ha-host1"
 def told(case: Path, pillar) -> str:
     """Return what an adoption says: refusals, or the plan with its snippet for the pillar."""
     recorded = yaml.safe_load((case / "seen.yaml").read_text())
+    reach = serialize.load(dict[str, adopt.Reach], recorded["reach"])
     nodes = {
         node: adopt.Observed(**{**answer, "hosts": tuple(answer.get("hosts", ()))})
         for node, answer in recorded["nodes"].items()
     }
     root = domain.parse((case / "domain.xml").read_text())
     spec = load(pillar)
-    item = adopt.snippet(spec, "old1", root, HOST, recorded["reach"][HOST]["paths"])
+    item = adopt.snippet(spec, "old1", root, HOST, reach[HOST].paths)
     refused = adopt.in_the_way("old1", nodes, HOST, live=recorded["live"])
-    refused += adopt.check(spec, root, recorded["reach"])
+    refused += adopt.check(spec, root, reach)
     if not refused:
         spec = load(pillar | {"vms": [*pillar["vms"], item]})
         vm = build.find(spec, "old1")
@@ -51,9 +53,10 @@ def test_after_an_adoption_the_pillar_wants_nothing_more(example):
     """The snippet, planned against the XML that was placed and the disks that are there."""
     case = next(path for path in CASES if path.name == "running_goes_on_live")
     recorded = yaml.safe_load((case / "seen.yaml").read_text())
+    reach = serialize.load(dict[str, adopt.Reach], recorded["reach"])
     root = domain.parse((case / "domain.xml").read_text())
     pillar = example("lab")
-    item = adopt.snippet(load(pillar), "old1", root, HOST, recorded["reach"][HOST]["paths"])
+    item = adopt.snippet(load(pillar), "old1", root, HOST, reach[HOST].paths)
     spec = load(pillar | {"vms": [*pillar["vms"], item]})
     vm = build.find(spec, "old1")
     placed = domain.render(domain_merge.merge(root, build.build(spec, vm)))

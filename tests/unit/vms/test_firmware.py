@@ -121,10 +121,7 @@ def test_an_adoption_moves_libvirts_own_state_and_needs_the_packages_everywhere(
         (ROOT / "tests/cases/domain_export/rhel9_uefi_secure_boot/domain.xml").read_text()
     )
     lacks = {"ha-host1": {}, "ha-host2": {"tpm": ["swtpm", "swtpm-tools"]}}
-    reach = {
-        node: {"paths": {}, "bridges": [], "networks": [], "lacks": missing}
-        for node, missing in lacks.items()
-    }
+    reach = {node: adopt.Reach({}, (), (), missing) for node, missing in lacks.items()}
     problems = adopt.check(load(example("lab")), root, reach)
     assert [line for line in problems if line.startswith(("nvram", "swtpm", "UEFI"))] == [
         "swtpm is missing on ha-host2 (hint: salt ha-host2 pkg.install pkgs='[swtpm, swtpm-tools]')"
