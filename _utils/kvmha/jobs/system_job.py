@@ -271,6 +271,11 @@ class Job:
             if (it := first.responses.get(request["name"]))
         }
 
+    def announce(self, todo: Plan) -> None:
+        """Print the impact of a plan that is applied next."""
+        for line in todo.impact:
+            self.master.progress(f"  {line}")
+
     def allowance(self, allow: AllowanceLike) -> Allowance:
         """Return what ``allow`` of the command and the pillar permit; live migration always."""
         given = Allowance.from_pillar(allow or {})
