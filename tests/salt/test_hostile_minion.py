@@ -9,12 +9,14 @@ from __future__ import annotations
 import base64
 import json
 import shutil
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from kvmha.salt_adapter import signed_client
-from kvmha.salt_adapter.call_minions import UNSIGNED
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.waiting import UNSIGNED
 from tests.salt import live
 from tests.salt.forger import AWAY, forging
 from tests.salt.hostile import attack
@@ -111,7 +113,9 @@ def test_no_other_minion_keeps_a_job_waiting(salt, tmp_path, answer):
         forging(salt, live.STRANGER, {"saltutil.find_job": answer}, tmp_path / "log"),
         salt.frozen("ha-host1"),
     ):
-        heard = signed_client.cmd(conf, ["ha-host1"], "test.ping", {}, timeout=1)
+        master = Master({**salt.master.config, "__role": "master", "conf_file": conf}, {})
+        nodes = replace(Nodes.by_id(master, ["ha-host1"]), patience=10)
+        heard = nodes.replies(["ha-host1"], "test.ping", {})
     assert heard in ({}, {"ha-host1": UNSIGNED})
 
 

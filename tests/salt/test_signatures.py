@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.salt_adapter import signed_client
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter.signatures import checker, signer
+from kvmha.salt_adapter.system_salt_master import Master
 
 
 @pytest.fixture
@@ -45,8 +46,9 @@ def test_an_id_leads_to_no_key_that_was_not_accepted(keys, make_opts):
 
 def test_large_answers_pass_a_real_master_or_name_its_limit(salt):
     def answer_to(command: str) -> dict:
-        conf, kwargs = salt.master.config["conf_file"], {"cmd": command, "python_shell": True}
-        return signed_client.cmd(conf, ["ha-host1"], "cmd.run", kwargs, timeout=120)["ha-host1"]
+        nodes = Nodes.by_id(Master({**salt.master.config, "__role": "master"}, {}), ["ha-host1"])
+        kwargs = {"cmd": command, "python_shell": True}
+        return nodes.replies(["ha-host1"], "cmd.run", kwargs)["ha-host1"]
 
     assert answer_to("yes a line of a plan | head -n 200000")["ret"].count("plan") == 200_000
     assert "larger than max_event_size" in answer_to("head -c 2M /dev/urandom | base64")["ret"]

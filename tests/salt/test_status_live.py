@@ -9,14 +9,14 @@ import subprocess
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from salt.utils.event import get_master_event
 
-from kvmha.jobs.system_silence import still_silent
+from kvmha.jobs.system_nodes import SILENT, Nodes, Wait
 from kvmha.pillar import load
-from kvmha.salt_adapter.call_minions import patient
 from kvmha.salt_adapter.system_salt_master import Master
 
 pytestmark = pytest.mark.slow
@@ -54,10 +54,10 @@ def test_a_job_waits_for_a_minion_that_is_late_but_within_its_deadline(salt, exa
     """Chaos, seed 204: a find_job that was one second late ended kvmha.start half-way."""
     conf = str(Path(salt.master.config_dir, "master"))
     master = Master({**salt.master.config, "__role": "master", "conf_file": conf}, {})
-    cmd = patient(master.cmd, load(example("lab") | {"deadlines": {"answer": "2min"}}))
+    nodes = Nodes.of(master, "", load(example("lab") | {"deadlines": {"answer": "2min"}}))
     with ThreadPoolExecutor() as pool:
         with salt.frozen("ha-host2"):
-            answers = pool.submit(cmd, ["ha-host2"], "test.ping", timeout=1)
+            answers = pool.submit(nodes.replies, ["ha-host2"], "test.ping", {})
             assert wait([answers], master.opts["gather_job_timeout"] + 8).not_done
         assert answers.result()["ha-host2"]["ret"] is True
 
@@ -67,8 +67,24 @@ def test_a_host_that_is_known_to_be_down_is_not_waited_for(salt):
     conf = str(Path(salt.master.config_dir, "master"))
     master = Master({**salt.master.config, "__role": "master", "conf_file": conf}, {})
     with salt.frozen("ha-host2"):
-        answers = master.cmd(["ha-host1", "ha-host2"], "test.ping", timeout=3600, is_enough=bool)
-        assert [*answers] == ["ha-host1"] and still_silent(master, ["ha-host2"]) == {"ha-host2"}
+        nodes = replace(Nodes.by_id(master, ["ha-host1", "ha-host2"]), patience=3600)
+        answers = nodes.replies(nodes.minions, "test.ping", {}, lambda _: {"ha-host2": Wait.NO})
+        assert [*answers] == ["ha-host1"]
+
+
+def test_a_minion_that_works_is_waited_for_beyond_its_deadline(salt):
+    master = Master({**salt.master.config, "__role": "master"}, {})
+    nodes = replace(Nodes.by_id(master, ["ha-host1"]), patience=15)
+    assert nodes.replies(["ha-host1"], "test.sleep", {"length": 30})["ha-host1"]["ret"] is True
+
+
+def test_the_list_of_vms_follows_an_edit_and_explains_an_unknown_state(salt):
+    path = salt.pillar / "alpha.sls"
+    with edited(path, path.read_text().replace("web1", "web7")):
+        shown = salt.run("salt-run", "kvmha.vms")
+    assert shown.returncode == 1 and "PILLAR_DIFFERS" not in shown.stdout
+    assert "web7: ha-host3: cannot check pacemaker: no response over Salt" in shown.stdout
+    assert "the state of web7 is unknown" in shown.stdout
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])

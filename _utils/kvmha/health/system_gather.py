@@ -6,11 +6,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
-from kvmha.jobs.absence import is_fenced
 from kvmha.core import printable, serialize
 from kvmha.core.unknown import Unknown
 from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
 from kvmha.jobs import system_nodes
+from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
 from kvmha.observing.facts.aspects import (
     Aspect,
@@ -62,7 +62,7 @@ def observe_cluster(
 
 def remember_absent(nodes: Nodes, seen: Snapshot, asked: Collection[str]) -> None:
     """Note the offline hosts that were ``asked`` in vain, so that later calls do not wait."""
-    nodes.master.absent.difference_update(filter(seen.is_member, nodes.minions))
+    nodes.master.absent.difference_update(it for it in nodes.minions if seen.is_member(it))
     nodes.master.absent.update(
         it for it in seen.offline if it in asked and not seen.node(it).answered
     )

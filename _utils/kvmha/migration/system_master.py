@@ -15,6 +15,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import survey
 from kvmha.jobs.system_health import latest
+from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes, required
 from kvmha.migration import moves as migration
 from kvmha.migration import system_node
@@ -24,6 +25,7 @@ from kvmha.migration.offers import (
     Question,
     known,
 )
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired_migration
@@ -72,6 +74,22 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
         "problems": texts(migration.check(cluster, offers)),
         "table": migration.table(cluster, offers),
     }
+
+
+def failing_moves(
+    job: Job, todo: Plan, waited_for: Collection[str] = (), offers: Offers | None = None
+) -> list[str]:
+    """Return why VMs that ``todo`` moves would not arrive, once those ``waited_for`` have no job.
+
+    Without a change, the moves are those of an earlier run, and under way.
+    """
+    own = {f"vm-{vm.name}" for vm in job.cluster.vms}
+    if Aspect.ADOPTION not in job.needs and todo.placement.keys() - own:
+        job.look(job.needs | {Aspect.ADOPTION})  # for the names of adopted VMs
+    planned = [
+        replace(it, after_jobs=it.vm in waited_for) for it in migration.moves(todo, job.snapshot)
+    ]
+    return check_moves(job.master, planned, offers=offers) if todo else []
 
 
 def check_moves(

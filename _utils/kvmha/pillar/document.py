@@ -70,8 +70,7 @@ def own_document(
         extent.check(spec)
         return spec
     if "kvmha" not in pillar and pillar.get("_errors"):  # where Salt keeps why it has no more
-        # The master could read its own, so the error may be an old one.
-        raise KvmhaError("\n".join(map(str, pillar["_errors"])) + f" {DIFFERS}" * bool(spec))
+        raise KvmhaError("\n".join(map(str, pillar["_errors"])))
     document = _as_own(pillar.get("kvmha") or {})
     if spec and digest(document) != spec:
         raise PillarDiffers(is_form=KEY in document)

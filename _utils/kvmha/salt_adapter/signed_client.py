@@ -96,7 +96,7 @@ class SignedJob:
 
     def poll(self) -> Replies:
         """Return the reply in the next event of the master's bus, if it has one."""
-        event = self._client.event.get_event(wait=0.25, full=True, auto_reconnect=True)
+        event = self._client.event.get_event(wait=0.25, full=True)
         if not event:
             return {}
         is_progress = (

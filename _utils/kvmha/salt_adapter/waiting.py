@@ -50,18 +50,21 @@ def collect(
     replies: Replies = {}
     unsigned: Replies = {}
     asked: dict[str, float] = {}  # minion -> the time of its first unanswered inquiry
-    began = clock()
+    began = now = clock()
     quiet_since = dict.fromkeys(job.minions, began)
     seconds = deadlines(replies)
-    while (now := clock()) - began < limit:
+    while clock() - began < limit:
         missing = (minion for minion in job.minions if minion not in replies)
-        awaited = [minion for minion in missing if now - asked.get(minion, now) < seconds[minion]]
+        awaited = [
+            minion for minion in missing if max(now - asked.get(minion, now), 0) < seconds[minion]
+        ]
         if not awaited:
             break
         if due := [it for it in awaited if now - quiet_since[it] >= seconds[it] / _INQUIRIES]:
             job.inquire(due)
             sent = dict.fromkeys(due, clock())
             asked, quiet_since = sent | asked, quiet_since | sent
+        count = len(replies)
         for minion, reply in job.poll().items():
             if reply == WORKING:
                 asked.pop(minion, None)
@@ -70,4 +73,6 @@ def collect(
             elif minion not in replies:
                 replies[minion] = reply
                 seconds, quiet_since = deadlines(replies), dict.fromkeys(job.minions, clock())
+        if len(replies) == count:  # while the master reads an answer, the next may be in its queue
+            now = clock()
     return unsigned | replies

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 from kvmha.core import printable
+from kvmha.core.serialize import to_dict
 from kvmha.deployment import report
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.pillar import load
-from kvmha.salt_adapter.call_minions import call_minions
+from kvmha.salt_adapter.system_salt_master import Master
 from tests.check_all import check_all
+from tests.fleet.minions import finished_job
 from tests.observed import snapshot_from
 
 EVIL = "\x1b]0;owned\x07\x1b[2J\r\u202eok\u2066\x00\x9b1m\ud800\ufeff"
@@ -50,7 +55,9 @@ def test_answers_of_nodes_are_printable(example):
         second: {"ret": f"ERROR: {EVIL}", "retcode": 1},
         third: {"ret": [EVIL]},
     }
-    answers = call_minions(lambda *_, **__: returns, spec, "x.y", {}, timeout=1)
+    world = SimpleNamespace(start=lambda *_: finished_job(returns), clock=float)
+    nodes = Nodes.of(Master({"__role": "master"}, {}, simulation=world), "", spec)
+    answers = to_dict(nodes.salt(nodes.minions, "x.y", {}, lambda _, response: response))
     assert len(list(strings(answers))) > 6
     assert all(text.isprintable() for text in strings(answers))
 

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import json
+from collections.abc import Mapping
 from dataclasses import replace
 
 import pytest
 
+from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
+from kvmha.core.unknown import Unknown
 from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_vm_power import stop
 from kvmha.operations.vm_console.system_node import consoles
@@ -58,3 +63,27 @@ def test_arguments_of_another_shape_are_refused(here, arguments):
 @pytest.mark.parametrize("response", [{}, {"result": []}, {"result": {"output": "text"}}])
 def test_a_response_of_another_shape_is_unknown(response):
     assert "invalid response" in node_calls.result(consoles, response).reason
+
+
+@pytest.mark.parametrize(
+    ("hint", "value"),
+    [
+        (Mapping[str, str] | Unknown, Unknown("late")),
+        (Mapping[str, str] | Unknown, {"reason": "a fact"}),
+        (frozenset[Disruption], frozenset(Disruption)),
+        (tuple[Plan, ...], (Plan((Change.between("a", 1, 2, Disruption.RELOAD),)),)),
+    ],
+)
+def test_a_value_arrives_as_it_was_sent(hint, value):
+    arrived = serialize.load(hint, json.loads(json.dumps(serialize.to_dict(value))))
+    assert repr(arrived) == repr(value)
+
+
+def test_none_is_neither_a_fact_nor_unknown():
+    with pytest.raises(TypeError):
+        serialize.load(int | Unknown, None)
+
+
+def test_an_argument_cannot_be_an_option_of_a_program(here):
+    with pytest.raises(KvmhaError, match="begins with a hyphen"):
+        node_calls.answer(here, "act", "jobs.system_vm_power.stop", {"vms": ["--all"]})

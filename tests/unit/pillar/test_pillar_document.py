@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.jobs.system_node_calls import Minion
 from kvmha.pillar import load
 from kvmha.pillar.document import PillarDiffers, digest, own_document
-from kvmha.salt_adapter.call_minions import call_minions, call_minions_fast, own_pillar
+from kvmha.salt_adapter.call_minions import own_pillar
 
 
 def test_own_pillar_a_document_or_its_digest(example):
@@ -61,47 +62,18 @@ def test_digest_does_not_depend_on_secrets_so_none_can_be_guessed():
     assert digest(other) != digest(filled(SECRETS, "hunter2"))
 
 
-class Minions:
-    """Minions that answer by their pillar; a refresh brings those in ``outdated`` up to date."""
+def test_a_node_with_an_old_pillar_reads_it_again(example, monkeypatch):
+    document, refreshes = example("lab"), []
+    monkeypatch.setattr(
+        "kvmha.pillar.system_salt.renew", lambda _opts, pillar, _: pillar.update(kvmha=document)
+    )
 
-    def __init__(self, document, outdated=(), lost=()):
-        self.pillars = {}
-        self.document, self.outdated, self.lost = document, set(outdated), lost
-        self.calls = []
+    def minion(wanted):
+        salt = {"saltutil.refresh_pillar": lambda wait: refreshes.append(wait)}
+        opts = {"id": "ha-host1", "master_uri": "a stand-in"}
+        return Minion(opts=opts, pillar={"kvmha": {"old": 1}}, salt=salt, digest=digest(wanted))
 
-    def __call__(self, minions, function, kwarg=None, **_):
-        self.calls.append((function, sorted(minions)))
-        if function == "saltutil.refresh_pillar":
-            self.outdated -= set(minions) - set(self.lost)
-        return {minion: self.answer(minion, kwarg) for minion in minions}
-
-    def answer(self, minion, kwarg):
-        pillar = {"kvmha": {"old": 1} if minion in self.outdated else self.document}
-        try:
-            own_document(pillar, kwarg.get("spec"))
-        except PillarDiffers as error:
-            return {"ret": f"ERROR: {error}", "retcode": 1}
-        return {"ret": {"nodes": 3}, "retcode": 0}
-
-
-def test_nodes_with_an_old_pillar_read_it_anew_and_are_asked_again(example):
-    document = example("lab")
-    minions = Minions(document, outdated=["ha-host2", "ha-host3"], lost=["ha-host3"])
-    answers = call_minions(minions, load(document), "f", {"spec": digest(document)}, timeout=5)
-    assert answers["ha-host1"] == answers["ha-host2"] == {"nodes": 3}
-    assert "PILLAR_DIFFERS" in answers["ha-host3"]["error"]
-    late = ["ha-host2", "ha-host3"]
-    assert minions.calls[1:] == [("saltutil.refresh_pillar", late), ("f", late)]
-
-
-def test_a_look_in_a_hurry_does_the_same(example):
-    document = example("lab")
-    minions = Minions(document, outdated=["ha-host2"])
-
-    def publish(ids, function, kwargs):
-        yield minions(ids, function, kwarg=kwargs)
-
-    spec, asked = load(document), {"spec": digest(document)}
-    answers = call_minions_fast(publish, spec, "f", asked, silent=1, clock=lambda: 0.0)
-    assert set(map(str, answers.values())) == {"{'nodes': 3}"}
-    assert len(minions.calls) == 3
+    late = minion(document)
+    assert (late.as_node().cluster, late.document, refreshes) == (load(document), document, [True])
+    with pytest.raises(PillarDiffers):
+        minion({"other": 1}).as_node()

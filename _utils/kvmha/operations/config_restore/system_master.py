@@ -15,9 +15,9 @@ from kvmha.core.plan import Plan
 from kvmha.corosync import system_node_key as node_key
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.migration.system_master import failing_moves
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.cluster_key import system_master as cluster_key
-from kvmha.operations.maintenance.system_master import failing_moves
 from kvmha.salt_adapter.system_salt_master import Master
 
 

@@ -29,9 +29,7 @@ from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
-from kvmha.migration import system_master as migration
-from kvmha.migration.moves import moves
-from kvmha.migration.offers import Offers
+from kvmha.migration.system_master import failing_moves
 from kvmha.observing.facts.aspects import Aspect, Host, known
 from kvmha.operations.maintenance import system_node
 from kvmha.operations.vm_tasks.system_node import make_way, vacate
@@ -212,20 +210,6 @@ def behind(job: Job, node: str) -> list[str]:
         *(f"{name}: a DRBD disk is not up to date (hint: {hint})" for name in late),
         *job.snapshot.unknown(Aspect.REDUNDANCY, [it.name for it in others if it.runs_corosync]),
     ]
-
-
-def failing_moves(
-    job: Job, todo: Plan, waited_for: Collection[str] = (), offers: Offers | None = None
-) -> list[str]:
-    """Return why VMs that ``todo`` moves would not arrive, once those ``waited_for`` have no job.
-
-    Without a change, the moves are those of an earlier run, and under way.
-    """
-    own = {f"vm-{vm.name}" for vm in job.cluster.vms}
-    if Aspect.ADOPTION not in job.needs and todo.placement.keys() - own:
-        job.look()  # for the names of adopted VMs
-    planned = [replace(it, after_jobs=it.vm in waited_for) for it in moves(todo, job.snapshot)]
-    return migration.check_moves(job.master, planned, offers=offers) if todo else []
 
 
 def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:

@@ -23,8 +23,9 @@ from kvmha.jobs.system_health import observe
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
 from kvmha.jobs.system_runner import Step, perform, preview
+from kvmha.migration.system_master import failing_moves
 from kvmha.observing.facts.aspects import BASIC, Aspect, Membership
-from kvmha.operations.maintenance.system_master import NEEDS, failing_moves, obstacles
+from kvmha.operations.maintenance.system_master import NEEDS, obstacles
 from kvmha.operations.maintenance.system_node import plan_standby, set_standby
 from kvmha.operations.node_removal.system_node import Departure, depart, former_ids, plan_departure
 from kvmha.operations.vm_tasks.system_node import listed
