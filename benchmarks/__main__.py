@@ -82,12 +82,18 @@ def _vms(args: argparse.Namespace) -> int:
 
 def _lab(args: argparse.Namespace) -> int:
     results = lab.Measured()
+    if name := args.new_vm_in:
+        return _measured(
+            args, results, lambda: lab.measure_new_vm(results, name, args.runs, _say), lab.text
+        )
     return _measured(args, results, lambda: lab.measure(results, args.runs, _say), lab.text)
 
 
 def _bootstrap(args: argparse.Namespace) -> int:
     results = bootstrap.Measured()
-    return _measured(args, results, lambda: bootstrap.measure(results, _say), bootstrap.text)
+    return _measured(
+        args, results, lambda: bootstrap.measure(results, args.runs, _say), bootstrap.text
+    )
 
 
 def _measured(
@@ -128,13 +134,15 @@ def _parse_arguments() -> argparse.Namespace:
     sample_help = "objects to measure where a tool takes a command for each"
     cib_parser.add_argument("--sample", type=int, default=20, help=sample_help)
     lab_parser = names.add_parser("lab", help="failover and provisioning on a cluster in the lab")
-    lab_parser.add_argument("--runs", type=int, default=3, help="runs of which the median is taken")
+    lab_parser.add_argument("--runs", type=int, default=5, help="runs of which the median is taken")
+    lab_parser.add_argument("--new-vm-in", metavar="LAB", help="only add VMs to this deployed lab")
     vms_parser = names.add_parser("vms", help="plan a cluster with many VMs")
     vms_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     vms_parser.add_argument(
         "--sizes", type=_numbers, default=(30, 300, 3000), help="numbers of VMs"
     )
-    names.add_parser("bootstrap", help="build a cluster, beside crmsh")
+    bootstrap_parser = names.add_parser("bootstrap", help="build a cluster, beside crmsh")
+    bootstrap_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     backup_parser = names.add_parser("backup", help="back up a VM, beside other tools")
     backup_parser.add_argument("--sizes", type=_numbers, default=(512, 4096), help="MiB of data")
     backup_parser.add_argument("--runs", type=int, default=3, help="runs for the median")

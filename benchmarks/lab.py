@@ -20,6 +20,7 @@ from kvmha.pillar import load
 from kvmha.spec import timeouts
 from lab import bmc
 from lab.api import Lab, Node
+from lab.errors import LabError
 from lab.model import CHECKOUT
 from tests.cluster.story import Story
 from tests.long.day_two import edited, set_secrets
@@ -32,7 +33,8 @@ IMAGE_MIB = 64
 VMS = 20
 # What looks at a cluster that is as the pillar says, and how many times a test.ping it may take.
 LOOKS = {"kvmha.status": 2.0, "kvmha.plan": 3.0, "kvmha.deploy": 3.0}
-CHANGES = {"a longer token": 10.0, "a new VM": 15.0}  # the same for deployments that change it
+NEW_VM = "a new VM"
+CHANGES = {"a longer token": 10.0, NEW_VM: 12.0}  # the same for deployments that change it
 SHORT_TOKEN = "1s"
 
 
@@ -56,10 +58,10 @@ class Measured:
     ipmi_failovers: list[Failover] = field(default_factory=list)
     changes: dict[str, list[float]] = field(default_factory=lambda: {name: [] for name in CHANGES})
     jobs: dict[str, int] = field(default_factory=dict)  # Salt jobs of each of CHANGES
+    beside: dict[str, list[float]] = field(default_factory=dict)  # a ping before each command
     copies: list[float] = field(default_factory=list)
     states: list[float] = field(default_factory=list)
     second: list[float] = field(default_factory=list)
-    pings: list[float] = field(default_factory=list)
     highstates: list[float] = field(default_factory=list)
     bare_highstates: list[float] = field(default_factory=list)
     looks: dict[str, list[float]] = field(default_factory=lambda: {name: [] for name in LOOKS})
@@ -83,7 +85,10 @@ def measure(results: Measured, runs: int, say: Say) -> None:
         story.deploy()
         for run in range(runs):
             _look(story, results, say)
-            _change(story, run, results, say)
+            with edited(story) as pillar:
+                pillar["corosync"]["token"] = f"{11 + run}s"
+            _deploy(story, "a longer token", results, say)
+            _add_vm(story, results, say)
         with edited(story) as pillar:
             pillar["corosync"] = _pillar()["corosync"]
         story.deploy()
@@ -100,24 +105,42 @@ def measure(results: Measured, runs: int, say: Say) -> None:
             say(f"failover with IPMI: {results.ipmi_failovers[-1]}")
 
 
+def measure_new_vm(results: Measured, name: str, runs: int, say: Say) -> None:
+    """Add ``runs`` VMs to the cluster in the lab ``name``. They stay, and so does the lab."""
+    story = Story(Lab(name, say))
+    if not story.lab.is_up():
+        raise LabError(f"lab '{name}' is not up", f"python -m lab up --name {name}")
+    story.deploy()  # new modules and pending changes are not part of the measurement
+    for _ in range(runs):
+        _add_vm(story, results, say)
+
+
 def _pillar(path: Path = PILLAR) -> dict[str, Any]:
     return dict(yaml.safe_load(path.read_text(encoding="utf-8"))["kvmha"])
 
 
-def _change(story: Story, run: int, results: Measured, say: Say) -> None:
-    """Time the deployment of each of CHANGES, and count the jobs that it sends to the nodes."""
-    cache = story.lab.paths.salt / "cache/jobs"
-    for name, seconds in results.changes.items():
-        with edited(story) as pillar:
-            if name == "a longer token":
-                pillar["corosync"]["token"] = f"{11 + run}s"
-            else:
-                pillar["vms"].append(pillar["vms"][0] | {"name": f"new{run}"})
-        before, began = set(cache.glob("*/*/ha-host*")), time.monotonic()
-        report = story.deploy()
-        seconds.append(time.monotonic() - began)
-        results.jobs[name] = len({path.parent for path in set(cache.glob("*/*/ha-host*")) - before})
-        say(f"{name}: {seconds[-1]:.1f} s, {results.jobs[name]} jobs, {report['stages']}")
+def _add_vm(story: Story, results: Measured, say: Say) -> None:
+    with edited(story) as pillar:
+        pillar["vms"].append(_pillar()["vms"][0] | {"name": f"new{len(pillar['vms'])}"})
+    _deploy(story, NEW_VM, results, say)
+
+
+def _deploy(story: Story, name: str, results: Measured, say: Say) -> None:
+    """Time the deployment of the change ``name``, and count its Salt jobs."""
+    ping, cache = _ping(story, name, results), story.lab.paths.salt / "cache/jobs"
+    before, began = set(cache.glob("*/*/ha-host*")), time.monotonic()
+    stages = story.deploy()["stages"]
+    results.changes[name].append(seconds := time.monotonic() - began)
+    results.jobs[name] = len({path.parent for path in set(cache.glob("*/*/ha-host*")) - before})
+    say(f"{name}: {seconds:.1f} s, test.ping {ping:.1f} s, {results.jobs[name]} jobs, {stages}")
+
+
+def _ping(story: Story, name: str, results: Measured) -> float:
+    """Time a ``test.ping`` of all nodes, as the reference for the command ``name``."""
+    began = time.monotonic()
+    story.lab.master.run(["salt", "--timeout=120", "ha-host*", "test.ping"], timeout=600)
+    results.beside.setdefault(name, []).append(seconds := time.monotonic() - began)
+    return seconds
 
 
 def _fence_by_ipmi(story: Story) -> None:
@@ -167,9 +190,9 @@ def _look(story: Story, results: Measured, say: Say) -> None:
         return time.monotonic() - began
 
     for name, seconds in results.looks.items():
+        ping = _ping(story, name, results)
         seconds.append(timed("salt-run", name))
-        results.pings.append(timed("salt", "*", "test.ping"))
-        say(f"{name}: {seconds[-1]:.1f} s, test.ping {results.pings[-1]:.1f} s")
+        say(f"{name}: {seconds[-1]:.1f} s, test.ping {ping:.1f} s")
     states, first = story.lab.paths.salt / "srv/salt", story.nodes[0].name  # it has most to plan
     files.write(states / "bare_top.sls", "base: {'*': [bare]}\n")
     files.write(states / "bare.sls", "nothing: test.nop\n")
@@ -285,11 +308,11 @@ def targets(results: Measured) -> list[Target]:
     """Return what the project asks of itself, beside what was measured."""
     floor = sum(results.floor.values()) if results.floor else None
     total = _median([failover.total for failover in results.failovers])
-    ping = _median(results.pings)
+    pings = {name: _median(seconds) for name, seconds in results.beside.items()}
     times = results.looks | results.changes
     ipmi = _median([failover.total for failover in results.ipmi_failovers])
     looks = [
-        Target(f"{name} / test.ping", most, ratio(_median(times[name]), ping), unit="x")
+        Target(f"{name} / test.ping", most, ratio(_median(times[name]), pings.get(name)), unit="x")
         for name, most in (LOOKS | CHANGES).items()
     ]
     states = ratio(_median(results.states), _median(results.copies))
@@ -328,8 +351,23 @@ def text(results: Measured) -> str:
                 for run, row in enumerate(pairs, 1)
             ],
         ),
-        "Salt jobs: " + ", ".join(f"{name} {count}" for name, count in results.jobs.items()),
-        "## asked for",
-        "\n".join(target.line() for target in targets(results)),
     ]
-    return "\n\n".join(parts)
+    medians = [
+        [
+            name,
+            str(results.jobs.get(name, "")),
+            f"{_median(seconds):.1f}",
+            f"{_median(results.beside[name]):.1f}",
+        ]
+        for name, seconds in (results.looks | results.changes).items()
+        if seconds
+    ]
+    return "\n\n".join(
+        [
+            *(parts if results.copies else ()),
+            "## medians",
+            table(["", "Salt jobs", "seconds", "test.ping"], medians),
+            "## asked for",
+            "\n".join(target.line() for target in targets(results)),
+        ]
+    )

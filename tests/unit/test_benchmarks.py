@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from benchmarks import large, report, workload
+from benchmarks import bootstrap, lab, large, report, workload
 from benchmarks.cib import LIBRARY, PHASES, Measured, Options
 from benchmarks.figures import Cell, Target, exponent, extrapolated, ratio, table
 from kvmha.pacemaker import desired as build
@@ -128,3 +128,15 @@ def test_the_report_names_what_is_met_and_what_was_not_measured():
     assert "NOT MET      peers115: no-op, children <= 1:  4" in text
     assert "not measured a large CIB that exists: drift <= 4 s" in text
     assert "not measured library: first apply of 200 primitives" in text
+
+
+def test_a_new_vm_is_judged_by_the_median_of_its_own_pings():
+    pings = {lab.NEW_VM: [1, 2, 9], "kvmha.plan": [50, 50, 50]}
+    results = lab.Measured(beside=pings)
+    results.changes[lab.NEW_VM] += [20, 26, 90]
+    assert "NOT MET      a new VM / test.ping <= 12x:  13x" in lab.text(results)
+
+
+def test_a_new_cluster_is_judged_by_medians():
+    results = bootstrap.Measured([{"total": 100}], [{"total": it} for it in (80, 90, 400)])
+    assert bootstrap.text(results).endswith("<= 1x:  0.9x")
