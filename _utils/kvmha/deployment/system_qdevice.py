@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.salt_adapter.call_minions import call_all_minions, call_by_ids, call_minions
+from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
+from kvmha.core.unknown import Unknown
+from kvmha.deployment import system_qdevice_minion as minion
+from kvmha.jobs.system_nodes import SILENT, Nodes, is_silent
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -17,26 +19,32 @@ def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, 
 
     A server that does not answer is a note as long as all nodes have one; else Refused.
     """
-    cluster = master.cluster(spec)[1]
+    pillar, cluster = master.cluster(spec)
     server, name = cluster.qdevice.minion, cluster.cluster.name
     if not server:
         return Plan().to_dict()
-    function, nodes = "kvmha_qdevice.certificate", master.in_service(cluster)
-    held = call_minions(master.cmd, cluster, function, {}, timeout=10, nodes=nodes)
-    try:
-        authority = _server(master, cluster, "authority").get("authority")
-    except KvmhaError as error:
-        if any(answer and answer.get("cluster") != name for answer in held.values()):
-            raise
-        return Plan(notes=(str(error),)).to_dict()
+    nodes = Nodes.of(master, pillar, cluster)
+    answers = nodes.try_each(master.in_service(cluster), minion.certificate)
+    # A host without the packages cannot read a certificate, and needs one.
+    held = {
+        node: {} if isinstance(answer, Unknown) else answer
+        for node, answer in answers.items()
+        if not is_silent(answer)
+    }
+    authority = _authority(master, cluster)
+    if isinstance(authority, Unknown):
+        text = f"qnetd server {server}: {authority.reason}"
+        if any(answer.get("cluster") != name for answer in held.values()):
+            raise Refused(text)
+        return Plan(notes=(text,)).to_dict()
     start = Change(Action.RUN, f"qnetd:{server}", None, "install, enable and start corosync-qnetd")
     text = f"a certificate of {name}, signed by {server}"
     certificates = [
         Change(Action.CREATE, f"qdevice:{node}", None, text, Disruption.RELOAD, (node,))
         for node, answer in held.items()
-        if answer and answer != {"cluster": name, "authority": authority}
+        if answer != {"cluster": name, "authority": authority}
     ]
-    return Plan((*[start] * (not authority), *certificates)).to_dict()
+    return Plan((*(() if authority else (start,)), *certificates)).to_dict()
 
 
 def apply(
@@ -45,32 +53,22 @@ def apply(
     """Do what ``plan`` says."""
     (pillar, cluster), todo = master.cluster(spec), Plan.from_dict(plan(master, spec))
     todo.refuse_stale(expect)
-    name, nodes = cluster.cluster.name, [node for change in todo.changes for node in change.hits]
-
-    def call(nodes: Collection[str], function: str, **kwargs: Any) -> dict[str, Any]:
-        function, kwargs = f"kvmha_qdevice.{function}", kwargs | {"confirm": name}
-        return call_all_minions(master.cmd, cluster, function, kwargs, nodes=nodes) if nodes else {}
-
-    answers = call(nodes, "request", spec=pillar)
-    requests = {node: str(answer.get("request")) for node, answer in answers.items()}
-    signed = _server(master, cluster, "sign", requests=requests, confirm=name)
-    for node in nodes:
-        call([node], "install", signed=signed.get(node))
+    nodes, server = Nodes.of(master, pillar, cluster), cluster.qdevice.minion
+    requests = nodes.ask_each([it for change in todo.changes for it in change.hits], minion.request)
+    signed = Nodes.by_id(master, [server]).ask(server, minion.sign, cluster.cluster.name, requests)
+    if missing := ", ".join(sorted(requests.keys() - signed.keys())):
+        raise KvmhaError(f"qnetd server {server}: no certificate for {missing}", hint=DEPLOY)
+    for node in requests:
+        nodes.ask(node, minion.install, signed[node])
     return todo.to_dict()
 
 
-def _server(master: Master, cluster: ClusterSpec, function: str, **kwargs: Any) -> dict[str, Any]:
-    server, kwargs["cluster"] = cluster.qdevice.minion, cluster.cluster.name
-
-    def ask() -> dict[str, Any] | None:
-        name = f"kvmha_qdevice.{function}"
-        return call_by_ids(master.cmd, {server: server}, name, kwargs, timeout=10)[server]
-
-    answer = ask()
-    if answer and "error" in answer and function == "authority":  # no modules yet, an old pillar
+def _authority(master: Master, cluster: ClusterSpec) -> str | Unknown:
+    """Ask the server for its certificate. A plan can do without it, so the wait is short."""
+    server, name = cluster.qdevice.minion, cluster.cluster.name
+    nodes = replace(Nodes.by_id(master, [server]), patience=cluster.deadlines.check / 1000)
+    answer = nodes.try_each([server], minion.authority, name)[server]
+    if isinstance(answer, Unknown) and answer != SILENT:  # no modules yet, or an old pillar
         master.sync_minions([server])
-        answer = ask()
-    if answer is None or "error" in answer:
-        why = answer["error"] if answer else "its minion does not respond"
-        raise Refused(f"qnetd server {server}: {why}")
+        return nodes.try_each([server], minion.authority, name)[server]
     return answer

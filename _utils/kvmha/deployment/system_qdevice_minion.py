@@ -1,0 +1,73 @@
+"""The steps of nodes and of the qnetd server that give each node a certificate."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from kvmha.core.errors import Refused
+from kvmha.corosync import system_qdevice as qdevice
+from kvmha.host import system_packages as packages
+from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
+from kvmha.spec.cluster import Deadlines
+
+
+@dataclass(frozen=True)
+class Signed:
+    """A node's ``certificate`` and that of its ``authority``, as PEM."""
+
+    authority: str
+    certificate: str
+
+
+@looks
+def certificate(minion: Minion) -> dict[str, str]:
+    """Return the ``cluster`` of this node's certificate, and its ``authority``."""
+    return qdevice.certificate(minion.runner)
+
+
+@acts
+def request(here: NodeContext) -> str:
+    """Return a certificate request. Its new key is not used until ``install``."""
+    return qdevice.request(here.runner, here.cluster.cluster.name)
+
+
+@acts
+def install(here: NodeContext, signed: Signed) -> None:
+    """Replace this node's certificate, and restart its qdevice."""
+    qdevice.install(here.runner, signed.authority, signed.certificate)
+
+
+@looks
+def authority(server: Minion, cluster: str) -> str:
+    """Return the server's certificate; nothing unless qnetd runs."""
+    _refuse_stranger(server, cluster)
+    return qdevice.authority(server.runner)
+
+
+@acts
+def sign(server: Minion, cluster: str, requests: Mapping[str, str]) -> dict[str, Signed]:
+    """Install and start qnetd; return the certificate of each node in ``requests``."""
+    _refuse_stranger(server, cluster)
+    if not server.salt["pkg.version"](qdevice.SERVER):
+        packages.in_time(
+            Deadlines().packages,
+            lambda: server.salt["pkg.install"](pkgs=[qdevice.SERVER], refresh=True),
+        )
+    qdevice.serve(server.runner)
+    own = qdevice.authority(server.runner)
+    return {
+        node: Signed(own, qdevice.sign(server.runner, cluster, text))
+        for node, text in requests.items()
+    }
+
+
+def _refuse_stranger(server: Minion, cluster: str) -> None:
+    """A cluster's pillar must not get a service, or a vote, on any minion that it names."""
+    served = server.pillar.get("kvmha_qnetd")
+    if not isinstance(served, list) or cluster not in served:
+        hint = (
+            f"give it the pillar kvmha_qnetd: [{cluster}], then:"
+            f" salt {server.opts['id']} saltutil.refresh_pillar wait=True"
+        )
+        raise Refused(f"its pillar does not make it the qnetd server of {cluster}", hint=hint)
