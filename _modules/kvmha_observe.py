@@ -3,40 +3,28 @@
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Any
 
 from kvmha import __version__
 from kvmha.compat import system_kvmha_observe
 from kvmha.compat.system_adapters import adapters
-from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
-from kvmha.core.memo import one_look
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import system as corosync
-from kvmha.deployment import cluster_plan, cluster_wide
-from kvmha.deployment.node_steps import LIVE
-from kvmha.deployment.stages import steps
 from kvmha.deployment.system_layout import highstate_leader
-from kvmha.deployment.system_node_plan import StepPlanner, host_facts, missing_disks, on_storage
+from kvmha.deployment.system_node_plan import (
+    report,
+)
 from kvmha.first_pillar import system as first_pillar
-from kvmha.health import system as health
 from kvmha.health import system_explain
-from kvmha.health.guests import stopped_by_pillar
-from kvmha.health.leader import seen_by
-from kvmha.health.snapshot import ObservedNode
 from kvmha.host import platforms
 from kvmha.jobs.system_node_calls import Minion
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.observing.facts.system import observe
 from kvmha.pillar import load_own
-from kvmha.pillar.document import own_document, with_locking
-from kvmha.pillar.system_salt import renew
 from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import at_work, user_errors
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_platform
+from kvmha.salt_adapter.modules import user_errors
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -64,8 +52,7 @@ def plan(spec: dict[str, Any] | None = None, locking: str = "") -> dict[str, Any
     kept
         Objects that are not in the pillar and are left in place.
 
-    The minion reads its pillar again first. ``locking`` replaces ``libvirt.locking``; the master
-    passes it for a new cluster.
+    The minion reads its pillar again first. ``locking`` replaces ``libvirt.locking``.
 
     CLI Example:
 
@@ -73,70 +60,8 @@ def plan(spec: dict[str, Any] | None = None, locking: str = "") -> dict[str, Any
 
         salt '*' kvmha_observe.plan
     """
-    renew(__opts__, __pillar__, lambda: __salt__["saltutil.refresh_pillar"](wait=True))
-    with one_look():
-        document = own_document(__pillar__, spec)
-        return _plan(with_locking(document, locking) if locking else document)
-
-
-def _plan(document: Mapping[str, Any]) -> dict[str, Any]:
-    cluster = load_own(__pillar__, document)
-    name = cluster.name_of_minion(__opts__["id"])
-    facts = host_facts(Runner(), cluster, _platform(), __opts__["id"])
-    busy = at_work(__salt__)
-    observed = health.observe(Runner(), cluster, name, planned=True)
-    is_able = seen_by(cluster, observed) == name
-    gone, frozen = missing_disks(cluster, facts), cluster_plan.frozen(cluster, observed)
-    together = _catch_error(lambda: __salt__["kvmha_cluster_wide.plan"](document))
-    folders, notes = on_storage(cluster, observed) if is_able and not frozen else ([], [])
-    planner = StepPlanner(__salt__, document, cluster, gone | cluster_wide.disks(together), frozen)
-    # The running VMs were compared with the pillar just now.
-    are_current = not observed.pending and "restarts" not in observed.errors
-    plans = [
-        {}
-        if step.is_partial
-        or (step.is_once and not is_able)
-        or (step.function == LIVE and are_current)
-        else planner.plan(step)
-        for step in steps(cluster)
-    ]
-    if is_able:
-        notes += [*system_platform.notes(_platform(), cluster), *corosync.misplaced_keys()]
-        notes += [note for todo in plans for note in todo.get("advice", ())]
-    if plans[0].get("changes"):  # the packages: they may bring a kernel
-        notes += [f"{name}: {note}" for note in plans[0]["notes"]]
-    return facts | {
-        "version": __version__,
-        "code": fingerprint.fingerprint(),
-        "busy": busy,
-        "cluster_wide": together,
-        "kept": [*_kept(document, cluster), *folders] if is_able else [],
-        "notes": notes,
-        "node": _with_marks(observed, document),
-        "is_able": is_able,
-        "errors": {},
-        "ssh": _catch_error(lambda: __salt__["libvirt_migration.identity"](document)),
-        "plans": plans,
-    }
-
-
-def _with_marks(observed: ObservedNode, document: Mapping[str, Any]) -> dict[str, Any]:
-    """Return ``observed`` as plain data, on the DC with what operators left behind."""
-    data: dict[str, Any] = to_dict(observed)
-    if observed.dc == observed.name:
-        left_behind = _catch_error(lambda: __salt__["pacemaker.marks"](document))
-        if isinstance(left_behind, dict):
-            data["errors"]["marks"] = left_behind["error"]
-        else:
-            stopped = stopped_by_pillar(load_own(__pillar__, document), observed)
-            data["marks"] = [*left_behind, *stopped]
-    return data
-
-
-def _kept(spec: Any, cluster: ClusterSpec) -> list[str]:
-    """Return the addresses of what is in the cluster, not in the pillar, and stays."""
-    unmanaged = _catch_error(lambda: __salt__["pacemaker.unmanaged"](spec))
-    return [*unmanaged, *corosync.unmanaged(cluster)] if isinstance(unmanaged, list) else []
+    minion = Minion(Runner(), __opts__, __pillar__, __grains__, __salt__)
+    return report(minion, spec, locking)[1]
 
 
 @user_errors

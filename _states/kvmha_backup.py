@@ -31,6 +31,8 @@ def taken(name: str, deployed: bool = False) -> dict[str, Any]:
     if __opts__["test"]:
         return result
     master = Master.of_state(__opts__, __pillar__, __context__)
+    if master.run.is_new and not deployed:  # no host has a configuration yet
+        return result
     reason = f"{'after' if deployed else 'before'} a deployment"
     plan = master.call(system_backup.around_change, reason=reason)
     if deployed:

@@ -15,7 +15,9 @@ import statistics
 import subprocess
 import sys
 import time
+from contextlib import nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import salt.config
@@ -30,6 +32,7 @@ from kvmha.core import files
 ROOT = Path(__file__).resolve().parent.parent
 FOLDER, MOUNT = Path("/srv"), "/srv/vmstore"
 NODES = ("ha-host1", "ha-host2", "ha-host3")
+_SURVEY = "deployment.system_node_plan.survey"
 _CIB, _ANSWER, _JOB = FOLDER / "cib.xml", FOLDER / "answer", "1"
 
 
@@ -90,7 +93,7 @@ def prepare(count: int) -> None:
 
 
 def node(count: int) -> dict[str, float]:
-    """Answer ``kvmha_observe.plan`` as the first node does."""
+    """Answer the master's survey as the first node does."""
     from kvmha.host import format_fstab  # noqa: PLC0415
 
     parse = format_fstab.mounts
@@ -99,9 +102,9 @@ def node(count: int) -> dict[str, float]:
     opts = _options(NODES[0], count)
     modules = salt.loader.minion_mods(opts, context={})
     execute = salt.loader.executors(opts, modules, context={})["kvmha_signed.execute"]
-    job = {"jid": _JOB, "fun": "kvmha_observe.plan"}
+    job = {"jid": _JOB, "fun": "kvmha_job.look"}
     began = time.process_time()
-    signed = salt.payload.dumps(execute(opts, job, modules[job["fun"]], [], {}))
+    signed = salt.payload.dumps(execute(opts, job, modules[job["fun"]], [], {"name": _SURVEY}))
     seconds, programs = time.process_time() - began, resource.getrusage(resource.RUSAGE_CHILDREN)
     files.write(_ANSWER, signed)
     return {
@@ -122,15 +125,15 @@ def master(count: int, new: int) -> dict[str, float]:
     files.write(opts["conf_file"], json.dumps({key: opts[key] for key in _SHARED}))
 
     class Recorded(SaltWorld):
-        def cmd(self, minions, function, kwargs, **_timeouts):  # noqa: ARG002
-            assert function == "kvmha_observe.plan", function
-            return {minion: self.reply(minion) for minion in minions}
+        def start(self, minions, _function, kwargs, _tell):
+            assert kwargs["name"] == _SURVEY, kwargs
+            replies = {minion: self.reply() for minion in minions}
+            return nullcontext(SimpleNamespace(minions=minions, poll=lambda: replies))
 
-        def reply(self, minion):
+        def reply(self):
             signed = salt.payload.loads(_ANSWER.read_bytes())
             event = {"tag": f"salt/job/{_JOB}/ret/{NODES[0]}", "data": {"return": signed}}
             answer = client.answer(event)["data"]["return"]
-            answer["node"]["name"] = minion
             return {"ret": answer, "retcode": 0}
 
         def sync(self, minions, seconds):

@@ -13,13 +13,12 @@ import pytest
 import salt.loader
 
 from kvmha.core.plan import Plan
-from kvmha.deployment import survey
-from kvmha.health.system_gather import snapshot
+from kvmha.deployment.system_node_plan import survey
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_packages
+from kvmha.jobs import system_node_calls as node_calls
 from kvmha.pacemaker.cib.document import EMPTY
-from kvmha.pillar import load
 from tests.salt.conftest import MASTER
 
 
@@ -146,11 +145,14 @@ def test_the_plan_of_a_node_has_the_facts_of_this_host(pillar, modules):
     assert facts["hostname"] == os.uname().nodename
     assert facts["devices"]["/dev/disk/by-id/scsi-lab-sbd"]["kind"] == "missing"
     assert facts["addresses"] == []
-    spec = load(pillar["kvmha"])
-    seen = survey.parse(
-        spec, {"ha-host1": facts}, snapshot(spec, {"ha-host1": facts["node"]}, 0), 0
-    )
-    assert not seen.failures and seen.answers["ha-host1"].is_able
+    entry, request = node_calls.request(survey)
+    answer = node_calls.result(survey, modules("ha-host1", pillar)[entry](**request))
+    assert answer.is_able and answer.node.answered and answer.code == facts["code"]
+    step = "corosync is configured"
+    assert answer.plans[step].plan and len(answer.plans) > 1
+    entry, request = node_calls.request(survey, only=frozenset([step]))
+    again = node_calls.result(survey, modules("ha-host1", pillar)[entry](**request))
+    assert again.plans == {step: answer.plans[step]}
 
 
 def test_a_thorough_look_at_a_bare_host_is_data_and_no_failure(pillar, modules):

@@ -27,7 +27,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Result, Runner
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system_node_key
-from kvmha.deployment import cluster_wide, restarts
+from kvmha.deployment import cluster_wide, restarts, survey
 from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.health.leader import seen_by
@@ -157,6 +157,11 @@ class Node:
                 {"vmstore": self.cluster.test_files.copy()} if self.has_storage else {}
             )
         return seen
+
+    def deployment__survey(self, only: list[str] | None = None, **_: Any) -> survey.Answer:
+        answer = survey.answer_of(steps(self.spec), self.kvmha_observe__plan())
+        plans = {step: it for step, it in answer.plans.items() if only is None or step in only}
+        return replace(answer, plans=plans, is_recorded=self.has_storage)
 
     def kvmha_observe__plan(self, **_: Any) -> Answer:
         name = self.host.name

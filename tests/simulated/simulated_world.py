@@ -22,6 +22,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
+from kvmha.deployment.system_node_plan import survey
 from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock as jobs_lock
 from kvmha.jobs import system_node_calls as node_calls
@@ -46,6 +47,7 @@ from tests.simulated.simulated_vms import NodeWithVms
 
 _OBSERVE = "observing.facts.system.observe"
 _REAL_ANSWER = node_calls.answer
+SURVEY = node_calls.request(survey)[1]["name"]
 _EPOCH = 1_798_000_000.0
 _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
@@ -196,7 +198,7 @@ class SimulatedWorld:
 
     def _reply(self, name: str, function: str, kwargs: dict[str, Any]) -> dict[str, Any]:
         fresh = self.fresh_pillar()
-        if function in ("saltutil.refresh_pillar", "kvmha_observe.plan"):
+        if function == "saltutil.refresh_pillar" or kwargs.get("name") == SURVEY:
             self.pillars[name] = fresh
         if function == "saltutil.refresh_pillar":
             return {"ret": True, "retcode": 0}

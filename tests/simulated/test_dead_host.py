@@ -66,3 +66,9 @@ def test_the_status_names_the_command_only_where_it_gives_quorum(example, change
     problems = membership(spec, combined(spec, Snapshot(0, (alone, ObservedNode("ha-host2")))))
     (hint,) = (problem.hint for problem in problems if problem.code == "NO_QUORUM")
     assert hint.endswith("on ha-host1: kvmha continue-without ha-host2") is (needed == 1)
+
+
+def test_the_plan_gives_it_only_the_time_for_a_ping(site):
+    before = site.cluster.time
+    succeeds(site, "plan")
+    assert site.cluster.time - before <= 7  # virtual seconds; each of the two jobs takes one

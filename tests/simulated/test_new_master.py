@@ -9,7 +9,7 @@ import shutil
 
 import pytest
 
-from tests.simulated.simulated_world import Killed, SimulatedWorld
+from tests.simulated.simulated_world import SURVEY, Killed, SimulatedWorld
 
 
 class World(SimulatedWorld):
@@ -24,8 +24,8 @@ class World(SimulatedWorld):
 
     def _reply(self, name, function, kwargs):
         reply = super()._reply(name, function, kwargs)
-        if function == "kvmha_observe.plan":
-            return reply | {"ret": reply["ret"] | {"leases": self.leases}}
+        if kwargs.get("name") == SURVEY:
+            return reply | {"ret": {"result": reply["ret"]["result"] | {"leases": self.leases}}}
         return reply
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from kvmha.core import printable
 from kvmha.core.address import LIVE
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem, Refused
@@ -14,6 +15,7 @@ from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import Answers
 from kvmha.health.snapshot import ObservedNode
 from kvmha.host.desired_runtime import UPKEEP
+from kvmha.observing.facts.aspects import Aspect, known
 from kvmha.pacemaker import desired as pacemaker
 from kvmha.spec.cluster import ClusterSpec
 
@@ -138,26 +140,29 @@ class ClusterPlan:
 
 
 def _is_surprise(done: Change, planned: Change | None) -> bool:
-    return planned is None or (done.new == planned.new and done.old != planned.old)
+    old, new = printable.data([done.old, done.new], printable.line)  # as in a node's plan
+    return planned is None or (new == planned.new and old != planned.old)
 
 
 def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
     """Return the mount points below which a read may never end.
 
     DLM grants no lock without quorum, or until a lost node is fenced. A filesystem may answer all
-    the same, by the locks that this node holds already.
+    the same, by the locks that this node holds already. If Pacemaker's view is unknown, the test
+    write decides.
     """
-    is_blocked = not observed.quorate or any(
-        "unclean" in flags for flags in observed.flags.values()
-    )
-    shared = {item.mount for item in spec.storage.filesystems if item.is_shared and is_blocked}
-    return set(observed.failing_mounts) | (shared & set(observed.mounts))
+    flags = crm.flags.values() if (crm := known(observed.crm)) else ()
+    is_blocked = not observed.is_quorate or any("unclean" in its for its in flags)
+    shared = {item.mount for item in spec.storage.filesystems if item.is_shared}
+    mounted = shared.intersection(host.mounts) if (host := known(observed.host)) else shared
+    is_untested = bool(observed.unknown(Aspect.FILESYSTEMS))
+    return {*observed.failing_mounts, *(mounted if is_blocked or is_untested else ())}
 
 
 def chosen(answers: Answers) -> str:
     """Return the node whose word counts of those that take themselves for able; empty for none."""
     able = (node for node, answer in answers.items() if answer.is_able)
-    return max(able, key=lambda node: answers[node].is_quorate, default="")
+    return max(able, key=lambda node: answers[node].node.is_quorate, default="")
 
 
 def parts(steps: Sequence[Step], answers: Answers) -> dict[str, Part]:
@@ -166,7 +171,7 @@ def parts(steps: Sequence[Step], answers: Answers) -> dict[str, Part]:
     return {
         step.id: Part(
             {
-                CLUSTER if step.is_once else node: answer.plans[step.id].plan
+                CLUSTER if step.is_once else node: answer.of(step).plan
                 for node, answer in answers.items()
                 if node == able or not step.is_once
             },
@@ -203,7 +208,7 @@ def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[Problem]:
     is_touched = dict.fromkeys(answers, False)
     for step in steps:
         for node, answer in answers.items():
-            own = answer.plans[step.id]
+            own = answer.of(step)
             is_touched[node] |= bool(own.plan) and step.function != DOMAIN
             if step.is_once and node != able:
                 continue
@@ -221,7 +226,7 @@ def unplanned_vms(steps: Sequence[Step], answers: Answers) -> set[str]:
         step.arguments["vm"]
         for step in steps
         for answer in answers.values()
-        if step.function == DOMAIN and answer.plans[step.id].error is not None
+        if step.function == DOMAIN and answer.of(step).error is not None
     }
 
 

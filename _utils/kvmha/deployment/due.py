@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from kvmha.deployment.cluster_plan import Part
-from kvmha.deployment.node_steps import DOMAIN, IMPACT, RUNNING_VM, STOPPED_VM
+from kvmha.deployment.node_steps import DISKS, DOMAIN, IMPACT, LIVE, RECORD, RUNNING_VM, STOPPED_VM
 from kvmha.deployment.stages import stages
 from kvmha.deployment.steps import MasterStep, NodeSls, Stage, Step
 from kvmha.health import gates
@@ -16,23 +16,44 @@ from kvmha.spec.cluster import ClusterSpec
 
 @dataclass(frozen=True)
 class Due:
-    """``steps`` is SLS -> ID of a step -> the nodes that run it.
+    """``steps`` is SLS -> ID of a step -> the nodes that run it; an SLS that it omits runs whole.
 
     ``idle`` has the names of the master's states that have nothing to do, each with the notes of
-    its plan.
+    its plan. ``settled`` are the IDs of the steps that the run's last plan leaves out.
     """
 
     steps: Mapping[str, Mapping[str, list[str]]]
     idle: dict[str, tuple[str, ...]]
+    settled: frozenset[str] = frozenset()
+
+
+def everything(spec: ClusterSpec, parts: Mapping[str, Part]) -> Due:
+    """Return a run of all rows, except those that are foreseen to have no work."""
+
+    def is_idle(row: NodeSls | MasterStep) -> bool:
+        steps = row.steps if isinstance(row, NodeSls) else ()
+        return row.is_foreseen and not any(parts[it.id].pending for it in steps if it.id in parts)
+
+    idle: list[str] = []
+    for stage in stages(spec):
+        used = [row for row in stage.rows if row.is_used]
+        idle += [row.id for row in used if is_idle(row)]
+        idle += [stage.name] if all(map(is_idle, used)) else []
+    return Due({}, dict.fromkeys(idle, ()))
 
 
 def due(
-    spec: ClusterSpec, parts: Mapping[str, Part], snapshot: Snapshot, leader: str
-) -> Due | None:
-    """Return what has to run, by the ``parts`` of the plan under their IDs; None for everything.
+    spec: ClusterSpec,
+    parts: Mapping[str, Part],
+    snapshot: Snapshot,
+    leader: str,
+    recorded: Collection[str],
+) -> Due:
+    """Return the rows that have to run, by the ``parts`` of the plan under their IDs.
 
     Everything runs unless each node in service is a member with quorum, and after a change that
-    ``affects_all``: the plan cannot know all that follows from those.
+    ``affects_all``: the plan cannot know all that follows from those. ``recorded`` are the nodes
+    whose hardware is on record.
     """
     nodes = [node.name for node in spec.nodes if node.name not in snapshot.out_of_service]
     table = stages(spec)
@@ -43,9 +64,9 @@ def due(
         if step.id in parts and parts[step.id].pending
     ]
     changing = [step for _, step in changed]
-    is_up = all(node.pacemaker and node.quorate for node in map(snapshot.node, nodes))
+    is_up = all(node.runs_pacemaker and node.is_quorate for node in map(snapshot.node, nodes))
     if not is_up or any(step.affects_all for step in changing):
-        return None
+        return everything(spec, parts)
     running = snapshot.places
     # A property, such as a timeout, starts nothing that a gate could wait for.
     causes = {stage.name for stage, step in changed if not _sets_properties(parts[step.id])}
@@ -57,7 +78,11 @@ def due(
         is_caused = not causes.isdisjoint(step.due_with)
         if step.is_once:
             return [leader] if pending or is_caused else []
-        return nodes if is_caused else pending
+        return (
+            [it for it in nodes if step is not RECORD or it not in recorded]
+            if is_caused
+            else pending
+        )
 
     def is_due(step: MasterStep) -> bool:
         if step in changing or not causes.isdisjoint(step.due_with):
@@ -77,7 +102,25 @@ def due(
                 idle[row.id] = parts[row.id].notes if row.id in parts else ()
         if not has_work:
             idle[stage.name] = ()
-    return Due(steps, idle)
+    return Due(
+        steps, idle, _settled(table, {name for own in steps.values() for name in own}, changing)
+    )
+
+
+def _settled(
+    table: Sequence[Stage], running: Collection[str], changing: Sequence[Step | MasterStep]
+) -> frozenset[str]:
+    """Return the steps that a change of VMs alone cannot affect: earlier ones, and other VMs'."""
+    others = {step.id for stage in table if stage.name != "vms" for step in _steps(stage)}
+    if not others.isdisjoint([*running, *(step.id for step in changing)]):
+        return frozenset()
+    of_vms = (
+        step.id
+        for stage in table
+        for step in _steps(stage)
+        if step.function in (DOMAIN, DISKS.function, LIVE)
+    )
+    return frozenset({*others, *of_vms}.difference(running))
 
 
 def _steps(stage: Stage) -> list[Step | MasterStep]:

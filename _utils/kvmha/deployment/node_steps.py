@@ -71,13 +71,14 @@ VOLUMES = Step(
     reads_storage=True,
     due_with=("clvm.sizes_current", "clvm.lv_present"),
 )
+RECORD = Step(
+    "The host's CPU models and machine types are recorded",
+    "libvirt_domain.host_recorded",
+    due_with=(STOPPED_VM,),
+)
 HARDWARE = (
     Step(LABELLED, "kvmha_selinux.labelled", "kvmha_selinux.plan", reads_storage=True),
-    Step(
-        "The host's CPU models and machine types are recorded",
-        "libvirt_domain.host_recorded",
-        due_with=(STOPPED_VM,),
-    ),
+    RECORD,
 )
 # Once more, when the public keys of all nodes are known.
 TRUST = Step("Migration keys are authorized", "libvirt_migration.ready")

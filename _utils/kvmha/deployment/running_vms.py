@@ -8,6 +8,7 @@ from kvmha.core.address import LIVE
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.aspects import Restarts
 from kvmha.vms.tasks.record import busy, is_blocking
 
 
@@ -16,8 +17,8 @@ def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Ch
     live = {(change.action, change.address) for change in planned if change.at.kind == LIVE}
     return [
         (vm, change)
-        for node in snapshot.nodes
-        for vm, lines in node.pending.items()
+        for restarts in snapshot.each(Restarts).values()
+        for vm, lines in restarts.pending.items()
         for change in map(Change.from_text, lines)
         if (change.action, change.address) not in live
     ]

@@ -82,7 +82,7 @@ def _preparation() -> _Rows:
 
 def _packages() -> _Rows:
     return (
-        NodeSls("Packages are on all nodes", "packages", (node_steps.PACKAGES,)),
+        NodeSls("Packages are on all nodes", "packages", (node_steps.PACKAGES,), is_foreseen=True),
         # Before any corosync.conf names them.
         MasterStep("New hosts can run the virtual machines", "kvmha_join.possible"),
     )
@@ -133,12 +133,14 @@ def _fencing() -> _Rows:
 
 
 def _storage(spec: ClusterSpec) -> _Rows:
+    is_empty = not (spec.storage.filesystems or spec.storage.volume_groups or spec.vms)
     return (
         NodeSls(
             "Shared filesystems are in the cluster",
             "storage",
             tuple(node_steps.storage(spec)),
             needs=("fencing",),
+            is_foreseen=is_empty,
         ),
         NodeSls(
             "Volumes are refreshed on all nodes",
@@ -147,7 +149,9 @@ def _storage(spec: ClusterSpec) -> _Rows:
             needs=("running",),
             is_used=bool(spec.storage.volume_groups),
         ),
-        _gate("Shared filesystems are mounted everywhere", "storage", "storage"),
+        _gate(
+            "Shared filesystems are mounted everywhere", "storage", "storage", is_foreseen=is_empty
+        ),
     )
 
 
@@ -159,6 +163,7 @@ def _vms(spec: ClusterSpec) -> _Rows:
             "hardware",
             node_steps.HARDWARE,
             needs=("running", "storage"),
+            is_foreseen=not spec.storage.filesystems,
         ),
         MasterStep(
             "The nodes' public keys are known",
@@ -191,11 +196,16 @@ def _vms(spec: ClusterSpec) -> _Rows:
             "disks",
             (node_steps.DISKS,),
             needs=("running",),
+            is_foreseen=not spec.vms,
         ),
         _gate("Each virtual machine runs on one node", "vms", "vms", IMPACT),
         # After the gate: by now each VM has arrived on its host, and its volumes are active there.
         NodeSls(
-            "Running VMs are changed", "live", (node_steps.RUNNING_VMS,), needs=("running", VMS_RUN)
+            "Running VMs are changed",
+            "live",
+            (node_steps.RUNNING_VMS,),
+            needs=("running", VMS_RUN),
+            is_foreseen=not spec.vms,
         ),
         MasterStep("The planned migrations can succeed", "kvmha.moves_possible", is_always=True),
         # Only a report: what keeps one VM on its host holds up nothing, least of all its own cure.
@@ -230,6 +240,16 @@ def _failover(spec: ClusterSpec) -> _Rows:
     return (MasterStep(name, "kvmha.failover_proven", is_used=spec.validate.failover),)
 
 
-def _gate(name: str, gate: str, *due_with: str, is_used: bool = True) -> MasterStep:
+def _gate(
+    name: str, gate: str, *due_with: str, is_used: bool = True, is_foreseen: bool = False
+) -> MasterStep:
     options = {"gate": gate}
-    return MasterStep(name, "kvmha.gate", options, gate=gate, due_with=due_with, is_used=is_used)
+    return MasterStep(
+        name,
+        "kvmha.gate",
+        options,
+        gate=gate,
+        due_with=due_with,
+        is_used=is_used,
+        is_foreseen=is_foreseen,
+    )

@@ -47,6 +47,8 @@ class NodeSls:
 
     A highstate has no health checks, so there it waits for ``needs``: names of other SLS files,
     or IDs of steps. An SLS that the cluster does not use can still be applied by itself.
+
+    A row ``is_foreseen`` if no earlier step can give it work that its plan does not show.
     """
 
     id: str
@@ -55,6 +57,7 @@ class NodeSls:
     _: KW_ONLY
     needs: tuple[str, ...] = ()
     is_used: bool = True
+    is_foreseen: bool = False
 
     @property
     def sls(self) -> str:
@@ -86,6 +89,7 @@ class MasterStep:
     is_always: bool = False
     affects_all: bool = False
     is_used: bool = True
+    is_foreseen: bool = False
 
 
 @dataclass(frozen=True)

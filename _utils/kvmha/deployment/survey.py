@@ -1,4 +1,4 @@
-"""The nodes' answers to ``kvmha_observe.plan``, parsed once: docs/adr/0049-typed-answers.md."""
+"""The nodes' facts and plans for a deployment: docs/adr/0049-typed-answers.md."""
 
 from __future__ import annotations
 
@@ -6,23 +6,19 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.errors import Problem
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import from_dict
-from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
-from kvmha.health.answers import NONSENSE, Observations, broken, invalid, silent
 from kvmha.health.facts import HostFacts
-from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import paths
+from kvmha.health.snapshot import ObservedNode, Snapshot
 
 
 @dataclass(frozen=True)
 class StepPlan:
-    """A node's plan of one step, or what it waits for (``later``), or why there is none."""
+    """A step's plan, or the disks that it waits for (``later``), or why there is none."""
 
-    plan: Plan
+    plan: Plan = field(default_factory=Plan)
     later: str | None = None
     error: str | None = None
     is_refused: bool = False
@@ -30,16 +26,28 @@ class StepPlan:
 
 @dataclass(frozen=True, kw_only=True)
 class Answer(HostFacts):
-    """``plans`` are by the ID of their step. A node that ``is_able`` plans for the cluster."""
+    """A node that ``is_able`` plans for the cluster. ``code`` is the fingerprint of its library.
 
+    ``plans`` are by the ID of their step, and omit the empty ones. ``is_recorded`` means that the
+    record of the host's hardware was checked, and is current.
+    """
+
+    code: str
+    node: ObservedNode
     plans: Mapping[str, StepPlan]
     cluster_wide: StepPlan
     is_able: bool
-    is_quorate: bool
+    busy: tuple[str, ...] = ()
+    is_recorded: bool = False
     ssh: Mapping[str, Any] = field(default_factory=dict)
     kept: tuple[str, ...] = ()
 
+    def of(self, step: Step) -> StepPlan:
+        """Return the plan of ``step``."""
+        return self.plans.get(step.id, _NOTHING)
 
+
+_NOTHING = StepPlan()
 Answers = Mapping[str, Answer]
 
 
@@ -63,37 +71,26 @@ class Survey:
 
     @property
     def in_use(self) -> list[str]:
-        """What shows that hosts were in use before the run: something may be in production."""
+        """The signs that hosts were in use before the run: something may be in production."""
         return [f"{problem.place}: state unknown" for problem in self.failures] + [
             f"{node}: {line}" for node, answer in self.answers.items() for line in answer.in_use
         ]
 
 
-def parse(spec: ClusterSpec, returned: Observations, snapshot: Snapshot, window: float) -> Survey:
-    """Return the survey; an invalid answer is its node's failure, and hides no other answer."""
-    listed, answers, errors = steps(spec), {}, dict(returned)
-    for node, data in returned.items():
-        if data is not None and "error" not in data:
-            try:
-                answers[node] = _answer(spec, listed, data, snapshot.node(node))
-            except (*NONSENSE, KvmhaError) as error:
-                errors[node] = invalid(error)
-    return Survey(answers, (*silent(errors), *broken(errors)), snapshot, window)
-
-
-def _answer(
-    spec: ClusterSpec, listed: Sequence[Step], data: Mapping[str, Any], view: ObservedNode
-) -> Answer:
-    if not view.answered or EVERYTHING in view.errors:
-        raise ValueError(f"node: {view.errors.get(EVERYTHING, 'missing')}")
-    answer = from_dict(
+def answer_of(steps: Sequence[Step], report: Mapping[str, Any]) -> Answer:
+    """Return a node's own ``report``, which has the plain results of Salt's functions, typed."""
+    pairs = zip(steps, report["plans"], strict=True)
+    return from_dict(
         Answer,
-        data,
-        plans={step.id: _step(plan) for step, plan in zip(listed, data["plans"], strict=True)},
-        cluster_wide=_step(data.get("cluster_wide", {})),
-        is_quorate=view.quorate,
+        report,
+        plans={step.id: _step(data) for step, data in pairs if _has_content(data)},
+        cluster_wide=_step(report.get("cluster_wide", {})),
     )
-    return replace(answer, devices={path: answer.devices[path] for path in paths(spec)})
+
+
+def _has_content(data: Mapping[str, Any]) -> bool:
+    parts = ("changes", "notes", "placement", "impact", "pending", "advice")
+    return "later" in data or "error" in data or any(map(data.get, parts))
 
 
 def _step(data: Mapping[str, Any]) -> StepPlan:

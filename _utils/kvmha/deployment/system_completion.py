@@ -29,16 +29,17 @@ def left(master: Master) -> list[str]:
     Validation becomes due if the cluster has problems by now.
     """
     pillar, cluster = master.cluster(None)
-    listed = steps(cluster)
-    seen = preflight.observe_again(master, cluster, pillar)
+    decided = master.run.deployment
+    settled = decided.due.settled if decided.due else ()
+    # A restart without permission is a note of its own step.
+    listed = [it for it in steps(cluster) if it.function != RESTART and it.id not in settled]
+    seen = preflight.observe_again(master, cluster, pillar, frozenset(it.id for it in listed))
     snapshot, names = excuses.applied(master, seen.snapshot), master.in_service(cluster)
     keep_as_latest(master, snapshot, is_unjudged=True)
-    decided = master.run.deployment
     if decided.due and gates.gate("validated").problems_among(cluster, snapshot, names):
         decided.due.idle.pop(VALIDATED, None)
     decided.is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
-    # A restart without permission is a note of its own step.
-    parts = cluster_plan.parts([step for step in listed if step.function != RESTART], seen.answers)
+    parts = cluster_plan.parts(listed, seen.answers)
     lines = [
         line.text(names)
         for line in copies.set_aside(master, cluster_plan.joined(parts.values(), Allowance()).lines)
@@ -64,7 +65,7 @@ def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
         node = leader if step.is_once and leader else planner
         reason = errors.get(node)
         if node in seen.answers:
-            now = seen.answers[node].plans[step.id]
+            now = seen.answers[node].of(step)
             reason = now.error if now.later is None else f"cannot read {now.later}"
         addresses = [change.address for change in plan.changes if change.address in unreported]
         if addresses and reason is not None:

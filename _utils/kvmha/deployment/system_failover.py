@@ -17,6 +17,7 @@ from kvmha.jobs.system_health import earlier, latest, validate
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, is_permitted, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
+from kvmha.observing.facts.aspects import Aspect, Failovers
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -112,9 +113,11 @@ def of_snapshot(
 
 def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tuple[str, ...]:
     """Return why a deployment fences nobody for a proof, the old proof's age first."""
-    if unread := next(filter(None, (node.errors.get("proofs") for node in snapshot.nodes)), ""):
-        return (f"cannot read the failover tests, so no host is fenced: {unread}",)
-    results = {vm: result for node in snapshot.nodes for vm, result in node.proofs.items()}
+    if unread := snapshot.unknown(
+        Aspect.FAILOVERS, (it.name for it in snapshot.nodes if it.answered)
+    ):
+        return (f"cannot read the failover tests, so no host is fenced: {unread[0]}",)
+    results = {vm: it for own in snapshot.each(Failovers).values() for vm, it in own.proofs.items()}
     doubts = tuple(texts(failover_result.doubts(cluster, results)))
     if known := failover_result.readable(results):
         return doubts or tuple(f"{vm}: proven: {result.text()}" for vm, result in known.items())

@@ -14,7 +14,7 @@ from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_
 from kvmha.deployment import system_failover as failover
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.deployment.due import due
+from kvmha.deployment.due import due, everything
 from kvmha.deployment.node_steps import DOMAIN, MEMORY
 from kvmha.deployment.stages import RESTART, rows, steps
 from kvmha.deployment.steps import NodeSls, Step
@@ -36,6 +36,7 @@ from kvmha.jobs.system_job import Job
 from kvmha.migration import system_joining as joining
 from kvmha.migration import system_master as migration
 from kvmha.migration.moves import moves
+from kvmha.observing.facts.aspects import Configuration, Tasks
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
 from kvmha.operations.node_removal import system_master as removal
@@ -104,21 +105,25 @@ def plan(
     status = combined(cluster, snapshot)
     restarts = of_nodes.pop(next(step.id for step in listed if step.function == RESTART))
     needed = [change for part in of_nodes.values() for change in part.disruptions]
-    is_up = any(node.pacemaker for node in snapshot.nodes)
+    is_up = any(node.runs_pacemaker for node in snapshot.nodes)
     if is_up:  # where not all can be planned, more changes are no surprise; more disruption is
         decided.plan = None if later or own.later else whole
         decided.limit = allowance(master.pillar).limited_to(needed)
     decided.unreported = {it.address for part in of_nodes.values() for it in part.changes}
     decided.expected = [
-        (step, node, answer.plans[step.id].plan)
+        (step, node, answer.of(step).plan)
         for step in listed
         for node, answer in planned.items()
         if step.function != RESTART and (node == leader or not step.is_once)
-        if answer.plans[step.id].plan and answer.plans[step.id].error is None
+        if answer.of(step).plan and answer.of(step).error is None
     ]
-    if is_up and leader and not (later or own.later or broken):
-        decided.due = due(cluster, parts, snapshot, leader)
-    jobs = {vm: work for node in snapshot.nodes for vm, work in node.jobs.items()}
+    if leader and not (later or own.later or broken):
+        recorded = [node for node, answer in planned.items() if answer.is_recorded]
+        decided.due = due(cluster, parts, snapshot, leader, recorded)
+    else:
+        decided.due = everything(cluster, parts)
+    # The leader reads the VMs' locks again before it changes the CIB.
+    jobs = {vm: work for tasks in snapshot.each(Tasks).values() for vm, work in tasks.jobs.items()}
     waiting = running_vms.waiting(snapshot, whole.whole.changes)
     return preview.of_plan(
         whole,
@@ -158,7 +163,9 @@ def plan(
 
 
 def _ignores_memory(snapshot: Snapshot) -> bool:
-    return any(node.resources and not node.room.capacities for node in snapshot.trusted)
+    cibs = snapshot.each(Configuration)
+    used = (cibs[node] for node, view in snapshot.views.items() if view.resources and node in cibs)
+    return any(not cib.room.capacities for cib in used)
 
 
 def _excusing(job: Job, parts: Mapping[str, Part]) -> Snapshot:

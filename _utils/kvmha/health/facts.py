@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from kvmha.health.snapshot import Disk
+from kvmha.observing.facts.aspects import Disk
 
 
 @dataclass(frozen=True)

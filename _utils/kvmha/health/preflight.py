@@ -56,6 +56,14 @@ def notes(spec: ClusterSpec, hosts: Hosts, snapshot: Snapshot | None = None) -> 
     ]
 
 
+def other_version(node: str, minion: str, text: str) -> Problem:
+    """Return the problem of a node that a sync has left with another version of kvmha."""
+    hint = "run salt-run saltutil.sync_all, and upgrade any copy installed with pip"
+    if is_managed_server():
+        hint = f"salt {minion} saltutil.sync_all, then restart its minion"
+    return Problem(node, text, hint, "VERSION_DIFFERS")
+
+
 def _memory(hosts: Hosts) -> dict[str, int]:
     return {node: host.memory for node, host in hosts.items() if host.memory}
 
@@ -64,10 +72,7 @@ def _of_host(spec: ClusterSpec, node: Node, host: HostFacts) -> Iterator[Problem
     name = node.name
     if host.version != kvmha.__version__:
         text = f"has kvmha {host.version}, but the master has {kvmha.__version__}"
-        hint = "run salt-run saltutil.sync_all, and upgrade any copy installed with pip"
-        if is_managed_server():
-            hint = f"salt {node.minion_id} saltutil.sync_all, then restart its minion"
-        yield Problem(name, text, hint, "VERSION_DIFFERS")
+        yield other_version(name, node.minion_id, text)
     if host.hostname != name:
         hint = "set nodes[].name to the output of `uname -n`, which Pacemaker uses as the node name"
         yield Problem(name, f"the host name is {host.hostname}", hint, "HOSTNAME_DIFFERS")

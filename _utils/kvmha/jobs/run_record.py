@@ -67,7 +67,6 @@ class Run:
     began: float | None = None  # progress lines count from here
     out: tuple[str, ...] = ()  # nodes that take no part
     silent: set[str] = field(default_factory=set)  # former minions that were waited for in vain
-    is_synced: bool = False  # the nodes have the master's code
     in_use: Sequence[str] = ("they were not checked when this run began",)  # why hosts are not new
     is_new: bool = False  # Pacemaker has never run on any of the hosts
     skips_fenced: bool = False  # a fenced host gets no time to show that it is up again

@@ -27,7 +27,7 @@ from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
-_SETTLE = 15  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
+_SETTLE = 30  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
 
 
 def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -51,8 +51,10 @@ def check_gate(
     gate, (pillar, cluster) = gates.gate(name), master.cluster(spec)
     problems: list[Problem] = []
     if gate.is_thorough and writing:
-        observe(master, cluster, pillar)
-        problems += _write_test_files(master, cluster, pillar)
+        if guests.with_serial(cluster):
+            observe(master, cluster, pillar)
+        if cluster.storage.filesystems:
+            problems += _write_test_files(master, cluster, pillar)
     if gate.is_thorough or not (writing and master.run.is_unjudged):
         needs = USUAL | {Aspect.EXAMINATION} if gate.is_thorough else USUAL
         observe(master, cluster, pillar, needs, settle=_SETTLE)

@@ -141,11 +141,8 @@ class Job:
         def busy(snapshot: Snapshot) -> list[str]:
             return [name for name, it in snapshot.each(MinionState).items() if it.busy]
 
-        def still_busy() -> dict[str, Any]:
-            return {
-                it: {"busy": True}
-                for it in busy(gather.observe_cluster(self.nodes, [Aspect.MINION], names=names))
-            }
+        def still_busy() -> list[str]:
+            return busy(gather.observe_cluster(self.nodes, [Aspect.MINION], names=names))
 
         if names := busy(self.snapshot):
             lock.wait_until_idle(self.master, self.cluster, still_busy)

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import fcntl
 import os
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import BinaryIO
 from urllib.parse import quote
 
 from kvmha.core import files, printable
@@ -52,18 +52,16 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
         )
 
 
-def wait_until_idle(
-    master: Master, cluster: ClusterSpec, ask: Callable[[], Mapping[str, Any]]
-) -> bool:
+def wait_until_idle(master: Master, cluster: ClusterSpec, ask: Callable[[], Iterable[str]]) -> bool:
     """Wait for the work that a killed run has left on the nodes; return True if there was any.
 
-    The lock ended with that run. ``ask`` returns node -> an answer that has ``busy``, or None.
+    The lock ended with that run. ``ask`` returns the nodes that are busy.
     """
     told = ""
 
     def busy() -> str:
         nonlocal told
-        nodes = ", ".join(node for node, answer in ask().items() if answer and answer.get("busy"))
+        nodes = ", ".join(ask())
         if nodes and nodes != told:
             master.progress(f"  waiting for an earlier run on {nodes}")
             told = nodes

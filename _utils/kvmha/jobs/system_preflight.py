@@ -2,26 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from functools import partial
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import fingerprint
-from kvmha.core.errors import KvmhaError
-from kvmha.deployment import survey
-from kvmha.deployment.survey import Survey
+from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.unknown import Unknown
+from kvmha.deployment.survey import Answer, Survey
+from kvmha.deployment.system_node_plan import survey
 from kvmha.health import system_gather
+from kvmha.health.preflight import other_version
 from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_lock import wait_until_idle
-from kvmha.jobs.system_silence import still_silent
+from kvmha.jobs.system_node_calls import SYNC
+from kvmha.jobs.system_nodes import SILENT, Nodes, Wait
 from kvmha.pillar import load_own
 from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.call_minions import Answers, call_minions
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_pillar import refuse_outdated
-from kvmha.salt_adapter.system_salt_world import Replies
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.devices import paths
+
+_Answers = Mapping[str, Answer | Unknown]
+_PING = 5.0  # seconds for a fenced host to show that it is up again
 
 
 def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
@@ -35,105 +40,108 @@ def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[
 
 
 def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "") -> Survey:
-    """Return the nodes' answers to ``kvmha_observe.plan``.
+    """Return the facts and plans of the nodes.
 
-    New nodes, and those with other code than the master's, get its modules first. A run that was
-    killed leaves its state runs at work on the nodes: they are waited for, ``deadlines.resources``
-    long. Changes nothing else. Hosts that are fenced or out of service are not waited for, except
-    ``needed``. Only ``code`` and ``busy`` are read before parsing: older code answers otherwise.
+    New nodes get the master's modules first. So does a node that has other code, or fails: any
+    older release does. State runs that a killed run has left on the nodes are waited for. Hosts
+    that are fenced or out of service are not, except ``needed``.
     """
-    facts = partial(_facts, master, cluster, {"spec": pillar}, needed)
-    # The nodes of a new cluster cannot resolve ``auto`` yet: the master records it after the plan.
-    is_new = members.starts_with_leases(master.config_folder, cluster)
-    leased = partial(_facts, master, cluster, {"spec": pillar, "locking": "virtlockd"}, needed)
-    ask = leased if is_new else facts
-    known = members.nodes(master.opts)
+    nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
-    observed, window = _idle(master, cluster, ask)
-    stale = [
-        node
-        for node, answer in observed.items()
-        if answer and answer.get("code") != fingerprint.fingerprint()
-    ]
+    # The nodes of a new cluster cannot resolve ``auto`` yet: the master records it after the plan.
+    locking = "virtlockd" if members.starts_with_leases(master.config_folder, cluster) else ""
+    seen = _when_idle(nodes, cluster, needed, locking)
+    stale = [problem.place for problem in seen.failures if problem.code != "NODE_SILENT"]
+    stale += [node for node, it in seen.answers.items() if it.code != fingerprint.fingerprint()]
     if stale:
         master.sync(cluster, stale)
-        observed, window = _idle(master, cluster, ask)
-    seen = _parsed(master, cluster, observed, window)
-    if is_new and any(answer.in_use for answer in seen.answers.values()):
-        seen = _parsed(master, cluster, *_idle(master, cluster, facts))
-    master.run.is_synced, master.run.in_use = True, seen.in_use
+        seen = _when_idle(nodes, cluster, needed, locking)
+    if locking and any(answer.in_use for answer in seen.answers.values()):
+        seen = _when_idle(nodes, cluster, needed, "")
+    master.run.in_use = seen.in_use
     master.run.is_new = not (seen.failures or any(it.was_node for it in seen.answers.values()))
     return seen
 
 
-def observe_again(master: Master, cluster: ClusterSpec, pillar: str) -> Survey:
-    """Return the same answers at the end of a run, when all nodes have the master's modules."""
-    return _parsed(master, cluster, *_facts(master, cluster, {"spec": pillar}, ""))
+def observe_again(
+    master: Master, cluster: ClusterSpec, pillar: str, only: frozenset[str]
+) -> Survey:
+    """Return the same at the end of a run, with ``only`` the steps that have these IDs."""
+    return _ask(Nodes.of(master, pillar, cluster), cluster, "", "", only)
 
 
-def _parsed(master: Master, cluster: ClusterSpec, observed: Answers, window: float) -> Survey:
-    return survey.parse(cluster, observed, _snapshot(master, cluster, observed), window)
+def _when_idle(nodes: Nodes, cluster: ClusterSpec, needed: str, locking: str) -> Survey:
+    """Ask until no state run is at work on any node; return the last answers."""
+    latest: list[Survey] = []
 
+    def busy() -> list[str]:
+        latest[:] = [_ask(nodes, cluster, needed, locking)]
+        return [node for node, answer in latest[0].answers.items() if answer.busy]
 
-def _snapshot(master: Master, cluster: ClusterSpec, observed: Mapping[str, Any]) -> Snapshot:
-    """Return the state of the cluster that answers to ``kvmha_observe.plan`` contain."""
-    seen = {node: it.get("node", it) for node, it in observed.items() if isinstance(it, Mapping)}
-    nodes = {node: answer for node, answer in seen.items() if isinstance(answer, Mapping)}
-    return system_gather.snapshot(cluster, nodes, master.world.now())
-
-
-def _idle(
-    master: Master, cluster: ClusterSpec, facts: Callable[[], tuple[Answers, float]]
-) -> tuple[Answers, float]:
-    """Ask for facts until no state run is at work on any node; return the last answer."""
-    latest: list[tuple[Answers, float]] = []
-
-    def ask() -> Answers:
-        latest[:] = [facts()]
-        return latest[0][0]
-
-    wait_until_idle(master, cluster, ask)
+    wait_until_idle(nodes.master, cluster, busy)
     return latest[0]
 
 
-def _facts(
-    master: Master, cluster: ClusterSpec, arguments: dict[str, Any], needed: str
-) -> tuple[Answers, float]:
-    """Return the nodes' facts, and the seconds within which they were given."""
-    began, seconds = master.world.clock(), cluster.deadlines.answer / 1000
-    cmd, nodes = partial(_without_absent, master, cluster, needed), master.in_service(cluster)
-    facts = call_minions(
-        cmd, cluster, "kvmha_observe.plan", arguments, timeout=seconds, nodes=nodes
-    )
-    return facts, master.world.clock() - began
-
-
-def _without_absent(
-    master: Master,
+def _ask(
+    nodes: Nodes,
     cluster: ClusterSpec,
     needed: str,
-    minions: list[str],
-    function: str,
-    **options: Any,
-) -> Replies:
-    """Call ``Master.cmd``; stop waiting once the replies show that the other hosts are absent.
+    locking: str,
+    only: frozenset[str] | None = None,
+) -> Survey:
+    """Ask the nodes in service once. A fenced host may be up without having joined."""
+    master, began = nodes.master, nodes.master.world.clock()
+    names = master.in_service(cluster)
 
-    A fenced host may be up again without having joined, so it gets a short second chance.
-    """
-    fenced: set[str] = set()
+    def waits(so_far: _Answers) -> dict[str, Wait]:
+        seen = _snapshot(nodes, so_far)
+        return {name: wait for name in names if name != needed and (wait := _wait(seen, name))}
 
-    def is_enough(replies: Replies) -> bool:
-        told = {cluster.name_of_minion(name): reply.get("ret") for name, reply in replies.items()}
-        snapshot = _snapshot(master, cluster, told)
-        names = {minion: cluster.name_of_minion(minion) for minion in {*minions} - {*replies}}
-        out = snapshot.out_of_service
-        others = {minion for minion, name in names.items() if name not in out}
-        if needed in names.values() or not all(is_fenced(snapshot, names[m]) for m in others):
-            return False
-        fenced.update(others)
-        return True
+    answers = nodes.try_until(waits, names, survey, locking, only)
+    seen = _snapshot(nodes, answers)
+    silent = (it for it in names if answers[it] == SILENT and it not in seen.out_of_service)
+    fenced = [name for name in silent if is_fenced(seen, name)]
+    alive = nodes.within(_PING).replies(fenced, "test.ping", {})
+    answers |= nodes.try_until(lambda _: {}, alive, survey, locking, only)
+    answers = {name: _checked(cluster, answer) for name, answer in answers.items()}
+    system_gather.remember_absent(nodes, seen := _snapshot(nodes, answers), names)
+    return Survey(
+        {name: it for name, it in answers.items() if not isinstance(it, Unknown)},
+        tuple(_failure(nodes, name, it) for name, it in answers.items() if isinstance(it, Unknown)),
+        seen,
+        master.world.clock() - began,
+    )
 
-    replies = master.cmd(minions, function, is_enough=is_enough, **options)
-    if alive := fenced - still_silent(master, fenced):
-        replies |= master.cmd(sorted(alive), function, **options)
-    return replies
+
+def _wait(seen: Snapshot, name: str) -> Wait | None:
+    """Return the shorter wait for a host that the other nodes have lost."""
+    if name in seen.out_of_service or is_fenced(seen, name):
+        return Wait.NO
+    is_unclean = (view := seen.quorate_view) and "unclean" in view.flags.get(name, ())
+    return Wait.BRIEFLY if name in seen.offline or is_unclean else None
+
+
+def _checked(cluster: ClusterSpec, answer: Answer | Unknown) -> Answer | Unknown:
+    """Return ``answer`` if it has the node's view, and exactly the disks of the pillar."""
+    if isinstance(answer, Unknown):
+        return answer
+    if not answer.node.answered or answer.node.failure:
+        return Unknown(f"invalid response: node: {answer.node.failure or 'missing'}")
+    if missing := [path for path in paths(cluster) if path not in answer.devices]:
+        return Unknown(f"invalid response: it omits {missing[0]}")
+    return replace(answer, devices={path: answer.devices[path] for path in paths(cluster)})
+
+
+def _failure(nodes: Nodes, name: str, why: Unknown) -> Problem:
+    if why == SILENT:
+        hint = "check that the host is up and salt-minion is running"
+        return Problem(name, "its minion does not respond", hint, "NODE_SILENT")
+    reason = why.reason.removesuffix(f" (hint: {SYNC})")  # this run has just tried that
+    if reason == why.reason or reason.startswith("invalid response"):
+        return Problem(name, reason, code="UNOBSERVED")
+    return other_version(name, nodes.minions[name], f"has another version of kvmha: {reason}")
+
+
+def _snapshot(nodes: Nodes, answers: _Answers) -> Snapshot:
+    views = {name: it if isinstance(it, Unknown) else it.node for name, it in answers.items()}
+    return system_gather.snapshot_of(nodes, views)

@@ -10,9 +10,9 @@ from kvmha.core.plan import Plan
 from kvmha.deployment import report
 from kvmha.health.leader import seen_by
 from kvmha.jobs.system_health import latest
+from kvmha.jobs.system_nodes import Nodes
 from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import node_states
-from kvmha.salt_adapter.call_minions import patient
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -50,8 +50,9 @@ def run_states(
     planned |= {"moves": decided.targets} if decided.targets else {}
     planned |= {"new": True} if master.run.is_new else {}
     kwargs = {"mods": sls, "pillar": {**(pillar or {}), PLANNED: planned}}
-    cmd = patient(master.cmd, cluster)
-    answers = cmd(minions, "state.sls", kwarg=kwargs, timeout=120) if minions else {}
+    nodes = Nodes.of(master, digest, cluster)
+    replies = nodes.replies([*map(cluster.name_of_minion, minions)], "state.sls", kwargs)
+    answers = {nodes.minions[node]: reply for node, reply in replies.items()}
     joined = node_states.joined(minions, sls, printable.data(answers))
     made = Plan.joined(node_states.plans(joined).values()).changes
     decided.unreported.difference_update(change.address for change in made)

@@ -15,7 +15,7 @@ from kvmha.salt_adapter.waiting import SaltJob
 
 Replies = dict[str, dict[str, Any]]  # minion -> its answer under "ret", and "retcode"
 # These ask the master for the pillar, which may have a new document or new keys.
-_READ_PILLAR = ("kvmha_observe.plan", "state.sls")
+_READ_PILLAR = (".system_node_plan.survey", "state.sls")
 
 
 class World(Protocol):
@@ -62,7 +62,7 @@ class SaltWorld:
         self, minions: list[str], function: str, kwargs: dict[str, Any], tell: Callable[[str], None]
     ) -> AbstractContextManager[SaltJob]:
         """Publish a job whose replies are signed."""
-        if function in _READ_PILLAR:
+        if kwargs.get("name", function).endswith(_READ_PILLAR):
             forget(self.opts, minions)
         return signed_client.start(self.opts["conf_file"], minions, function, kwargs, tell)
 

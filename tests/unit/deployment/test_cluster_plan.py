@@ -85,9 +85,8 @@ def test_one_node_that_may_run_resources_does_what_is_done_once(online, flags, a
 
 
 def answer(*plans: StepPlan, is_able: bool = False, quorate: bool = True) -> SimpleNamespace:
-    return SimpleNamespace(
-        plans=dict(zip("ab", plans, strict=False)), is_able=is_able, is_quorate=quorate
-    )
+    by_id, node = dict(zip("ab", plans, strict=False)), SimpleNamespace(is_quorate=quorate)
+    return SimpleNamespace(of=lambda step: by_id[step.id], is_able=is_able, node=node)
 
 
 def test_an_error_stops_a_deployment_unless_something_comes_before_it():

@@ -6,10 +6,8 @@ import importlib.util
 
 import pytest
 
-from kvmha.core import fingerprint as code
 from kvmha.core.errors import InvalidInput
 from kvmha.corosync import system_authkey
-from kvmha.deployment.stages import steps
 from kvmha.jobs import system_preflight as preflight
 from kvmha.operations.cluster_key import system_master as authkey
 from kvmha.pacemaker import desired as cib
@@ -17,30 +15,28 @@ from kvmha.pillar import load, load_own
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.conftest import ROOT
+from tests.unit.master.planning_nodes import PlanningNodes
 
 USED = ["Pacemaker has run there before"]
 XFS = {"name": "files", "type": "xfs", "device": "/dev/disk/by-id/scsi-files", "mount": "/srv/f"}
 
 
-class Nodes:
+class Nodes(PlanningNodes):
     """Minions that note which locking the master asked them to plan."""
 
-    def __init__(self, facts) -> None:
-        self.facts = facts
+    def __init__(self, facts, spec) -> None:
+        super().__init__(facts, spec)
         self.in_use: list[str] = []
         self.locking: list[str] = []
 
-    def cmd(self, minions, _function, kwarg, **_options):
-        self.locking.append(kwarg.get("locking", ""))
-        known = {"code": code.fingerprint(), "in_use": self.in_use, "is_able": False}
-        known["node"] = {"answered": True}
-        known["plans"] = [{}] * len(steps(self.cluster))
-        return {name: {"ret": self.facts[name] | known, "retcode": 0} for name in minions}
+    def survey(self, name, asked):
+        self.locking += [asked["locking"]] if name == self.able else []
+        return super().survey(name, asked) | {"in_use": self.in_use}
 
 
 @pytest.fixture
-def nodes(facts):
-    return Nodes(facts)
+def nodes(facts, spec):
+    return Nodes(facts, spec)
 
 
 @pytest.fixture
@@ -54,7 +50,6 @@ def deploy(nodes, make_master, monkeypatch):
     def run(document):
         master = make_master(nodes, {"kvmha": document})
         digest, cluster = master.cluster(None)
-        nodes.cluster = cluster
         preflight.observe(master, cluster, digest)
         authkey.apply(master)
         external.__opts__ = master.opts

@@ -8,13 +8,15 @@ import pytest
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.deployment import sls
+from kvmha.deployment.stages import steps
+from kvmha.pillar import load
 from kvmha.pillar.document import PLANNED
 from tests.unit.master.test_states import deployed, nodes, states  # noqa: F401 - fixtures
 
 ALL = ["ha-host1", "ha-host2", "ha-host3"]
 TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", 1000, 2000)
 XML = Change(Action.UPDATE, "domain:web1:memory", "32MiB", "48MiB")
-PLAN, LOOK = "kvmha_observe.plan", "kvmha_observe.node"
+PLAN, LOOK = "survey", "observe"
 
 
 class Run:
@@ -72,7 +74,7 @@ def test_a_token_takes_two_state_runs_and_one_plan(run):
         "configured": {name: ["corosync is configured"] for name in ALL},
         "fencing": {"ha-host1": ["Pacemaker fences nodes that fail"]},
     }
-    assert run.nodes.asked == ["state.sls", "state.sls", PLAN]
+    assert run.nodes.asked == ["sls", "sls", PLAN]
     assert stages_of(results) == ["configuration", "fencing", "validation"]
     assert all(result["result"] for result in results.values())
 
@@ -85,12 +87,8 @@ def test_a_changed_fence_device_is_checked(run):
 
 
 def test_a_step_runs_only_on_the_node_that_has_changes(run):
-    answer = run.nodes.plan
-
-    def plan(name, asked):
-        return answer(name, asked) | ({} if name == "ha-host3" else {"plans": nothing})
-
-    nothing, run.nodes.plan = [Plan().to_dict()] * len(run.nodes.steps), plan
+    for name in ALL[:2]:
+        run.nodes.facts[name]["plans"] = {}
     run([("corosync.plan", TOKEN)])
     assert list(run.applied["configured"]) == ["ha-host3"]
 
@@ -205,16 +203,7 @@ def test_so_does_one_of_a_node_that_answers_with_an_error(run):
 
 
 def test_a_silent_node_leaves_a_change_unconfirmed(run):
-    answer = run.nodes.cmd
-
-    def cmd(minions, function, *args, **more):
-        run.nodes.away = (
-            {"ha-host2"} if function == PLAN and "state.sls" in run.nodes.asked else set()
-        )
-        return answer(minions, function, *args, **more)
-
-    run.nodes.cmd = cmd
-    (note,) = end_of(run, list)["plan"]["notes"]
+    (note,) = end_of(run, lambda: run.nodes.away.add("ha-host2"))["plan"]["notes"]
     assert note == f"planned, but not confirmed: {TOKEN.address} (hint: salt-run kvmha.plan)"
 
 
@@ -224,7 +213,7 @@ def test_guests_are_asked_again_only_if_the_last_plan_heard_nothing_new(run, bea
     result = run([("libvirt_domain.plan", XML)])["The guests respond"]
     assert result["comment"] == "web1 runs on ha-host1, guest answers"
     assert run.nodes.asked[-1] == last
-    assert "filesystem.write_test_files" not in run.nodes.asked
+    assert "write_test_files" not in run.nodes.asked
 
 
 def test_a_vm_that_was_broken_before_does_not_fail_the_last_plan(run):
@@ -234,14 +223,34 @@ def test_a_vm_that_was_broken_before_does_not_fail_the_last_plan(run):
     assert run.module.completed("completed")["result"] is True
 
 
-def test_only_nodes_with_the_masters_code_are_asked_to_wait_for_pacemaker(run):
-    """A drill or a failover test syncs nothing, and an older node refuses unknown arguments."""
-    asked, look = [], run.nodes.node
-    run.nodes.node = lambda name, kwargs: asked.append(kwargs) or look(name, kwargs)
-    assert run.module.validated("by itself")["result"]
-    assert not any("settle" in kwargs for kwargs in asked)
+@pytest.mark.parametrize("outdated", [[], ["ha-host2"]])
+def test_hardware_is_recorded_only_where_the_record_is_outdated(run, outdated):
+    run.nodes.facts["ha-host1"]["node"] = run.nodes.healthy["ha-host1"] | {"domains": {}}
+    for name, facts in run.nodes.facts.items():
+        facts["is_recorded"] = name not in outdated
     run([("libvirt_domain.plan", XML)])
-    assert any("settle" in kwargs for kwargs in asked)
+    assert list(run.applied.get("hardware", ())) == outdated
+
+
+def test_a_change_of_a_host_ends_with_a_plan_of_the_vms_too(run):
+    result = end_of(
+        run, lambda: run.nodes.plans.update({"libvirt_domain.plan": Plan((XML,)).to_dict()})
+    )
+    assert result["result"] is False and XML.address in result["comment"]
+
+
+def test_a_new_cluster_without_storage_runs_no_sls_in_vain(run):
+    document = run.module.__pillar__["kvmha"]
+    for key in ("storage", "vms", "validate"):
+        document.pop(key, None)
+    run.spec = load(document)
+    run.nodes.steps = steps(run.spec)
+    for name, facts in run.nodes.facts.items():
+        run.nodes.healthy[name] |= {"domains": {}, "resources": {"fencing-sbd": ["ha-host2"]}}
+        del facts["node"]
+    assert all(result["result"] for result in run([("corosync.plan", TOKEN)]).values())
+    assert list(run.applied) == ["configured", "running", "memory", "fencing", "vms"]
+    assert "write_test_files" not in run.nodes.asked
 
 
 @pytest.mark.parametrize(("command", "times"), [("state.orchestrate", 1), ("kvmha.deploy", 0)])

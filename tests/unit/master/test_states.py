@@ -10,56 +10,43 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.core import fingerprint as code
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.corosync.system_authkey import sign
-from kvmha.deployment.stages import steps
 from kvmha.health.snapshot import ObservedNode
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.conftest import ROOT
+from tests.unit.master.planning_nodes import PlanningNodes
 
 
-class Nodes:
+class Nodes(PlanningNodes):
     """Minions of a healthy cluster; those in ``deaf`` do not see what others write."""
 
     def __init__(self, facts, healthy, spec) -> None:
-        self.facts, self.healthy = facts, healthy
+        super().__init__(facts, spec)
+        self.healthy = healthy
         self.deaf: set[str] = set()
-        self.away: set[str] = set()
         self.full: set[str] = set()
         self.synced: list[str] = []
-        self.asked: list[str] = []
         self.beats = itertools.count(1)
         self.marked: dict[str, str] = {}
-        self.steps, self.able = steps(spec), "ha-host1"
-        self.plans: dict[str, dict] = {}
 
-    def cmd(self, minions, function, kwarg, **_options):
-        self.asked.append(function)
-        answer = getattr(self, function.rpartition(".")[2])
-        there = [name for name in minions if name not in self.away]
-        return {name: {"ret": answer(name, kwarg), "retcode": 0} for name in there}
+    def survey(self, name, asked):
+        return super().survey(name, asked) | ({} if name in self.synced else {"code": "older"})
 
-    def plan(self, name, _asked):
-        known = code.fingerprint() if name in self.synced else "older"
-        plans = [self.plans.get(step.function, Plan().to_dict()) for step in self.steps]
-        answer = {"in_use": [], "code": known, "plans": plans, "is_able": name == self.able}
-        return answer | {"node": to_dict(ObservedNode(name, answered=True))} | self.facts[name]
-
-    def node(self, name, _asked):
+    def observe(self, name, _asked):
         read = {name: self.marked.get(name, "")} if name in self.deaf else self.marked
         more = {"test_files": {"vmstore": dict(read)}, "heartbeats": {"web1": next(self.beats)}}
-        return self.healthy[name] | more
+        return self.healthy[name] | more | {"name": name}
 
     def write_test_files(self, name, asked):
         if name in self.full:
             return {"error": "No space left on device"}
         self.marked[name] = f"{asked['mark']} {name}"
-        return {"marked": {"vmstore": self.marked[name]}}
+        return {"vmstore": self.marked[name]}
 
     def sls(self, name, asked):
         return {"a_|-b_|-c_|-d": {"result": True, "changes": {name: asked["mods"]}}}
@@ -107,7 +94,7 @@ def test_a_deployment_waits_for_a_stop_and_tells_that_the_power_was_cut(states, 
     host, look = nodes.healthy["ha-host1"], nodes.node
     host |= {"transitions": {"vm-web1": {"state": "stopping"}}, "power_cuts": {"db1": 1}}
 
-    def node(name, asked):
+    def observe(name, asked):
         if nodes.asked.count("kvmha_observe.node") == 2:
             host.update(transitions={}, power_cuts={"db1": 1, "web1": 60})
         return look(name, asked)
@@ -171,7 +158,7 @@ def test_where_nothing_is_to_do_there_are_no_changes_to_go_on_for(deployed, node
     ret = deployed.planned("planned")
     assert ret["result"] is True and ret["changes"] == {}, ret["comment"]
     assert ret["comment"].startswith("Nothing to change.")
-    assert set(nodes.asked) == {"kvmha_observe.plan"}
+    assert set(nodes.asked) == {"survey"}
 
 
 def test_a_refusal_names_everything_and_leaves_nothing_to_go_on_for(deployed, nodes):

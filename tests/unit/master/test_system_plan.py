@@ -7,46 +7,27 @@ import subprocess
 import pytest
 
 from kvmha.core import files
-from kvmha.core import fingerprint as code
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.deployment import preview, system_plan
 from kvmha.deployment.node_steps import LIVE
-from kvmha.deployment.stages import steps
 from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.jobs import system_silence
+from kvmha.jobs.system_node_calls import SYNC
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.waiting import UNSIGNED
+from tests.unit.master.planning_nodes import PlanningNodes
 
 TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", "5000", "10000")
 
 
-class Nodes:
-    """Minions of a cluster that is yet to be made; ``planned`` is what each would change."""
-
-    def __init__(self, facts, spec) -> None:
-        self.facts, self.steps = facts, steps(spec)
-        self.planned = {"corosync.plan": Plan((TOKEN,)).to_dict()}
-        self.away: set[str] = set()
-        self.running: dict[str, dict] = {}
-        self.asked: list[str] = []
-
-    def cmd(self, minions, function, kwarg, **_options):
-        assert kwarg["spec"].startswith("pillar:")
-        self.asked.append(function)
-        return {name: {"ret": self.plan(name), "retcode": 0} for name in {*minions} - self.away}
-
-    def plan(self, name):
-        plans = [self.planned.get(step.function, Plan().to_dict()) for step in self.steps]
-        node = to_dict(ObservedNode(name, answered=True))
-        known = {"code": code.fingerprint(), "in_use": [], "plans": plans, "node": node}
-        known |= {"is_able": name == "ha-host1"}
-        return self.facts[name] | known | self.running.get(name, {})
-
-
 @pytest.fixture
 def nodes(facts, spec):
-    return Nodes(facts, spec)
+    """Return the minions of a cluster that is yet to be made."""
+    made = PlanningNodes(facts, spec)
+    made.plans["corosync.plan"] = Plan((TOKEN,)).to_dict()
+    return made
 
 
 @pytest.fixture
@@ -58,7 +39,7 @@ def plan(nodes, make_master, example, monkeypatch):
 
 def test_nodes_are_asked_once_and_the_masters_part_has_its_place(plan, nodes):
     data = plan()
-    assert nodes.asked == ["kvmha_observe.plan"]
+    assert nodes.asked == ["survey"]
     assert data["result"] is True, data["problems"]
     assert [line.partition(" ")[0] for line in data["changed"]] == [
         *("master:", "master:", "master:", "all", "cluster:")
@@ -68,13 +49,13 @@ def test_nodes_are_asked_once_and_the_masters_part_has_its_place(plan, nodes):
 
 def test_an_unreadable_proof_is_no_reason_to_fence(plan, nodes):
     node = ObservedNode("ha-host2", answered=True, errors={"proofs": "failover-web1.json"})
-    nodes.running["ha-host2"] = {"node": to_dict(node)}
+    nodes.facts["ha-host2"] |= {"node": to_dict(node)}
     assert not any("fenced" in line for line in plan()["impact"])
 
 
 def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
     nodes.away.add("ha-host3")
-    nodes.planned["ocfs2.plan"] = {"error": "refused: it carries ext4", "is_refused": True}
+    nodes.plans["ocfs2.plan"] = {"error": "refused: it carries ext4", "is_refused": True}
     data = plan()
     silent, refused = data["problems"]
     assert silent.startswith("ha-host3: its minion does not respond")
@@ -83,7 +64,7 @@ def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
 
 
 def test_an_answer_that_makes_no_sense_is_named(plan, nodes):
-    nodes.planned["corosync.plan"] = {"changes": [{"action": "explode"}]}
+    nodes.facts["ha-host1"]["plans"] = {"a": {"plan": {"changes": [{"action": "explode"}]}}}
     assert "invalid response" in plan()["problems"][0]
 
 
@@ -100,15 +81,29 @@ def test_an_answer_that_makes_no_sense_is_named(plan, nodes):
     ],
 )
 def test_an_invalid_answer_is_the_only_problem_and_of_its_node(plan, nodes, wrong):
-    nodes.running["ha-host2"] = wrong
+    nodes.facts["ha-host2"] |= wrong
     data = plan()
     assert data["problem_codes"] == ["UNOBSERVED"]
     assert data["problems"][0].startswith("ha-host2: invalid response")
 
 
-def test_older_code_is_synced_whatever_it_answers(plan, nodes, monkeypatch):
-    old, new = {"ha-host2": {"code": "older", "plans": 5, "gone": True}}, nodes.plan
-    nodes.plan = lambda name: old.get(name) or new(name) | {"added": 1}
+NO_STEP = {"error": f"kvmha_job.look has no step 'survey' (hint: {SYNC})"}
+NO_MODULE = {"error": "'kvmha_job.look' is not available."}
+
+
+@pytest.mark.parametrize("answer", [NO_STEP, NO_MODULE])
+def test_older_code_that_a_sync_does_not_replace_names_pip(plan, nodes, answer):
+    nodes.facts["ha-host2"] |= answer
+    data = plan()
+    assert data["problem_codes"] == ["VERSION_DIFFERS"] and "pip" in data["problems"][0]
+
+
+@pytest.mark.parametrize(
+    "answer", [{"code": "older"}, {"plans": 5}, NO_STEP, NO_MODULE, {"error": UNSIGNED["ret"]}]
+)
+def test_older_code_is_synced_whatever_it_answers(plan, nodes, monkeypatch, answer):
+    old, new = {"ha-host2": answer}, nodes.survey
+    nodes.survey = lambda name, asked: new(name, asked) | old.get(name, {"added": 1})
 
     def sync(_master, _cluster, names):
         if nodes.asked:
@@ -124,7 +119,7 @@ def test_older_code_is_synced_whatever_it_answers(plan, nodes, monkeypatch):
     "key", ["error", "later", "base", "impact", "pending", "notes", "placement", "kept"]
 )
 def test_no_answer_of_a_node_ends_in_a_traceback_or_begins_a_line(plan, nodes, key, junk):
-    nodes.planned["corosync.plan"][key] = junk
+    nodes.plans["corosync.plan"][key] = junk
     if key == "kept":
         nodes.facts["ha-host1"][key] = junk
     assert "\nFORGED" not in preview.text(plan())
@@ -133,7 +128,7 @@ def test_no_answer_of_a_node_ends_in_a_traceback_or_begins_a_line(plan, nodes, k
 def test_a_vm_that_cannot_be_planned_blocks_nothing_and_is_promised_no_start(plan, nodes):
     starting = Plan(placement={"vm-web1": ((), ("ha-host2",))}).to_dict()
     broken = {"error": "web1.xml is not valid XML", "is_refused": False}
-    nodes.planned = {"libvirt_domain.plan": broken, "pacemaker.plan": starting}
+    nodes.plans = {"libvirt_domain.plan": broken, "pacemaker.plan": starting}
     data = plan()
     assert data["result"] and not data["starts"]
     assert data["health"] == ["ha-host1: web1.xml is not valid XML"]
@@ -147,11 +142,11 @@ UNPLUG = Change(
 
 def differs(nodes, *lines):
     node = ObservedNode("ha-host1", answered=True, pending={"web1": lines})
-    nodes.running["ha-host1"] = {"node": to_dict(node)}
+    nodes.facts["ha-host1"] |= {"node": to_dict(node)}
 
 
 def test_what_is_applied_live_needs_permission_and_no_restart(plan, nodes):
-    nodes.planned[LIVE] = Plan((UNPLUG,)).to_dict()
+    nodes.plans[LIVE] = Plan((UNPLUG,)).to_dict()
     differs(nodes, UNPLUG.text())
     assert "{resource_restart: [web1]}" in plan()["permission"]
     data = plan(allow={"resource_restart": ["web1"]})
@@ -168,7 +163,7 @@ def test_what_is_applied_live_needs_permission_and_no_restart(plan, nodes):
     ],
 )
 def test_a_disk_that_a_guest_still_has_is_neither_deleted_nor_given_away(plan, nodes, change):
-    nodes.planned[LIVE] = Plan((change,)).to_dict()
+    nodes.plans[LIVE] = Plan((change,)).to_dict()
     differs(nodes, UNPLUG.text().replace("data", "data2"))
     assert plan()["problems"] == []
     differs(nodes, UNPLUG.text())
@@ -179,9 +174,9 @@ def test_a_host_that_is_about_to_join_is_no_problem(plan, nodes):
     members = ("ha-host1", "ha-host2")
     for name in members:
         node = ObservedNode(name, True, True, members, pacemaker=True, quorate=True)
-        nodes.running[name] = {"node": to_dict(node), "in_use": ["Pacemaker has run there before"]}
+        nodes.facts[name] |= {"node": to_dict(node), "in_use": ["Pacemaker has run there before"]}
     assert not any("ha-host3" in line for line in plan()["health"])
-    nodes.running["ha-host3"] = {"in_use": ["Pacemaker has run there before"]}
+    nodes.facts["ha-host3"] |= {"in_use": ["Pacemaker has run there before"]}
     assert "ha-host3: not a member of the cluster" in plan()["health"]
 
 
@@ -191,7 +186,7 @@ def test_a_stop_needs_permission_for_all_and_covers_what_is_written_meanwhile(pl
         Action.UPDATE, "corosync.conf:nodelist.node[ha-host2].ring0_addr", "a", "b", stop
     )
     longer = Change(Action.UPDATE, "sysconfig:sbd:SBD_WATCHDOG_TIMEOUT", "15", "30", stop)
-    nodes.planned = {
+    nodes.plans = {
         "corosync.plan": Plan((moved,)).to_dict(),
         "sbd.plan": Plan((longer,)).to_dict(),
     }
@@ -264,8 +259,8 @@ def test_a_new_host_that_cannot_be_checked_against_the_vms_is_refused(plan, node
     old = ("ha-host1", "ha-host2")
     for name in old:
         node = ObservedNode(name, answered=True, members=old, pacemaker=True, quorate=True)
-        nodes.running[name] = {"node": to_dict(node), "was_node": True}
-    nodes.running["ha-host3"] = {"was_node": False}
+        nodes.facts[name] |= {"node": to_dict(node), "was_node": True}
+    nodes.facts["ha-host3"] |= {"was_node": False}
     data = plan()
     assert nodes.asked[-1] == "kvmha_job.look" and data["result"] is False
     assert any("cannot check ha-host3 against the VMs" in line for line in data["problems"])

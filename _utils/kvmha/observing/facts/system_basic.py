@@ -71,7 +71,7 @@ def await_transitions(look: Look, seconds: float) -> None:
         return ", ".join(pacemaker.status(look.runner, timeout=look.seconds)["transitions"])
 
     with suppress(KvmhaError):  # the look that follows reports it
-        eventually(under_way, timeout=seconds)
+        eventually(under_way, timeout=seconds, interval=2)  # all nodes poll at once
 
 
 def hypervisor(look: Look) -> Hypervisor:

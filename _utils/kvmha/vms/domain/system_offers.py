@@ -41,14 +41,26 @@ def ask(runner: Runner) -> Offer:
 
 def record(runner: Runner, spec: ClusterSpec, node: str) -> None:
     """Write the offer of ``node``, this host, to each cluster filesystem that is mounted here."""
-    homes = [item for item in spec.storage.filesystems if host.type_at(item.mount) == item.type]
-    if not homes:
+    if not (homes := _mounted(spec)):
         return
     text = records.text_of(ask(runner), sort_keys=True)
     for filesystem in homes:
         answers.require(filesystem, spec.deadlines.answer / 1000)
         if files.read(_path(filesystem, node)) != text:
             files.write(_path(filesystem, node), text, mode=0o644)
+
+
+def is_recorded(runner: Runner, spec: ClusterSpec, node: str) -> bool:
+    """Return True if this host has records, and ``record`` would change none of them."""
+    try:
+        texts = {files.read(_path(filesystem, node)) for filesystem in _mounted(spec)}
+        return any(texts) and texts == {records.text_of(ask(runner), sort_keys=True)}
+    except (KvmhaError, OSError):  # ``record`` reports why
+        return False
+
+
+def _mounted(spec: ClusterSpec) -> list[Filesystem]:
+    return [item for item in spec.storage.filesystems if host.type_at(item.mount) == item.type]
 
 
 def gather(runner: Runner, spec: ClusterSpec, vm: Vm, minion: str) -> Offers:
