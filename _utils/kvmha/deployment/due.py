@@ -6,7 +6,16 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from kvmha.deployment.cluster_plan import Part
-from kvmha.deployment.node_steps import DISKS, DOMAIN, IMPACT, LIVE, RECORD, RUNNING_VM, STOPPED_VM
+from kvmha.deployment.node_steps import (
+    DISKS,
+    DOMAIN,
+    IMPACT,
+    LIVE,
+    RECORD,
+    RUNNING_VM,
+    STOPPED_VM,
+    vms,
+)
 from kvmha.deployment.stages import stages
 from kvmha.deployment.steps import MasterStep, NodeSls, Stage, Step
 from kvmha.health import gates
@@ -25,6 +34,11 @@ class Due:
     steps: Mapping[str, Mapping[str, list[str]]]
     idle: dict[str, tuple[str, ...]]
     settled: frozenset[str] = frozenset()
+
+    def changed_vms(self, spec: ClusterSpec) -> list[str]:
+        """Return the VMs whose step is not ``settled``."""
+        domains = (step for step in vms(spec) if step.function == DOMAIN)
+        return [step.arguments["vm"] for step in domains if step.id not in self.settled]
 
 
 def everything(spec: ClusterSpec, parts: Mapping[str, Part]) -> Due:

@@ -62,9 +62,12 @@ def apply(
 def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list[str]]:
     """Ask the nodes about each VM; return ``problems`` and a ``table``.
 
-    A node in standby has no shared storage and takes no VM: it is left out.
+    A node in standby has no shared storage and takes no VM: it is left out. A deployment that
+    changes only some VMs asks only about those.
     """
     cluster, snapshot = master.cluster(spec)[1], latest(master, spec)
+    if (due := master.run.deployment.due) and (changed := due.changed_vms(cluster)):
+        cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name in changed))
     nodes = [node for node in master.in_service(cluster) if not snapshot.is_parked(node)]
     live = tuple(vm.name for vm in cluster.vms if vm.migrate)
     question = Question(tuple(vm.name for vm in cluster.vms), live, tuple(nodes if live else ()))

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import nullcontext
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from kvmha.jobs.run_record import Run
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.unit.health.conftest import facts, healthy, spec  # noqa: F401 - fixtures
 
 
@@ -21,6 +24,13 @@ def make_master(monkeypatch, tmp_path) -> Callable[..., Master]:
 
     def make(nodes: Any, pillar: dict[str, Any], **run: Any) -> Master:
         monkeypatch.setattr(Master, "cmd", lambda _master, *args, **more: nodes.cmd(*args, **more))
+
+        def start(_world, minions, function, kwargs, _tell):
+            """A stand-in for a Salt job: silent minions are given up at once."""
+            replies = nodes.cmd(minions, function, kwarg=kwargs)
+            return nullcontext(SimpleNamespace(minions=list(replies), poll=lambda: replies))
+
+        monkeypatch.setattr(SaltWorld, "start", start)
         opts = {
             "__role": "master",
             "id": "master_master",

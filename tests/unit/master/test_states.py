@@ -91,7 +91,7 @@ def test_cpu_time_fails_no_deployment_and_proves_no_guest(states, changed):
 
 
 def test_a_deployment_waits_for_a_stop_and_tells_that_the_power_was_cut(states, nodes):
-    host, look = nodes.healthy["ha-host1"], nodes.node
+    host, look = nodes.healthy["ha-host1"], nodes.observe
     host |= {"transitions": {"vm-web1": {"state": "stopping"}}, "power_cuts": {"db1": 1}}
 
     def observe(name, asked):
@@ -99,7 +99,7 @@ def test_a_deployment_waits_for_a_stop_and_tells_that_the_power_was_cut(states, 
             host.update(transitions={}, power_cuts={"db1": 1, "web1": 60})
         return look(name, asked)
 
-    nodes.node = node
+    nodes.observe = observe
     ret = states.gate("it", "vms")
     assert ret["result"] is True and nodes.asked.count("kvmha_observe.node") == 2
     (note,) = ret["plan"]["notes"]
