@@ -17,6 +17,9 @@ def test_the_jobs_for_a_new_vm(site_with, monkeypatch) -> None:
     new = {"name": "app1", "type": "qemu", "migrate": False, "memory": "32MiB", "disks": disks}
     site.document = site.document | {"vms": [*site.document["vms"], new]}
     assert site.type("deploy").status == 0
-    assert [name for name, _ in jobs] == []
-    assert "VM app1" in str(dict(jobs)["survey"]) and "VM web1" not in str(jobs)
+    backup = "sealed_objects"
+    assert [name for name, _ in jobs if name != "observe"] == [  # those wait for the guest
+        *("survey", backup, "kvmha.node.vms", "offer", "survey", backup)
+    ]
+    assert "VM app1" in str(dict(jobs)["survey"]) and "web1" not in str(jobs)
     assert "corosync" not in str(dict(jobs)["survey"])

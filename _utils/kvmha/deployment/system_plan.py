@@ -132,7 +132,12 @@ def plan(
             *unready,
             *unfit,
             *obstacles,
-            *problems(cluster, status, ["held", "erased"]),
+            # The steps' own plans report a host or a disk that cannot be read.
+            *(
+                it
+                for it in problems(cluster, status, ["held", "erased"])
+                if it.code != "UNOBSERVED"
+            ),
             *_not_without(snapshot.out_of_service, needed),
             *refused,
             *running_vms.disks_in_use(snapshot, whole.whole.changes),

@@ -26,7 +26,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import paths
 
 _Answers = Mapping[str, Answer | Unknown]
-_PING = 5.0  # seconds for a fenced host to show that it is up again
+_PING = 5.0  # seconds for an offline host to show that it is up
 
 
 def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
@@ -44,7 +44,7 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
 
     New nodes get the master's modules first. So does a node that has other code, or fails: any
     older release does. State runs that a killed run has left on the nodes are waited for. Hosts
-    that are fenced or out of service are not, except ``needed``.
+    that are offline or out of service are not, except ``needed``.
     """
     nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
@@ -89,7 +89,7 @@ def _ask(
     locking: str,
     only: frozenset[str] | None = None,
 ) -> Survey:
-    """Ask the nodes in service once. A fenced host may be up without having joined."""
+    """Ask the nodes in service once. An offline host may still be up, so it gets a ping."""
     master, began = nodes.master, nodes.master.world.clock()
     names = master.in_service(cluster)
 
@@ -100,8 +100,9 @@ def _ask(
     answers = nodes.try_until(waits, names, survey, locking, only)
     seen = _snapshot(nodes, answers)
     silent = (it for it in names if answers[it] == SILENT and it not in seen.out_of_service)
-    fenced = [name for name in silent if is_fenced(seen, name)]
-    alive = nodes.within(_PING).replies(fenced, "test.ping", {})
+    offline = [name for name in silent if _wait(seen, name) is Wait.NO]
+    seconds = max(_PING, (master.world.clock() - began) / 5)  # longer on a busy day
+    alive = nodes.within(seconds).replies(offline, "test.ping", {})
     answers |= nodes.try_until(lambda _: {}, alive, survey, locking, only)
     answers = {name: _checked(cluster, answer) for name, answer in answers.items()}
     system_gather.remember_absent(nodes, seen := _snapshot(nodes, answers), names)
@@ -115,10 +116,10 @@ def _ask(
 
 def _wait(seen: Snapshot, name: str) -> Wait | None:
     """Return the shorter wait for a host that the other nodes have lost."""
-    if name in seen.out_of_service or is_fenced(seen, name):
+    if name in (*seen.out_of_service, *seen.offline) or is_fenced(seen, name):
         return Wait.NO
     is_unclean = (view := seen.quorate_view) and "unclean" in view.flags.get(name, ())
-    return Wait.BRIEFLY if name in seen.offline or is_unclean else None
+    return Wait.BRIEFLY if is_unclean else None
 
 
 def _checked(cluster: ClusterSpec, answer: Answer | Unknown) -> Answer | Unknown:

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import nullcontext
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -12,6 +10,7 @@ import pytest
 from kvmha.jobs.run_record import Run
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_world import SaltWorld
+from tests.fleet.minions import finished_job
 from tests.unit.health.conftest import facts, healthy, spec  # noqa: F401 - fixtures
 
 
@@ -28,7 +27,7 @@ def make_master(monkeypatch, tmp_path) -> Callable[..., Master]:
         def start(_world, minions, function, kwargs, _tell):
             """A stand-in for a Salt job: silent minions are given up at once."""
             replies = nodes.cmd(minions, function, kwarg=kwargs)
-            return nullcontext(SimpleNamespace(minions=list(replies), poll=lambda: replies))
+            return finished_job(replies)
 
         monkeypatch.setattr(SaltWorld, "start", start)
         opts = {

@@ -16,7 +16,7 @@ from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.jobs import system_silence
 from kvmha.jobs.system_node_calls import SYNC
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.waiting import UNSIGNED
+from tests.observed import observed
 from tests.unit.master.planning_nodes import PlanningNodes
 
 TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", "5000", "10000")
@@ -99,7 +99,8 @@ def test_older_code_that_a_sync_does_not_replace_names_pip(plan, nodes, answer):
 
 
 @pytest.mark.parametrize(
-    "answer", [{"code": "older"}, {"plans": 5}, NO_STEP, NO_MODULE, {"error": UNSIGNED["ret"]}]
+    "answer",
+    [{"code": "older"}, {"plans": 5}, NO_STEP, NO_MODULE, {"error": "its pillar has no kvmha"}],
 )
 def test_older_code_is_synced_whatever_it_answers(plan, nodes, monkeypatch, answer):
     old, new = {"ha-host2": answer}, nodes.survey
@@ -119,7 +120,9 @@ def test_older_code_is_synced_whatever_it_answers(plan, nodes, monkeypatch, answ
     "key", ["error", "later", "base", "impact", "pending", "notes", "placement", "kept"]
 )
 def test_no_answer_of_a_node_ends_in_a_traceback_or_begins_a_line(plan, nodes, key, junk):
-    nodes.plans["corosync.plan"][key] = junk
+    step = {"plan": to_dict(Plan((TOKEN,))) | {key: junk}, key: junk}
+    for facts in nodes.facts.values():
+        facts["plans"] = {"corosync is configured": step}
     if key == "kept":
         nodes.facts["ha-host1"][key] = junk
     assert "\nFORGED" not in preview.text(plan())
@@ -173,7 +176,9 @@ def test_a_disk_that_a_guest_still_has_is_neither_deleted_nor_given_away(plan, n
 def test_a_host_that_is_about_to_join_is_no_problem(plan, nodes):
     members = ("ha-host1", "ha-host2")
     for name in members:
-        node = ObservedNode(name, True, True, members, pacemaker=True, quorate=True)
+        node = observed(
+            name, answered=True, corosync=True, members=members, pacemaker=True, quorate=True
+        )
         nodes.facts[name] |= {"node": to_dict(node), "in_use": ["Pacemaker has run there before"]}
     assert not any("ha-host3" in line for line in plan()["health"])
     nodes.facts["ha-host3"] |= {"in_use": ["Pacemaker has run there before"]}
@@ -190,7 +195,7 @@ def test_a_stop_needs_permission_for_all_and_covers_what_is_written_meanwhile(pl
         "corosync.plan": Plan((moved,)).to_dict(),
         "sbd.plan": Plan((longer,)).to_dict(),
     }
-    nodes.facts["ha-host1"]["cluster_wide"] = Plan((moved,)).to_dict()
+    nodes.facts["ha-host1"]["cluster_wide"] = {"plan": to_dict(Plan((moved,)))}
     data = plan(allow={"cluster_stop": ["ha-host2"]})
     assert [line.split()[2] for line in data["refused"]] == ["cluster:stop:"]
     assert sum("ring0_addr" in line for line in data["changed"]) == 1
@@ -258,9 +263,10 @@ def test_another_store_of_salt_keys_is_refused_by_name(make_master, example):
 def test_a_new_host_that_cannot_be_checked_against_the_vms_is_refused(plan, nodes):
     old = ("ha-host1", "ha-host2")
     for name in old:
-        node = ObservedNode(name, answered=True, members=old, pacemaker=True, quorate=True)
+        node = observed(name, answered=True, members=old, pacemaker=True, quorate=True)
         nodes.facts[name] |= {"node": to_dict(node), "was_node": True}
     nodes.facts["ha-host3"] |= {"was_node": False}
+    nodes.offer = lambda *_: {"error": "libvirt does not answer"}
     data = plan()
-    assert nodes.asked[-1] == "kvmha_job.look" and data["result"] is False
+    assert nodes.asked[-1] == "offer" and data["result"] is False
     assert any("cannot check ha-host3 against the VMs" in line for line in data["problems"])
