@@ -259,7 +259,7 @@ def _backups(status: Status) -> list[str]:
 def _row(status: Status, place: Place, name: str) -> tuple[str, str, str]:
     snapshot = status.snapshot
     is_seen = not snapshot.unknown(Aspect.HOST if place.address else Aspect.HYPERVISOR)
-    is_known = is_seen or (bool(snapshot.views) and not is_hidden(status, place))
+    is_known = (is_seen or bool(snapshot.views)) and not is_hidden(status, place)
     return f"  {name}", _hosts(place.nodes, is_known=is_known), _believed(status, place.believed)
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from kvmha.health import answers, gates, problems_vms
 from kvmha.health.status import combined
+from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
 from tests.observed import flat_crm, snapshot_from
 from tests.unit.health.seen import NAMES, problems
 
@@ -56,7 +57,7 @@ def given_up(spec, healthy):
             "transitions": {},
         } | status
         for answer in healthy.values():
-            answer.update(flat_crm(status))
+            answer.update(flat_crm(NOT_RUNNING | {"running": True} | status))
         closed = problems(spec, healthy, gate)
         return gates.is_final(closed), answers.grouped(closed, healthy)
 
