@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import atexit
 import functools
+import gc
 import inspect
 from collections.abc import Callable, Mapping
 from dataclasses import asdict
@@ -84,6 +86,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
 
     @functools.wraps(function)
     def call(*args: Any, **kwargs: Any) -> Any:
+        atexit.register(gc.freeze)  # collecting Salt's objects at exit takes a tenth of a command
         answer, opts = answered(args, kwargs), function.__globals__.get("__opts__", {})
         return for_people(answer, opts) if is_for_people(opts, function.__name__) else answer
 
@@ -368,7 +371,8 @@ def _with_arguments(
 
 def _globals(function: Callable[..., Any]) -> Mapping[str, Any]:
     """Return the globals of its Salt module; those of a decorator or an adapter are others."""
-    return getattr(function, "module_globals", function.__globals__)
+    salt: Mapping[str, Any] = getattr(function, "module_globals", function.__globals__)
+    return salt
 
 
 def cluster_name(salt: Mapping[str, Any]) -> str:

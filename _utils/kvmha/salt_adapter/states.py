@@ -42,7 +42,7 @@ def when_due(state: State[P]) -> State[P]:
     def call(*args: P.args, **kwargs: P.kwargs) -> dict[str, Any]:
         name = args[0] if args else kwargs["name"]
         due = run_of(state.__globals__["__context__"]).deployment.due
-        notes = due.idle.get(name) if due else None
+        notes = due.idle.get(str(name)) if due else None
         if notes is None:
             return guarded(*args, **kwargs)
         result = {"name": name, "changes": {}, "result": True, "comment": "Nothing is due."}
