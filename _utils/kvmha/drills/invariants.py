@@ -274,11 +274,11 @@ def _lost_output(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Broke
     """
     now, earlier = snapshots[-1], snapshots[:-1]
     for vm in terms.persistent:
+        if not earlier or now.hosts(vm) in ((), earlier[-1].hosts(vm)):
+            continue
         count = _output_size(now, vm)
         running = [snapshot for snapshot in earlier if snapshot.hosts(vm)]
-        if count is None or not running or not now.hosts(vm):
-            continue
-        if now.hosts(vm) == earlier[-1].hosts(vm):
+        if count is None or not running:
             continue
         written_by = running[-1].time - _UNWRITTEN
         counts = [

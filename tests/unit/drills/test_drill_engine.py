@@ -184,7 +184,10 @@ def test_what_cannot_be_seen_counts_as_running(spec):
     assert expectations.still_running(setting, snapshot) == ""
     blind = with_facts(snapshot.nodes[0], errors={"libvirt": "no answer in 5 s"})
     hidden = dataclasses.replace(snapshot, nodes=(blind, *snapshot.nodes[1:]))
-    assert expectations.still_running(setting, hidden) == "ha-host1: libvirt: no answer in 5 s"
+    assert (
+        expectations.still_running(setting, hidden)
+        == "ha-host1: cannot check libvirt: no answer in 5 s"
+    )
     orphan = with_facts(snapshot.nodes[0], processes=("web1",))
     alive = dataclasses.replace(snapshot, nodes=(orphan, *snapshot.nodes[1:]))
     assert expectations.still_running(setting, alive) == "ha-host1 still has web1"
