@@ -72,7 +72,7 @@ def test_every_code_of_the_status_is_on_its_page():
     makers = (
         *library.glob("health/problems*.py"),
         *("health/disks.py", "pacemaker/retries.py"),
-        *("health/failover_result.py", "health/queueing.py"),
+        "health/failover_result.py",
         *("health/guests.py", "vms/snapshots/listing.py"),
         "pacemaker/cib/marks.py",
         "observing/problems/settings.py",

@@ -238,3 +238,15 @@ def test_a_pool_and_a_volume_come_and_go(libvirt, tmp_path):
         libvirt.destroy("p1", "pool")
     finally:
         libvirt.undefine("p1", "pool")
+
+
+def test_one_virsh_reads_the_xml_of_many_domains_and_hides_no_error(tmp_path):
+    names = ["web1", "it's; two", "db1"]
+    domains = (DOMAIN.format(name=name).replace("qemu", "test") for name in names)
+    (tmp_path / "host.xml").write_text(f"<node>{''.join(domains)}</node>".replace("x86_64", "i686"))
+    libvirt = Libvirt(runner := Runner(), f"test://{tmp_path}/host.xml", VIRSH)
+    read = libvirt.xmls(names)
+    assert [etree.fromstring(read[name]).findtext("name") for name in names] == names
+    assert runner.started == 1
+    with pytest.raises(CommandFailed, match="gone"):
+        libvirt.xmls(["web1", "gone", "db1"])

@@ -11,6 +11,7 @@ from salt.exceptions import CommandExecutionError
 
 from benchmarks.vms_inside import document
 from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.pillar.document import digest
 from tests.salt.conftest import ROOT
 
@@ -42,6 +43,13 @@ def test_a_node_reads_its_pillar_for_a_look_with_few_modules():
     names = imported("_modules/kvmha_job.py", read)
     assert "kvmha.pillar.validate" not in names
     assert 0 < len(names) <= 140
+
+
+def test_the_basic_aspects_import_no_other_reader():
+    names = imported("_modules/kvmha_job.py", "import kvmha.observing.facts.system")
+    readers = {it.reader for it in Aspect if f"kvmha.observing.facts.system_{it.reader}" in names}
+    assert readers == {"basic"}
+    assert not [it for it in names if it.startswith(("kvmha.storage.system", "kvmha.disks.system"))]
 
 
 @looks

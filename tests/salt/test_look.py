@@ -36,7 +36,7 @@ def test_the_dc_tells_what_operators_left_behind(view):
     texts = [mark["text"] for mark in dc["marks"]]
     assert len(texts) == 2 and all("vm-web1 was banned from ha-host" in line for line in texts)
     assert other["marks"] == []
-    assert from_dict(ObservedNode, dc).resources["vm-web1"] == ("ha-host3",)
+    assert from_dict(ObservedNode, dc).crm.resources["vm-web1"] == ("ha-host3",)
 
 
 def test_a_light_look_asks_for_nothing_more(view):

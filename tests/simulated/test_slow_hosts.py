@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import KvmhaError
+from kvmha.health import system_explain
+from kvmha.health.explain import Explanation, Placement
 from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_node_calls as node_calls
 from tests.simulated.simulated_world import Killed, Minion
@@ -89,6 +91,17 @@ def test_a_status_hears_a_live_host_outside_the_cluster(site_with, fenced):
     outcome, _ = timed(site_with(out=0), "status", {SPARE: 4})
     assert all(node["answered"] for node in outcome.answer["snapshot"]["nodes"])
     assert timed(fenced, "status")[1] < 10
+
+
+@pytest.mark.parametrize(("dc", "silent"), [(SPARE, []), ("ha-host2", [SPARE])])
+def test_an_explanation_waits_longer_only_for_the_dc(site_with, monkeypatch, dc, silent):
+    def scheduler_stand_in(_runner, vm, here):
+        return Placement(dc, Explanation(vm, "it runs") if here == dc else None)
+
+    monkeypatch.setattr(system_explain, "explained", scheduler_stand_in)
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+    answer = timed(site_with(), "explain db1", {SPARE: 25})[0].answer
+    assert ([it["by"] for it in answer["explanations"]], answer["silent"]) == ([dc], silent)
 
 
 def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeypatch):

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from functools import cache
-from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.runner import Runner
@@ -16,12 +15,13 @@ from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.shutdown.system_node import cancel_wait_for_all
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff as poweroff
+from kvmha.pacemaker.format_crm_mon import ClusterState
 from kvmha.spec.rule_helpers import known
 
 _SECONDS = 600
 
 
-def require_status(runner: Runner) -> dict[str, Any]:
+def require_status(runner: Runner) -> ClusterState:
     """Return Pacemaker's status; raise KvmhaError if it does not run here."""
     status = pacemaker.status(runner)
     if not status["running"]:
@@ -33,7 +33,7 @@ def require_status(runner: Runner) -> dict[str, Any]:
     return status
 
 
-def obstacle(runner: Runner, node: str, status: Mapping[str, Any]) -> str:
+def obstacle(runner: Runner, node: str, status: ClusterState) -> str:
     """Return why no VM can start, with the next step; nothing if they can."""
     if node in poweroff.requests(status):
         return f"the cluster is powering off (hint: journalctl -u {poweroff.UNIT})"
@@ -46,7 +46,7 @@ def obstacle(runner: Runner, node: str, status: Mapping[str, Any]) -> str:
     return ""
 
 
-def _awaited(runner: Runner, status: Mapping[str, Any]) -> list[str]:
+def _awaited(runner: Runner, status: ClusterState) -> list[str]:
     """Return the absent nodes, if the others would have quorum but for ``wait_for_all``."""
     names = {node["id"]: name for name, node in status["nodes"].items()}
     votes = format_tools.quorum(runner.run(["corosync-quorumtool", "-s"], ok=None).stdout, names)

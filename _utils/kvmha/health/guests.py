@@ -22,7 +22,6 @@ from kvmha.observing.facts.aspects import (
     Restarts,
     Storage,
 )
-from kvmha.pacemaker.cib.marks import STOPPED
 from kvmha.spec.cluster import ClusterSpec
 
 ANSWERS, UNCHECKED = "guest answers", "guest not checked"
@@ -91,15 +90,6 @@ def _off(snapshot: Snapshot, vm: str) -> str:
     if not snapshot.views and (reasons := snapshot.unknown(Aspect.HYPERVISOR)):
         return f"in an unknown state ({reasons[0]})"
     return "stopped on purpose" if snapshot.is_stopped(resource) else "not running"
-
-
-def stopped_by_pillar(spec: ClusterSpec, dc: ObservedNode) -> list[dict[str, str]]:
-    """Return a mark like an operator's for each VM that is off and has ``stopped: true``."""
-    return [
-        {"code": STOPPED, "about": f"vm-{vm.name}", "text": f"the pillar keeps {vm.name} stopped"}
-        for vm in spec.vms
-        if vm.stopped and dc.resources.get(f"vm-{vm.name}") == ()
-    ]
 
 
 def state(snapshot: Snapshot, vm: str, serial: str) -> str:

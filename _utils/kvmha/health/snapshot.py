@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
@@ -153,32 +153,6 @@ class ObservedNode:
         """The filesystems that are mounted here and do not answer, each with the reason."""
         tests = (it for it in (self.storage, self.filesystems) if not isinstance(it, Unknown))
         return {at: why for it in tests for at, why in it.failing.items() if self.has_mounted(at)}
-
-
-if not TYPE_CHECKING:  # SHIM: the flat names, until their last use is converted
-    Disk, Link, EVERYTHING = aspects.Disk, aspects.Link, flat.EVERYTHING
-    ADOPTED, SCHEDULED = "adopted VMs", "scheduled actions"
-    POWER_CUTS = FAILED_MIGRATIONS = "mounts"
-    slots_of, storage_at = "slots of {}".format, "storage at {}".format
-    _typed_init = ObservedNode.__init__
-
-    def _flat_init(self, name, answered=False, **given):
-        old = {k: given.pop(k) for k in list(given) if k not in self.__dataclass_fields__}
-        _typed_init(self, name, answered, **given)
-        if old:
-            data = self.to_dict() | {"not_asked": [], "answered": True} | serialize.to_dict(old)
-            _typed_init(self, name, answered, **{a.value: f for a, f in flat.parse(data).items()})
-
-    def _flat_field(self, name):
-        if not name.startswith("_"):
-            if "_flat" not in vars(self):
-                vars(self)["_flat"] = flat.flatten(self._facts)
-            if name in self._flat:
-                return self._flat[name]
-        raise AttributeError(name)
-
-    ObservedNode.__init__, ObservedNode.__getattr__ = _flat_init, _flat_field
-    ObservedNode.is_unobserved = lambda self, key: bool({key, EVERYTHING} & self.unread.keys())
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,6 @@ import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
@@ -22,6 +21,7 @@ from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, listed
 from kvmha.notifications.look import Look
+from kvmha.pacemaker.format_crm_mon import ClusterState
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.desired import TIMER
 from kvmha.vm_backup.format_records import History
@@ -39,7 +39,7 @@ _SUBJECTS = {
 _found: dict[Path, list[Condition] | None] = {}  # by root
 
 
-def of_directory(_runner: Runner, root: Path, _status: Mapping[str, Any]) -> list[Condition]:
+def of_directory(_runner: Runner, root: Path, _status: ClusterState) -> list[Condition]:
     """Return the problem that the last probe of the NAS has found."""
     error = backup_state.directory_error(root)
     if not error or not (settings := outbox.read_settings(root)):
@@ -49,7 +49,7 @@ def of_directory(_runner: Runner, root: Path, _status: Mapping[str, Any]) -> lis
     return [Condition(BACKUP_FAILED, "directory", text, ended, is_local=True)]
 
 
-def of_histories(_runner: Runner, root: Path, status: Mapping[str, Any]) -> list[Condition] | None:
+def of_histories(_runner: Runner, root: Path, status: ClusterState) -> list[Condition] | None:
     """Return the problems as last read; None while this node cannot know them."""
     if not backup_state.scheduled_since(root) or not (settings := outbox.read_settings(root)):
         return []

@@ -19,6 +19,6 @@ def read_state(root: Path) -> State | None:
 
 
 def for_status(root: Path = ROOT) -> dict[str, Any]:
-    """Return the fields of ObservedNode that come from the watcher's files."""
+    """Return the fields of the aspect ``Events`` that come from the watcher's files."""
     fencings = (read_state(root) or State()).fencings
     return {"past_fencings": tuple(fencings.values()), "undelivered": delays(root)}

@@ -9,10 +9,10 @@ import logging
 import sys
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import NoReturn
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
@@ -30,6 +30,7 @@ from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff, system_room
 from kvmha.pacemaker.agents.storage_watch import REPORT
+from kvmha.pacemaker.format_crm_mon import ClusterState
 
 log = logging.getLogger(__name__)
 
@@ -39,7 +40,7 @@ _LOOK, _DELIVER, _SAVE, _TIMEOUT = 5.0, 1.0, 60.0, 30.0  # seconds
 
 # A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
 # While it returns None, its problems neither begin nor end.
-Source = Callable[[Runner, Path, Mapping[str, Any]], Sequence[Condition] | None]
+Source = Callable[[Runner, Path, ClusterState], Sequence[Condition] | None]
 SOURCES: tuple[Source, ...] = (
     system_backups.of_directory,
     system_backups.of_histories,
@@ -89,7 +90,7 @@ class Watcher:
             self._write(STATE, self._state)
             self._saved = due
 
-    def _look(self, settings: Settings, status: Mapping[str, Any], reports: str) -> None:
+    def _look(self, settings: Settings, status: ClusterState, reports: str) -> None:
         look, found = Look.of(self._clock(), status, reports), self._ask(status)
         if any(not it.told for it in self._state.tracker.present(VM_FAILED).values()):
             look = replace(look, shortages=_shortages(look))
@@ -101,7 +102,7 @@ class Watcher:
             except (KvmhaError, OSError) as error:
                 log.error("cannot store the message %r: %s", event.sentence, error)
 
-    def _ask(self, status: Mapping[str, Any]) -> dict[str, Sequence[Condition]]:
+    def _ask(self, status: ClusterState) -> dict[str, Sequence[Condition]]:
         found = {}
         for source in self._sources:
             name = _name(source)
@@ -150,7 +151,7 @@ def _shortages(look: Look) -> dict[str, str]:
     return {vm: room.shortage(f"vm-{vm}", places, hosts) for vm in look.down}
 
 
-def observe(runner: Runner) -> tuple[dict[str, Any], str]:
+def observe(runner: Runner) -> tuple[ClusterState, str]:
     """Return the status of Pacemaker on this node, and the reports of storage-watch."""
     status = pacemaker.status(runner, timeout=_TIMEOUT)
     if not status["dc"]:

@@ -3,6 +3,7 @@ all:
   members: [ha-host1, ha-host2]
   votes: 2
   online: [ha-host1, ha-host2]
+  offline: [ha-host3]
   resources:
     fencing-sbd: [ha-host1]
     dlm: [ha-host1, ha-host2]
