@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from kvmha.core.wait import eventually
 from kvmha.drills import system as drill_orders
-from kvmha.health import system as look
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.system_node_calls import Minion
 from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import format_crm_mon as crm_mon
@@ -13,6 +12,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
 from tests.contract.cluster_of_one import Inside, started
+from tests.observed import flat_crm, observed
 
 SPEC = {
     "cib": {
@@ -28,8 +28,8 @@ def test_failures_are_forgotten():
 
         def failed() -> tuple[str, ...]:
             part = runner.run(["crm_mon", "--one-shot", "--inactive", "--output-as=xml"]).stdout
-            status = look.of_crm_mon(crm_mon.parse(part))
-            return Snapshot(0.0, (ObservedNode("ha-host1", **status),)).failed
+            status = flat_crm(crm_mon.parse(part))
+            return Snapshot(0.0, (observed("ha-host1", **status),)).failed
 
         part = load_part(SPEC)
         resources.apply(runner, build.of_words(part.cib, unmanaged=part.unmanaged))

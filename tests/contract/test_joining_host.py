@@ -9,7 +9,7 @@ import pytest
 from kvmha.core import printable
 from kvmha.core.errors import texts
 from kvmha.core.runner import Runner
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.host import system as host
 from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_nodes import Nodes
@@ -24,11 +24,12 @@ from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.storage import system_answers
 from tests.contract import libvirtd
 from tests.contract.test_libvirt_states import loaded_states, no_log_kept_for_later
+from tests.observed import observed
 
 __all__ = ["loaded_states", "no_log_kept_for_later"]
 pytestmark = pytest.mark.timeout(900)
 OLD, NEW = ("ha-host1", "ha-host2"), "ha-host3"
-UP = Snapshot(0, tuple(ObservedNode(n, members=OLD, pacemaker=True, quorate=True) for n in OLD))
+UP = Snapshot(0, tuple(observed(n, members=OLD, pacemaker=True, quorate=True) for n in OLD))
 DOMAIN = """<domain type='qemu'><name>web1</name><memory unit='MiB'>32</memory>
 <os firmware='efi'><type machine='{machine}'>hvm</type><loader secure='yes'/></os>
 <cpu mode='custom' check='partial'><model>{cpu}</model></cpu><devices>{device}

@@ -16,7 +16,7 @@ import pytest
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.run_record import Deployment, Run
 from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_nodes import Nodes
@@ -31,6 +31,7 @@ from kvmha.migration.system_host import Host
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.contract import libvirtd
+from tests.observed import observed
 
 pytestmark = pytest.mark.timeout(900)
 NAMED = "<cpu mode='custom'><model>Nehalem</model></cpu>"
@@ -43,7 +44,7 @@ USUAL = """<channel type='unix'><target type='virtio' name='org.qemu.guest_agent
 DISK = "<disk type='file'><driver type='{0}'/><source file='@/disk.{0}'/><target dev='vda'/></disk>"
 TO_SECOND = Move("web1", "vm-web1", "ha-host1", "ha-host2", is_live=True)
 _PARKED = {"members": ("ha-host1",), "flags": {"ha-host2": ("standby",)}}
-STANDBY = Snapshot(0, (ObservedNode("ha-host1", corosync=True, pacemaker=True, **_PARKED),))
+STANDBY = Snapshot(0, (observed("ha-host1", corosync=True, pacemaker=True, **_PARKED),))
 
 
 class Cluster:

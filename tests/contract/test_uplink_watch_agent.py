@@ -9,10 +9,12 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.health import system
 from kvmha.health.problems import status
 from kvmha.host import system_uplinks
+from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.notifications.system_uplinks import conditions
+from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.facts.system import observe
 from kvmha.pillar import load
 from tests.contract.uplink_hosts import A, B, C, Hosts
 from tests.observed import snapshot_from
@@ -135,5 +137,5 @@ def test_the_status_has_the_problem(hosts, example, monkeypatch):
     reported = functools.partial(system_uplinks.reported, hosts.folder / A)
     monkeypatch.setattr(system_uplinks, "reported", reported)
     spec = load(example("lab"))
-    answers = {A: to_dict(system.observe(Runner(), spec, A, light=True))}
+    answers = {A: to_dict(observe(NodeContext(Runner(), spec, A), frozenset({Aspect.NETWORK})))}
     assert "UPLINK_DOWN" in status(spec, snapshot_from(spec, answers, 0.0)).problem_codes

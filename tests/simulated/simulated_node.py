@@ -44,7 +44,7 @@ from kvmha.pacemaker.transitions import Transition
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import is_refusal
 from kvmha.spec.cluster import ClusterSpec
-from tests.observed import flat_crm
+from tests.observed import flat_crm, observed
 from tests.offers import offer_of
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
@@ -127,7 +127,7 @@ class Node:
         if self.has_storage:
             look = recorded("kvmha_observe.node")
             seen |= {key: look[key] for key in ("mounts", "lockspaces", "locks_over", "used")}
-        return ObservedNode(
+        return observed(
             host.name,
             answered=True,
             held=host.held,

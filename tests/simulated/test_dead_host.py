@@ -9,6 +9,7 @@ from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.health.status import combined
 from kvmha.jobs.absence import dead
 from kvmha.pillar import load
+from tests.observed import observed
 
 
 @pytest.fixture
@@ -54,16 +55,18 @@ def test_stop_and_start(site, returns):
 @pytest.mark.parametrize(("flags", "skipped"), [((), ["b"]), (("unclean",), [])])
 def test_a_host_is_skipped_only_after_its_fencing(flags, skipped):
     runs = dict.fromkeys(("answered", "corosync", "pacemaker", "quorate"), True)
-    survivor = ObservedNode("a", members=("a",), dc="a", flags={"b": flags}, **runs)
-    assert dead(Snapshot(0, (survivor, ObservedNode("b")))) == skipped
+    survivor = observed("a", members=("a",), dc="a", flags={"b": flags}, **runs)
+    assert dead(Snapshot(0, (survivor, ObservedNode.unseen("b")))) == skipped
 
 
 @pytest.mark.parametrize("needed", [1, 2])
 def test_the_status_names_the_command_only_where_it_gives_quorum(example, changed, needed):
     spec = load(changed(example("lab"), {"nodes[2]": None}))
     votes = {"votes": 1, "needed": needed, "quorum_flags": ("WaitForAll",)}
-    alone = ObservedNode("ha-host1", answered=True, corosync=True, members=("ha-host1",), **votes)
-    problems = membership(spec, combined(spec, Snapshot(0, (alone, ObservedNode("ha-host2")))))
+    alone = observed("ha-host1", answered=True, corosync=True, members=("ha-host1",), **votes)
+    problems = membership(
+        spec, combined(spec, Snapshot(0, (alone, ObservedNode.unseen("ha-host2"))))
+    )
     (hint,) = (problem.hint for problem in problems if problem.code == "NO_QUORUM")
     assert hint.endswith("on ha-host1: kvmha continue-without ha-host2") is (needed == 1)
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import replace
-from typing import Any
 
-from kvmha.core import printable, serialize
+from kvmha.core import printable
 from kvmha.core.unknown import Unknown
-from kvmha.health.snapshot import EVERYTHING, ObservedNode, Snapshot
+from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.jobs import system_nodes
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
@@ -16,7 +15,6 @@ from kvmha.observing.facts.aspects import (
     Aspect,
 )
 from kvmha.observing.facts.system import observe
-from kvmha.spec.cluster import ClusterSpec
 
 SILENT = 5.0
 
@@ -81,30 +79,3 @@ def snapshot_of(nodes: Nodes, answers: Mapping[str, ObservedNode | Unknown]) -> 
         return ObservedNode.unseen(name, why, answered=not is_silent(answer))
 
     return Snapshot(nodes.master.world.now(), tuple(map(node, nodes.minions)))
-
-
-def snapshot(
-    spec: ClusterSpec, answers: Mapping[str, Mapping[str, Any] | None], now: float
-) -> Snapshot:
-    """Return the cluster at ``now`` from its nodes' answers: node -> data, or None for silence.
-
-    An answer that is an error (``{"error": why}``) is of a node that lives, and sees nothing; one
-    that is ``unsigned`` is silence.
-    """
-    return Snapshot(
-        now, tuple(_read_node(node.name, answers.get(node.name)) for node in spec.nodes)
-    )
-
-
-def _read_node(name: str, answer: Mapping[str, Any] | None) -> ObservedNode:
-    if answer is None:
-        return ObservedNode(name)
-    if "error" in answer:
-        reason = printable.line(str(answer["error"]))
-        return ObservedNode(name, answered="unsigned" not in answer, errors={EVERYTHING: reason})
-    try:
-        return serialize.from_dict(
-            ObservedNode, {**printable.data(answer, printable.line), "name": name}
-        )
-    except (TypeError, ValueError, AttributeError) as error:  # one node must not blind the rest
-        return ObservedNode(name, answered=True, errors={EVERYTHING: f"invalid response: {error}"})

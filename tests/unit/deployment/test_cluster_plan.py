@@ -18,8 +18,8 @@ from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import StepPlan
 from kvmha.health.leader import seen_by
-from kvmha.health.snapshot import ObservedNode
 from kvmha.pillar import load
+from tests.observed import observed
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]
 TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", "5000", "12000", Disruption.RELOAD)
@@ -80,8 +80,8 @@ def test_nothing_to_do_is_one_line():
     ],
 )
 def test_one_node_that_may_run_resources_does_what_is_done_once(online, flags, able, example):
-    observed = ObservedNode("ha-host3", online=tuple(online), flags=flags)
-    assert seen_by(load(example("lab")), observed) == able
+    node = observed("ha-host3", online=tuple(online), flags=flags)
+    assert seen_by(load(example("lab")), node) == able
 
 
 def answer(*plans: StepPlan, is_able: bool = False, quorate: bool = True) -> SimpleNamespace:
@@ -165,7 +165,7 @@ def test_of_long_values_only_what_differs_is_shown():
     [(True, "standby", False), (False, "standby", True), (True, "unclean", True)],
 )
 def test_shared_storage_is_not_read_while_dlm_waits(example, quorate, flag, is_frozen):
-    node = ObservedNode(
+    node = observed(
         "ha-host1", quorate=quorate, flags={"ha-host2": (flag,)}, mounts=("/", "/srv/vmstore")
     )
     assert list(cluster_plan.frozen(load(example("lab")), node)) == ["/srv/vmstore"] * is_frozen

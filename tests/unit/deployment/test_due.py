@@ -7,13 +7,14 @@ from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.due import due
 from kvmha.deployment.stages import rows
 from kvmha.deployment.steps import MasterStep
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.pillar import load
+from tests.observed import observed
 
 
 def test_each_step_of_the_master_runs_if_it_alone_has_a_change(example):
     spec, part = load(example("lab")), Part({CLUSTER: Plan((Change.between("master:a", 1, 2),))})
-    up = [ObservedNode(it.name, answered=True, pacemaker=True, quorate=True) for it in spec.nodes]
+    up = [observed(it.name, answered=True, pacemaker=True, quorate=True) for it in spec.nodes]
     for step in (row for row in rows(spec) if isinstance(row, MasterStep)):
         todo = due(spec, {step.id: part}, Snapshot(0, tuple(up)), "ha-host1")
         assert todo is None if step.affects_all else step.id not in todo.idle, step.id

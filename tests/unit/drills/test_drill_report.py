@@ -134,10 +134,8 @@ def test_each_picture_shows_what_is_in_its_snapshot(name):
         drawn = len(links) if len(step.snapshot.nodes) <= 4 else 1
         assert len(figure.xpath(".//g[@class='node']")) == len(step.snapshot.nodes)
         assert len(_of_class(figure, "cut")) == len(step.cuts) * drawn
-        assert len(_of_class(figure, "dc")) == sum(
-            node.dc == node.name for node in step.snapshot.nodes
-        )
-        running = sum(len(node.domains) for node in step.snapshot.nodes)
+        assert len(_of_class(figure, "dc")) == sum(node.is_dc for node in step.snapshot.nodes)
+        running = sum(len(node.to_dict()["domains"]) for node in step.snapshot.nodes)
         assert len(_of_class(figure, "vm")) == running
         silent = sum(not node.answered for node in step.snapshot.nodes)
         assert len(_of_class(figure, "lost")) == silent

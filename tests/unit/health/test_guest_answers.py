@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import gates, system
+from kvmha.core.runner import Runner
+from kvmha.health import gates
 from kvmha.health.problems import status
 from kvmha.host import system as host
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.pillar import load
-from tests.observed import snapshot_from
+from tests.observed import look_at, snapshot_from
 
 MONITOR = {"vms[0].heartbeat": "cpu", "vms[0].monitor": {"guest_agent": True}}
 
@@ -46,9 +48,9 @@ def test_a_guest_answers_only_while_its_monitor_passes(example, changed, healthy
 def test_a_monitor_counts_once_it_is_deployed(example, changed, monkeypatch):
     spec = load(changed(example("lab"), MONITOR))
     monkeypatch.setattr(host, "cib", lambda: '<nvpair value="/srv/vmstore/web1/web1.xml"/>')
-    assert system._monitored(spec) == []
+    assert list(look_at(Runner(), spec, [Aspect.CONFIGURATION]).configuration.monitored) == []
     monkeypatch.setattr(host, "cib", lambda: '<nvpair value="/srv/vmstore/web1/monitor"/>')
-    assert system._monitored(spec) == ["web1"]
+    assert list(look_at(Runner(), spec, [Aspect.CONFIGURATION]).configuration.monitored) == ["web1"]
 
 
 def test_the_gate_allows_for_guests_that_use_all_their_time(example, changed):

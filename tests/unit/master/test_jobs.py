@@ -9,11 +9,11 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import desired
 from kvmha.corosync.diff import diff
-from kvmha.health.snapshot import ObservedNode
 from kvmha.operations.patch import system_master as patch
 from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.operations.vm_restart import system_master as vm_restart
 from kvmha.pillar import load
+from tests.observed import observed
 
 FOURTH = {"name": "ha-host4", "id": 4, "links": ["192.168.56.104"]}
 
@@ -27,7 +27,7 @@ class Stopped:
 
     def cmd(self, minions, function, **_options):
         def answer(name):
-            node = ObservedNode(name, answered=True, held=True)
+            node = observed(name, answered=True, held=True)
             return self.plan.to_dict() if function == "corosync.plan" else to_dict(node)
 
         return {name: {"ret": answer(name), "retcode": 0} for name in minions}
@@ -54,7 +54,9 @@ class Busy:
     def cmd(self, minions, _function, **_options):
         def answer(name):
             domains = {"web1": "running"} if name == minions[0] else {}
-            node = ObservedNode(name, True, True, tuple(minions), quorate=True, domains=domains)
+            node = observed(
+                name, corosync=True, members=tuple(minions), quorate=True, domains=domains
+            )
             return to_dict(node) | {"errors": {"pacemaker": "stopped after 5 s"}}
 
         return {name: {"ret": answer(name), "retcode": 0} for name in minions}

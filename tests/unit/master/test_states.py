@@ -14,11 +14,11 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.corosync.system_authkey import sign
-from kvmha.health.snapshot import ObservedNode
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.conftest import ROOT
+from tests.observed import observed
 from tests.unit.master.planning_nodes import PlanningNodes
 
 
@@ -175,7 +175,7 @@ def test_a_refusal_names_everything_and_leaves_nothing_to_go_on_for(deployed, no
 
 
 def test_a_node_that_still_runs_and_cannot_be_asked_does_not_leave_the_pillar(deployed, nodes):
-    node = ObservedNode("ha-host1", answered=True, members=("ha-host1", "ha-host4"))
+    node = observed("ha-host1", answered=True, members=("ha-host1", "ha-host4"))
     nodes.facts["ha-host1"]["node"] = to_dict(node)
     ret = deployed.planned("planned")
     assert ret["result"] is False
@@ -201,9 +201,7 @@ def test_a_run_tells_what_its_plan_did_not_have(deployed, nodes):
     known = Change(Action.UPDATE, "corosync.conf:totem.token", 1000, 2000)
     new = Change(Action.UPDATE, "corosync.conf:totem.join", 50, 60)
     nodes.plans = {"corosync.plan": Plan((known,)).to_dict()}
-    nodes.facts["ha-host1"]["node"] = to_dict(
-        ObservedNode("ha-host1", answered=True, pacemaker=True)
-    )
+    nodes.facts["ha-host1"]["node"] = to_dict(observed("ha-host1", answered=True, pacemaker=True))
     deployed.planned("planned")
     done = {"result": True, "changes": {"x": "y"}, "plan": Plan((known, new)).to_dict()}
     nodes.sls = lambda _name, _asked: {"a_|-b_|-c_|-d": done}
@@ -373,7 +371,7 @@ def test_a_node_that_is_away_is_named(states, nodes):
 
 def test_without_quorum_the_hint_for_a_masked_node_ends_its_maintenance(without_host3, nodes):
     nodes.away.clear()
-    nodes.facts["ha-host3"]["node"] = to_dict(ObservedNode("ha-host3", answered=True, held=True))
+    nodes.facts["ha-host3"]["node"] = to_dict(observed("ha-host3", answered=True, held=True))
     for name in ("ha-host1", "ha-host2"):
         nodes.healthy[name]["quorate"] = False
     comment = without_host3.planned("planned")["comment"]

@@ -12,7 +12,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.deployment import preview, system_plan
 from kvmha.deployment.node_steps import LIVE
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_silence
 from kvmha.jobs.system_node_calls import SYNC
 from kvmha.salt_adapter.system_salt_master import Master
@@ -48,7 +48,7 @@ def test_nodes_are_asked_once_and_the_masters_part_has_its_place(plan, nodes):
 
 
 def test_an_unreadable_proof_is_no_reason_to_fence(plan, nodes):
-    node = ObservedNode("ha-host2", answered=True, errors={"proofs": "failover-web1.json"})
+    node = observed("ha-host2", answered=True, errors={"proofs": "failover-web1.json"})
     nodes.facts["ha-host2"] |= {"node": to_dict(node)}
     assert not any("fenced" in line for line in plan()["impact"])
 
@@ -144,7 +144,7 @@ UNPLUG = Change(
 
 
 def differs(nodes, *lines):
-    node = ObservedNode("ha-host1", answered=True, pending={"web1": lines})
+    node = observed("ha-host1", answered=True, pending={"web1": lines})
     nodes.facts["ha-host1"] |= {"node": to_dict(node)}
 
 
