@@ -34,13 +34,14 @@ from tests.contract.test_vm_leaves import Reading
 from tests.observed import flat_crm
 from tests.unit.health.conftest import healthy  # noqa: F401 - a fixture
 from tests.unit.master.conftest import make_master  # noqa: F401 - a fixture
+from tests.unit.master.standin_minions import StandinMinions
 
 pytestmark = pytest.mark.timeout(600)
 ALLOW = {"resource_restart": ["p_mail", "web1"]}
 UPDATES = Plan((Change(Action.UPDATE, "package:openssl", "1", "2"),))
 
 
-class Nodes:
+class Nodes(StandinMinions):
     """Healthy nodes with the CIB in a file; ha-host1 runs all VMs."""
 
     def __init__(self, pillar, path, answers) -> None:
@@ -50,19 +51,15 @@ class Nodes:
         self.answers = {name: answer | to_dict(known) for name, answer in answers.items()}
         self.answers["ha-host1"]["domains"] = dict.fromkeys(("web1", "wiki", "mail"), "running")
 
-    def cmd(self, minions, function, kwarg, **_options):
-        return {name: {"ret": self.answer(name, function, kwarg)} for name in minions}
+    def node(self, name):
+        return self.answers[name]
 
-    def answer(self, name, function, kwarg):
-        if function.endswith("standby_plan"):
-            switches = standby.standby(kwarg["hosts"], kwarg["reason"])
-            return standby.plan(self.runner, switches).to_dict()
-        if function.endswith("turns"):
-            plans = standby.plan_turns(self.runner, kwarg["hosts"]).values()
-            return {"plans": [plan.to_dict() for plan in plans]}
-        if function.endswith("updates_plan"):
-            return (UPDATES if name == "ha-host1" else Plan()).to_dict()
-        return self.answers[name] if function == "kvmha_observe.node" else Plan().to_dict()
+    def answer(self, name, step, asked):
+        if step == "plan_standby":
+            return standby.plan(self.runner, standby.standby(asked["hosts"], asked["reason"]))
+        if step == "plan_turns":
+            return standby.plan_turns(self.runner, asked["hosts"])
+        return UPDATES if (name, step) == ("ha-host1", "plan_updates") else Plan()
 
 
 @pytest.fixture(name="nodes")

@@ -21,7 +21,9 @@ from kvmha.first_pillar import inventory
 from kvmha.first_pillar import system_master as system_init
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.conftest import ROOT
+from tests.fleet.minions import finished_job
 
 SAN = "/dev/disk/by-id/scsi-lab-"
 REQUIRED = {"minions": "ha-host1,ha-host2", "sbd": f"{SAN}sbd", "disk": f"{SAN}vmstore"}
@@ -30,14 +32,16 @@ QUESTIONS = 10
 HOSTILE = "{{ salt.cmd.run('id') }}\x1b[2J\nevil: 1"
 
 
-class RecordedMaster(Master):
-    """A master whose minions return the reports in its options."""
+class RecordedWorld(SaltWorld):
+    """Stand-ins for minions, which return the reports in ``opts``."""
 
-    def cmd(self, minions, _function, **_options):
+    def start(self, minions, *_):
         reports = self.opts["reports"]
-        return {name: {"ret": reports[name]} for name in minions if name in reports}
+        return finished_job(
+            {it: {"ret": {"result": reports[it]}} for it in minions if reports.get(it)}
+        )
 
-    def sync_minions(self, _minions):
+    def sync(self, *_):
         pass
 
 
@@ -63,7 +67,9 @@ def init(tmp_path, reports, monkeypatch):
         for minion in reports:
             (tmp_path / "minions" / minion).touch()
         monkeypatch.setattr("sys.stdin", io.StringIO() if typed is None else Terminal(typed))
-        master = RecordedMaster(opts | {"__cli": cli, "reports": reports}, pillar or {})
+        master = Master(
+            opts | {"__cli": cli}, pillar or {}, simulation=RecordedWorld({"reports": reports})
+        )
         return system_init.create(master, (REQUIRED if typed is None else {}) | arguments)
 
     return run

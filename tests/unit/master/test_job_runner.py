@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import copy
 import time
+from contextlib import nullcontext
+from types import SimpleNamespace
 
 import pytest
 
@@ -12,10 +14,12 @@ from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment.stages import steps
+from kvmha.deployment.survey import answer_of
 from kvmha.jobs import system_lock, system_preflight
 from kvmha.jobs.system_states import run_states
 from kvmha.operations.maintenance import system_master as maintenance
 from kvmha.operations.node_removal import system_master as removal
+from kvmha.operations.node_removal.system_node import Departure
 from kvmha.operations.patch import system_master as patch
 from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.operations.vm_deletion import system_master as deletion
@@ -25,12 +29,15 @@ from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.unit.health.seen import NAMES
+from tests.unit.master.standin_minions import StandinMinions
 
 HOST = "ha-host3"
 STANDBY = Change(Action.CREATE, f"cib:node/{HOST}/attribute/standby", None, "true")
+ACTS = {"set_standby", "stop_all", "hold", "start", "stop_pacemaker", "update", "reboot"}
+ACTS |= {"restart", "delete_files"}
 
 
-class Nodes:
+class Nodes(StandinMinions):
     """Healthy nodes that leave and join as they are told. ``done`` are the calls that change."""
 
     def __init__(self, healthy, facts, spec) -> None:
@@ -44,15 +51,15 @@ class Nodes:
         self.done: list[str] = []
         self.failing, self.waited = "", 0
 
-    def cmd(self, minions, function, kwarg=None, timeout=0, is_enough=lambda _: False, **_options):
-        replies = {}
-        for name in (name for name in minions if name not in self.dead):
-            answer = self.answer(name, function.removeprefix("kvmha_maintenance."), kwarg or {})
-            replies[name] = {"ret": answer, "retcode": 0}
-            if is_enough(replies):
-                return replies
-        self.waited += timeout if self.dead & set(minions) else 0
-        return replies
+    def start(self, minions, function, kwargs, _tell):
+        """Stand in for a Salt job. Each poll without a reply counts as a second of waiting."""
+        due = [{name: reply} for name, reply in self.cmd(minions, function, kwargs).items()]
+
+        def poll():
+            self.waited += not due
+            return due.pop(0) if due else {}
+
+        return nullcontext(SimpleNamespace(minions=minions, poll=poll, inquire=list))
 
     def node(self, name):
         if name in self.held:
@@ -61,20 +68,20 @@ class Nodes:
         marks = [{"code": REASONS[why], "about": host} for host, why in self.reasons.items() if why]
         flags = {mark["about"]: ["standby"] for mark in marks}
         now = {"members": members, "online": members, "marks": marks, "flags": flags}
+        now["offline"] = sorted(self.held | self.dead)
         return copy.deepcopy(self.healthy[name]) | now | self.seen
 
     def answer(self, name, function, asked):
-        if function == "kvmha_observe.node":
-            return self.node(name)
-        if function == "kvmha_observe.plan":
+        if function == "survey":
             plans = [Plan().to_dict() for _ in steps(self.spec)]
             known = {"code": fingerprint.fingerprint(), "in_use": [], "plans": plans}
-            return self.facts[name] | known | {"node": self.node(name), "is_able": name == NAMES[0]}
-        if function.endswith(("_apply", "hold", "start", "stop_pacemaker", "update", "reboot")):
+            known |= {"node": self.node(name) | {"name": name}, "is_able": name == NAMES[0]}
+            return answer_of(steps(self.spec), self.facts[name] | known)
+        if function in ACTS:
             words = [function, name, *(["delay"] if asked.get("delay") else []), asked.get("vm")]
             self.done.append(" ".join(filter(None, words)))
             if self.done[-1] == self.failing:
-                return {"error": "it broke"}
+                raise KvmhaError("it broke")
             self.change(name, function, asked)
         return self.plan(name, function, asked)
 
@@ -83,27 +90,28 @@ class Nodes:
             self.held.add(name)
         elif function == "start":
             self.held.discard(name)
-        elif function == "standby_apply":
+        elif function == "set_standby":
             self.reasons[asked["hosts"][0]] = asked["reason"]
-        elif function.endswith("delete_apply"):
+        elif function == "delete_files":
             self.files.remove(asked["vm"])
 
     def plan(self, name, function, asked):
         loss, vm = Disruption.DATA_LOSS, asked.get("vm", "")
         file = Change(Action.DELETE, f"file:/{vm}", "1MiB", None, loss, (vm,))
         update = Change(Action.UPDATE, "package:openssl", "1", "2")
-        former = Change(Action.DELETE, f"{removal.NODE}ha-host4", "4")
+        restart = Plan((Change(Action.RUN, "vm:web1", None, "restart"),))
         return {
-            "standby_plan": self.standby.to_dict(),
-            "turns": {"plans": [Plan().to_dict() for _ in asked.get("hosts", ())]},
-            "updates_plan": Plan((update,) if name != "ha-host1" else ()).to_dict(),
-            "update": {"updated": 1, "reboot": True},
-            "reboot": {"boot": "old"},
-            "activity": {"boot": "new"},
-            "forget_plan": Plan((former,)).to_dict(),
-            "restart_vm_plan": Plan((Change(Action.RUN, "vm:web1", None, "restart"),)).to_dict(),
-            "libvirt_disk.delete_plan": Plan((file,) if vm in self.files else ()).to_dict(),
-        }.get(function.replace("_apply", "_plan"), Plan().to_dict())
+            **dict.fromkeys(("plan_standby", "set_standby"), self.standby),
+            **dict.fromkeys(("plan_restart", "restart"), restart),
+            **dict.fromkeys(("hold", "start", "stop_pacemaker")),
+            "plan_turns": dict.fromkeys(asked.get("hosts", ()), Plan()),
+            "plan_updates": Plan((update,) if name != "ha-host1" else ()),
+            "update": {"packages": 1, "needs_reboot": True},
+            "reboot": "old",
+            "boot_id": "new",
+            "former_ids": {"ha-host4": "4"},
+            "plan_deletion": Plan((file,) if vm in self.files else ()),
+        }.get(function, Plan())
 
 
 @pytest.fixture
@@ -125,7 +133,14 @@ def master(nodes, make_master, example, monkeypatch):
     monkeypatch.setattr(backups, "take", take)
     monkeypatch.setattr(Master, "sync", lambda *_: None)
     monkeypatch.setattr(Master, "wait", wait)
-    yield lambda: make_master(nodes, {"kvmha": example("lab")})
+    monkeypatch.setattr(SaltWorld, "clock", lambda _: nodes.waited)
+
+    def make():
+        made = make_master(nodes, {"kvmha": example("lab")})
+        monkeypatch.setattr(SaltWorld, "start", nodes.start)
+        return made
+
+    yield make
     system_lock.release()
 
 
@@ -137,13 +152,13 @@ JOBS = {
     "maintenance": (
         lambda master, **more: maintenance.apply(master, HOST, **more),
         HOST,
-        ["backup", "standby_apply ha-host1", f"hold {HOST}"],
+        ["backup", "set_standby ha-host1", f"hold {HOST}"],
     ),
     "stop": (
         shutdown.stop,
         "alpha",
         [
-            *("backup", "stop_all_apply ha-host1"),
+            *("backup", "stop_all ha-host1"),
             *(f"{verb} {name}" for verb in ("stop_pacemaker", "hold") for name in NAMES),
         ],
     ),
@@ -156,9 +171,9 @@ JOBS = {
                 line
                 for name in NAMES[1:]
                 for line in (
-                    "standby_apply ha-host1",
+                    "set_standby ha-host1",
                     *(f"{verb} {name}" for verb in ("hold", "update", "reboot", "start")),
-                    "standby_apply ha-host1",
+                    "set_standby ha-host1",
                 )
             ),
         ],
@@ -166,7 +181,7 @@ JOBS = {
     "restart_vm": (
         lambda master, **more: vm_restart.apply(master, ["web1"], **more),
         "web1",
-        ["restart_vm_apply ha-host1 web1"],
+        ["restart ha-host1 web1"],
     ),
 }
 
@@ -198,7 +213,7 @@ def test_a_window_is_waited_for_before_anything_changes(master, nodes, monkeypat
     hour = time.localtime(time.time() + 5.5 * 3600).tm_hour
     window = f"{hour}:00-{(hour + 2) % 24}:00"
     vm_restart.apply(master(), ["web1"], window=window, confirm="web1")
-    assert 3 <= nodes.done[0] <= 7 and nodes.done[1:] == ["restart_vm_apply ha-host1 web1"]
+    assert 3 <= nodes.done[0] <= 7 and nodes.done[1:] == ["restart ha-host1 web1"]
 
 
 def test_a_preview_that_needs_permission_is_whole_and_ends_with_the_command(master, nodes):
@@ -224,7 +239,7 @@ def test_the_disks_of_several_vms_are_deleted_though_the_first_run_fails(master,
     with pytest.raises(Refused, match="no VM odl2"):
         deletion.apply(master(), ["old1", "odl2"], confirm="old1,odl2", allow="data_loss")
     assert not nodes.done
-    nodes.failing = "libvirt_disk.delete_apply ha-host1 old2"
+    nodes.failing = "delete_files ha-host1 old2"
     with pytest.raises(KvmhaError, match="it broke"):
         deletion.apply(master(), vms, **consent)
     nodes.failing = ""
@@ -251,13 +266,13 @@ def test_a_host_returns_without_delay_unless_it_may_be_being_fenced(
     monkeypatch.setattr(Master, "wait", lambda _master, missing, **_: missing())
     nodes.seen = seen
     maintenance.apply(master(), HOST, end=True, confirm=HOST)
-    assert nodes.done[-2:] == [f"start {HOST}{delay}", "standby_apply ha-host1"]
+    assert nodes.done[-2:] == [f"start {HOST}{delay}", "set_standby ha-host1"]
 
 
 def test_a_stopped_cluster_starts_without_delay(master, nodes):
     nodes.held = set(NAMES)
     shutdown.start(master(), confirm="alpha")
-    assert nodes.done == [*(f"start {name}" for name in NAMES), "stop_all_apply ha-host1"]
+    assert nodes.done == [*(f"start {name}" for name in NAMES), "stop_all ha-host1"]
 
 
 def observe(master, **more):
@@ -271,7 +286,7 @@ def test_nodes_are_told_if_the_cluster_has_never_run(master, nodes, monkeypatch,
         nodes.facts[name]["was_node"] = was_node and name == HOST
     observe(one := master())
     told = []
-    monkeypatch.setattr(nodes, "cmd", lambda *_, kwarg, **__: told.append(kwarg["pillar"]) or {})
+    monkeypatch.setattr(nodes, "cmd", lambda *call: told.append(call[2]["pillar"]) or {})
     run_states(one, NAMES, "kvmha.node.running")
     assert told[0]["kvmha_planned"].get("new", False) is not was_node
 
@@ -298,3 +313,48 @@ def test_the_removal_of_a_fenced_host_does_not_wait_for_it(
     nodes.dead, nodes.seen, one = {"host4.example.com"}, seen, master()
     assert removal.apply(one, expect=removal.plan(one)["digest"])["changes"]
     assert nodes.waited == seconds and not removal.plan(one)["changes"]
+
+
+def test_the_stop_does_not_wait_for_a_fenced_host(master, nodes):
+    nodes.dead, nodes.seen = {HOST}, fencing("success")
+    notes = shutdown.stop(master(), allow="cluster_stop")["notes"]
+    assert nodes.held == set(NAMES) - {HOST} and notes[0].startswith(f"{HOST} is down")
+    assert nodes.waited == 0
+
+
+def test_the_stop_is_refused_until_the_fencing_has_ended(master, nodes):
+    nodes.dead, nodes.seen = {HOST}, fencing("pending")
+    with pytest.raises(Refused, match=f"{HOST} does not respond"):
+        shutdown.stop(master(), confirm="alpha")
+    assert nodes.waited and not nodes.done
+
+
+@pytest.mark.parametrize(
+    ("unread", "job"),
+    [
+        ("multipath", lambda master: maintenance.apply(master, HOST, test=True)),
+        ("libvirt", lambda master: deletion.apply(master, ["old1"], test=True)),
+        ("pacemaker", removal.plan),
+    ],
+)
+def test_an_unknown_aspect_is_not_taken_for_an_empty_one(master, nodes, monkeypatch, unread, job):
+    monkeypatch.setattr(removal, "former_minions", lambda *_: ["ha-host4"])
+    nodes.seen = {"errors": {unread: "too slow"}}
+    with pytest.raises(Refused, match=f"cannot check {unread}: too slow"):
+        job(master())
+
+
+def test_a_former_node_with_an_earlier_release_gets_the_modules(master, nodes, monkeypatch):
+    synced, answer = [], nodes.answer
+
+    def outdated(name, step, asked):
+        if step != "plan_departure":
+            return answer(name, step, asked)
+        if name not in synced:
+            raise KvmhaError("kvmha_job.look has no such step")
+        return Departure(Plan((Change(Action.RUN, "leave", None, "leave"),), name), "", (), {})
+
+    monkeypatch.setattr(nodes, "answer", outdated)
+    monkeypatch.setattr(Master, "sync_minions", lambda _, minions: synced.extend(minions))
+    monkeypatch.setattr(removal, "former_minions", lambda *_: ["ha-host4"])
+    assert removal.plan(master())["changes"][0]["address"] == "leave"

@@ -11,9 +11,10 @@ from kvmha.fencing import desired_sbd as sbd
 from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.pacemaker.cib.watchdog_wait import NAME
 from kvmha.pillar import load
+from tests.unit.master.standin_minions import StandinMinions
 
 
-class Nodes:
+class Nodes(StandinMinions):
     """Minions of a cluster without SBD disks that run with a watchdog of 35 s, and wait 70 s."""
 
     def __init__(self, spec) -> None:
@@ -24,38 +25,30 @@ class Nodes:
         self.away = ""
         self.stopped = ""  # a node without Pacemaker
 
-    def cmd(self, minions, function, kwarg, **_options):
-        answer = getattr(self, function.replace(".", "_"))
-        return {name: {"ret": answer(name, kwarg), "retcode": 0} for name in minions}
-
-    def kvmha_restart_plan(self, name, _asked):
+    def plan_restart(self, name, _asked):
         running = sbd.settings(self.spec) | {"SBD_WATCHDOG_TIMEOUT": self.watchdogs[name]}
         changes = tuple(restarts.of_sbd(self.spec, running, 0))
         return Plan(changes, name, impact=restarts.impact(self.spec, name, [])).to_dict()
 
-    def kvmha_restart_apply(self, name, asked):
-        todo = self.kvmha_restart_plan(name, asked)
+    def restart_services(self, name, asked):
+        todo = self.plan_restart(name, asked)
         assert asked["expect"] == todo["digest"]
         self.watchdogs[name] = "15"
         self.done.append(name)
-        return todo
 
-    def pacemaker_plan(self, name, asked):
-        assert asked["shorten_wait"]
+    def plan_shorter_wait(self, name, _asked):
         if name == self.stopped:
             return Plan().to_dict()
         change = Change(Action.UPDATE, f"cib:property/{NAME}", f"{self.wait}s", "30s")
         return Plan((change,) if self.wait != 30 else ()).to_dict()
 
-    def pacemaker_apply(self, name, asked):
+    def shorten_wait(self, name, _asked):
         assert set(self.watchdogs.values()) == {"15"}, "a node is taken for dead too early"
         assert name != self.stopped
-        todo = self.pacemaker_plan(name, asked)
         self.wait = 30
         self.done.append(NAME)
-        return todo
 
-    def kvmha_observe_node(self, name, _asked):
+    def node(self, name):
         if name == self.stopped:
             return {"answered": True}
         names = [other for other in self.watchdogs if other != self.stopped]
@@ -130,12 +123,10 @@ def run_with_a_migration(nodes, make_master, example, changed, monkeypatch):
     """Return ``run`` for a cluster whose second node runs a VM with ``migrate``."""
     document = example("lab") | {key: example("diskless")[key] for key in ("nodes", "fencing")}
     document = changed(document, {"deadlines.resources": "1s", "vms[0].migrate": True})
-    vm, names, look = document["vms"][0]["name"], list(nodes.watchdogs), nodes.kvmha_observe_node
+    vm, names, look = document["vms"][0]["name"], list(nodes.watchdogs), nodes.node
     standby = Plan(placement={f"vm-{vm}": ((names[1],), (names[2],))}).to_dict()
-    nodes.kvmha_maintenance_standby_plan = lambda *_: standby
-    nodes.kvmha_observe_node = lambda name, asked: (
-        look(name, asked) | {"domains": {vm: "running"} if name == names[1] else {}}
-    )
+    nodes.plan_standby = lambda *_: standby
+    nodes.node = lambda name: look(name) | {"domains": {vm: "running"} if name == names[1] else {}}
 
     def call(fails):
         def check(_master, moves):
@@ -151,7 +142,11 @@ def run_with_a_migration(nodes, make_master, example, changed, monkeypatch):
 def test_no_restart_is_planned_whose_live_migration_would_fail(run_with_a_migration, nodes):
     plan = run_with_a_migration(fails=True)
     assert not plan["changes"] and not nodes.done and plan["notes"][1:] == ["kvm-c: no bridge"]
-    nodes.kvmha_maintenance_standby_plan = lambda *_: {"error": "no other node can take db1"}
+
+    def refuse(*_):
+        raise KvmhaError("no other node can take db1")
+
+    nodes.plan_standby = refuse
     assert run_with_a_migration(fails=True)["notes"][1:] == [
         *("kvm-a: no bridge", "kvm-c: no bridge")
     ]

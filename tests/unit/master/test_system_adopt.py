@@ -13,12 +13,13 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.conftest import ROOT
+from tests.unit.master.standin_minions import StandinMinions
 
 CASE = ROOT / "tests/cases/adopt/running_goes_on_live"
 HOST = "ha-host1"
 
 
-class Nodes:
+class Nodes(StandinMinions):
     """Minions of which the first one runs old1."""
 
     def __init__(self) -> None:
@@ -30,19 +31,11 @@ class Nodes:
         self.last = ""
         self.busy = 0  # how many more times an earlier run is seen at work
 
-    def cmd(self, minions, function, kwarg, **_options):
-        step = function.removeprefix("kvmha_adopt.")
-        answers = {name: {"ret": self.answer(name, step, kwarg), "retcode": 0} for name in minions}
-        if step == self.last:
-            raise KeyboardInterrupt
-        return answers
+    def node(self, name):
+        self.busy -= name == HOST
+        return {"answered": True, "busy": ["kvmha_job.act"] if self.busy >= 0 else []}
 
     def answer(self, name, step, asked):
-        if step == "kvmha_observe.node":
-            return {"answered": True}
-        if step == "kvmha_maintenance.activity":
-            self.busy -= name == HOST
-            return {"busy": ["kvmha_adopt.shut_down"] if self.busy >= 0 else []}
         if step == "observe":
             hosts = [HOST] if self.resource else []
             shared = {"placed": self.placed, "resource": self.resource, "hosts": hosts}
@@ -53,10 +46,12 @@ class Nodes:
             return self.reach[name] | {"paths": {path: by_name[path] for path in asked["paths"]}}
         if step == "other_changes":
             return Plan().to_dict()
-        assert name == HOST and asked["confirm"] == asked["vm"] == "old1"
+        assert name == HOST and asked["vm"] == "old1"
         self.done.append(step)
         getattr(self, step)(asked)
-        return {}
+        if step == self.last:
+            raise KeyboardInterrupt
+        return {"write_xml": "old1.xml", "add_resource": (Plan(), Plan())}.get(step)
 
     def write_xml(self, _asked):
         self.placed = {"vmstore": self.vm["xml"]}
@@ -110,7 +105,7 @@ def test_a_run_that_was_cut_short_is_continued(master, nodes, last):
 
 
 def test_the_work_of_a_killed_run_is_waited_for(master, nodes, monkeypatch):
-    nodes.busy, pauses = 2, []
+    nodes.busy, pauses = 3, []  # at the first look, and twice more
     monkeypatch.setattr(SaltWorld, "pause", lambda *_: pauses.append(list(nodes.done)))
     adopt.apply(master, "old1", confirm="old1")
     assert pauses == [[], []] and nodes.resource == "managed"
