@@ -1,1 +1,1 @@
-"""What serves only programs and files of earlier releases. It stays; tests/compat checks it."""
+"""Adapters for programs and files of earlier releases. They stay; tests/compat checks them."""

@@ -144,7 +144,7 @@ def test_existing_pillar_is_neither_replaced_nor_hidden(init, tmp_path, name):
 def test_file_that_appears_during_the_questions_is_kept(init, tmp_path, monkeypatch):
     path = tmp_path / "pillar/kvmha.sls"
     path.parent.mkdir()
-    monkeypatch.setattr(RecordedMaster, "sync_minions", lambda *_: path.write_text("theirs"))
+    monkeypatch.setattr(Master, "sync_minions", lambda *_: path.write_text("theirs"))
     with pytest.raises(KvmhaError, match="already exists"):
         init()
     assert [file.read_text() for file in path.parent.iterdir()] == ["theirs"]

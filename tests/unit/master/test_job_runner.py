@@ -68,7 +68,7 @@ class Nodes(StandinMinions):
         marks = [{"code": REASONS[why], "about": host} for host, why in self.reasons.items() if why]
         flags = {mark["about"]: ["standby"] for mark in marks}
         now = {"members": members, "online": members, "marks": marks, "flags": flags}
-        now["offline"] = sorted(self.held | self.dead)
+        now["offline"] = [] if self.seen == fencing("pending") else sorted(self.held | self.dead)
         return copy.deepcopy(self.healthy[name]) | now | self.seen
 
     def answer(self, name, function, asked):
@@ -293,7 +293,7 @@ def test_nodes_are_told_if_the_cluster_has_never_run(master, nodes, monkeypatch,
 
 @pytest.mark.parametrize(
     ("seen", "reason", "seconds"),
-    [(fencing("success"), "", 2), ({}, "maintenance", 0), (fencing("pending"), "", 30)],
+    [(fencing("success"), "", 5), ({}, "maintenance", 0), (fencing("pending"), "", 40)],
 )
 def test_a_plan_waits_only_for_a_host_whose_fate_is_open(master, nodes, seen, reason, seconds):
     nodes.dead, nodes.seen, nodes.reasons = {HOST}, seen, {HOST: reason}
@@ -305,7 +305,7 @@ def test_a_fenced_host_that_is_up_again_is_planned(master, nodes):
     assert observe(master())[HOST]
 
 
-@pytest.mark.parametrize(("seen", "seconds"), [(fencing("success", "ha-host4"), 2), ({}, 30)])
+@pytest.mark.parametrize(("seen", "seconds"), [(fencing("success", "ha-host4"), 7), ({}, 40)])
 def test_the_removal_of_a_fenced_host_does_not_wait_for_it(
     master, nodes, monkeypatch, seen, seconds
 ):
