@@ -13,7 +13,19 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "_utils"))
 
-from benchmarks import backup, bootstrap, cib, commands, lab, nas, peers, report, snapshot, vms
+from benchmarks import (
+    agent,
+    backup,
+    bootstrap,
+    cib,
+    commands,
+    lab,
+    nas,
+    peers,
+    report,
+    snapshot,
+    vms,
+)
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from lab.errors import LabError
@@ -28,7 +40,7 @@ def main() -> int:
     # A terminated run ends as Ctrl-C does; a shell's background ignores even that.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    known = {"cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
+    known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
     return known[args.command](args)
 
@@ -38,6 +50,11 @@ def _snapshot(args: argparse.Namespace) -> int:
     return _measured(
         args, results, lambda: snapshot.measure(results, args.data, args.runs, _say), snapshot.text
     )
+
+
+def _agent(args: argparse.Namespace) -> int:
+    results = agent.Measured()
+    return _measured(args, results, lambda: agent.measure(results, args.runs, _say), agent.text)
 
 
 def _commands(args: argparse.Namespace) -> int:
@@ -143,6 +160,8 @@ def _parse_arguments() -> argparse.Namespace:
     )
     bootstrap_parser = names.add_parser("bootstrap", help="build a cluster, beside crmsh")
     bootstrap_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
+    agent_parser = names.add_parser("agent", help="the VM's resource agent, beside virsh")
+    agent_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     backup_parser = names.add_parser("backup", help="back up a VM, beside other tools")
     backup_parser.add_argument("--sizes", type=_numbers, default=(512, 4096), help="MiB of data")
     backup_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
