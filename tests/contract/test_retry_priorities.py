@@ -16,6 +16,25 @@ from tests.contract.test_room import Site, vm
 STANDINS = {"logger": "#!/bin/sh\n", "attrd_updater": '#!/bin/sh\necho "$4"\n'}
 
 
+def install(folder, root, **more):
+    for name, text in {**STANDINS, "Retry": SCRIPT, "cib": text_of(root), **more}.items():
+        (folder / name).write_text(text)
+        (folder / name).chmod(0o755)
+
+
+def lifted(folder, memory=3600):
+    settings = {
+        "PATH": f"{folder}:{os.environ['PATH']}:/usr/sbin",
+        "CIB_file": str(folder / "cib"),
+        "KVMHA_RUN": str(folder / "run"),
+        "OCF_RESKEY_CRM_meta_on_node": "ha-host1",
+        "OCF_RESKEY_pause": "0",
+        "OCF_RESKEY_memory": str(memory),
+    }
+    argv = ["sh", "-c", "Retry start; Retry round; true"]
+    return len(set(subprocess.check_output(argv, env=os.environ | settings).split()))
+
+
 @pytest.mark.parametrize(
     ("own", "others", "default", "hosts"),
     [(9, None, None, 1), (10, 9, 20, 1), (9, 9, None, 0), (9, None, 9, 0)],
@@ -38,23 +57,22 @@ def test_only_lower_priorities_give_way_and_only_once(  # noqa: PLR0917
         for host in (1, 2, 3):
             rule |= {"id": f"apart{host}", "rsc": f"vm-b{host}"}
             root.find("configuration/constraints").append(E.rsc_colocation(rule))
-    for name, text in {**STANDINS, "Retry": SCRIPT, "cib": text_of(root)}.items():
-        (tmp_path / name).write_text(text)
-        (tmp_path / name).chmod(0o755)
-
-    def lifted(memory=3600):
-        settings = {
-            "PATH": f"{tmp_path}:{os.environ['PATH']}:/usr/sbin",
-            "CIB_file": str(tmp_path / "cib"),
-            "KVMHA_RUN": str(tmp_path / "run"),
-            "OCF_RESKEY_CRM_meta_on_node": "ha-host1",
-            "OCF_RESKEY_pause": "0",
-            "OCF_RESKEY_memory": str(memory),
-        }
-        argv = ["sh", "-c", "Retry start; Retry round; true"]
-        return len(set(subprocess.check_output(argv, env=os.environ | settings).split()))
-
-    assert lifted() == hosts
+    install(tmp_path, root)
+    assert lifted(tmp_path) == hosts
     if hosts:
-        assert not lifted()
-        assert lifted(memory=0)
+        assert not lifted(tmp_path)
+        assert lifted(tmp_path, memory=0)
+
+
+def test_vms_that_run_again_cost_no_query_each(example, tmp_path):
+    root = cib.parse(Site(example("lab"), tmp_path, [vm(name, 1, 1) for name in "abc"]).text)
+    state = root.find("status/node_state[@uname='ha-host1']")
+    state.append(E.transient_attributes(counts := E.instance_attributes(id="a"), id="a"))
+    standin = f'#!/bin/sh\necho >> {tmp_path}/queries\nexec /usr/sbin/cibadmin "$@"\n'
+    queries = set()
+    for name in "abc":
+        counts.append(E.nvpair(id=f"n-{name}", name=f"fail-count-vm-{name}#monitor_1", value="1"))
+        install(tmp_path, root, cibadmin=standin, queries="")
+        assert not lifted(tmp_path)
+        queries.add((tmp_path / "queries").read_text())
+    assert len(queries) == 1

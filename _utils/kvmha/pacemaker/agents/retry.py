@@ -82,24 +82,34 @@ history_on() { echo "${members}[@uname='$1']/${histories}[@id='$resource']"; }
 
 # Prints the resources with failures, on the first of the hosts that run this agent. A migration
 # is left in peace: Pacemaker would plan again, and starts nothing before its end anyway.
-failed_resources() {
+failed_resources() { # a condition for their fail counts
     local own="${histories}[@type='Retry']/*[@interval > 0][@call-id > ../$last/@call-id]"
     local is_first="${members}[@uname='$here'][not(@id > ${members}[$own]/@id)]"
     local migrates="$members/$histories/*[@migrate_target][@op-status = -1]"
     local hosts="/cib[$is_first][not($migrates)]/status/node_state[@join='member']"
-    local counts="$hosts/${values}[starts-with(@name, 'fail-count-')]"
+    local counts="$hosts/${values}[starts-with(@name, 'fail-count-')]$1"
     query "$hosts/${histories}[$failure][$stopped] | $counts" |
         sed -nE 's/.*(<lrm_resource.* id="| name="fail-count-)([^"#]*).*/\2/p' | sort -u
 }
 
-# Sets `rest` to the seconds since the last action; fails during one. Slow failures share their
-# pause, so that the cluster comes to rest.
+# Sets `last_actions` by resource. Slow failures share theirs, under /slow, and so their pause: the
+# cluster must come to rest.
+read_last_actions() {
+    local key line id
+    while read -r key line; do
+        id=${line#* id=\"} id=${id%%_last_0\"*}
+        [[ $line != *' op-status="-1"'* ]] || key=pending
+        [[ $slow_ones != *" $id "* ]] || id=/slow
+        last_actions[$id]+=$key,
+    done < <(
+        query "$members/$histories/$last" | sed -nE 's/.* transition-key="([^"]+)".*/\1 &/p' | sort
+    )
+}
+
+# Sets `rest` to the seconds since the last action; fails during one.
 measure_rest() {
-    local subjects="@id='$resource'" actions since before
-    [[ ! $is_slow ]] || subjects="@id = $slow/@id"
-    actions=$(query "$members/${histories}[$subjects]/$last") || return
-    [[ $actions != *' op-status="-1"'* ]] || return
-    actions=$(printf '%s\n' "$actions" | grep -o ' transition-key="[^"]*"' | sort | cksum)
+    local actions=${last_actions[${is_slow:-$resource}]} since before
+    [[ $actions && $actions != *pending* ]] || return
     [[ ! -e $run/$resource.rest ]] || read -r since before < "$run/$resource.rest"
     if [[ $actions != "$before" ]]; then
         since=$now
@@ -194,12 +204,21 @@ retry() {
 
 # All are measured first: the start of one slow resource would end the pause of the next.
 round() {
-    local now resource rest is_slow i due=()
+    local now resource rest is_slow i due=() failed slow_ones stopped_ones
+    local counted="substring-before(substring-after(@name, 'fail-count-'), '#')"
+    local -A last_actions
     IFS=. read -r now _ < /proc/uptime # the clock may jump after a blackout
-    for resource in $(failed_resources); do
+    failed=$(failed_resources '')
+    [[ $failed ]] || return 0
+    slow_ones=" $(list id "$slow" | xargs) "
+    stopped_ones=" $(failed_resources "[$counted = ../../../${histories}[$stopped]/@id]" | xargs) "
+    read_last_actions
+    for resource in $failed; do
         is_slow=
-        ! cib_has "${slow}[@id='$resource']" || is_slow=1
-        measure_rest && ((rest >= pause)) && due+=("$resource" "$rest" "$is_slow")
+        [[ $slow_ones != *" $resource "* ]] || is_slow=/slow
+        measure_rest && ((rest >= pause)) || continue
+        [[ $stopped_ones == *" $resource "* ]] || ((rest >= memory)) || continue
+        due+=("$resource" "$rest" "$is_slow")
     done
     for ((i = 0; i < ${#due[@]}; i += 3)); do retry "${due[@]:i:3}"; done
 }
