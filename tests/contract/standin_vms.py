@@ -25,6 +25,8 @@ ask() {
         *) false ;;
     esac
 }
+needs_stock() { true; }
+check_guest() { true; }
 meta_data() { "$stock" meta-data; }
 start() { "$stock" start; }
 stop() { "$stock" stop; }

@@ -197,9 +197,14 @@ def test_all_has_to_be_true(asked, log):
     ("libvirt", "age", "status"), [("true", 600, 1), ("true", 5, 0), ("false", 600, 0)]
 )
 def test_a_silent_agent_counts_only_if_libvirt_could_ask_it(asked, libvirt, age, status):
-    stand_in = f"timeout() {{ [[ $* == *domstate* ]] && {libvirt}; }}\n"
+    stand_in = f"timeout() {{ [[ $* == *dumpxml* ]] && {libvirt}; }}\n"
     stand_in += f"stat() {{ echo {int(time.time()) - age}; }}"
     assert asked(stand_in, guest_agent=True)[0] == status
+
+
+def test_an_agent_that_answers_once_libvirt_has_time_passes(asked):
+    stand_in = "timeout() { [[ $* != *dumpxml* ]] || is_free=1; [[ $is_free ]]; }"
+    assert asked(stand_in, guest_agent=True) == (0, "the guest agent answers late")
 
 
 @pytest.mark.parametrize(
@@ -225,7 +230,7 @@ def test_a_stall_excuses_ports_and_pages_but_ends_no_start(asked, monkeypatch):
 
 @pytest.mark.parametrize(("running", "status"), [("<devices/>", 0), ("org.qemu.guest_agent.0", 1)])
 def test_a_check_waits_for_its_device_until_the_next_start(asked, tmp_path, running, status):
-    asked("timeout() { [[ $* == *domstate* ]]; }", guest_agent=True)
+    asked("timeout() { [[ $* == *dumpxml* ]]; }", guest_agent=True)
     (tmp_path / "qemu").mkdir()
     (tmp_path / "qemu/web1.xml").write_text(running)
     argv = [*as_system(tmp_path), "env", f"BASH_ENV={tmp_path}/stand-in", tmp_path / "monitor"]

@@ -28,7 +28,11 @@ from kvmha.vms.system_processes import guests
 from lab.guest import boot_sector
 from tests.contract.libvirtd import QEMU_CONF, private
 
-AS_SYSTEM = 'mount --bind "$0" /run/libvirt && exec "$@"'
+# The agent sees the private libvirt's socket and status files, and no daemon of the machine.
+AS_SYSTEM = """mount -t tmpfs tmpfs /run && mkdir -p /run/libvirt /run/systemd/system &&
+mount --bind "$0" /run/libvirt && exec "$@"
+"""
+SHARE_STATES = 'mkdir "$1/qemu" /run/libvirt/qemu; mount --bind "$1/qemu" /run/libvirt/qemu'
 
 
 class Host:
@@ -43,12 +47,23 @@ class Host:
         self.params = {**vms.primitive(spec, self.vm).params[0].values}
         self.params |= {"CRM_meta_timeout": "60000", "CRM_meta_interval": "20000"}
         install(folder / "agents")
+        (folder / "bin").mkdir()
+        self.stand_in("systemctl", f'echo "$*" >> {folder}/systemctl')
+
+    def stand_in(self, program, script):
+        (self.folder / "bin" / program).write_text(f"#!/bin/sh\n{script}\n")
+        (self.folder / "bin" / program).chmod(0o755)
+
+    def virsh(self, *words):
+        uri = f"qemu:///system?socket={self.folder}/libvirt-sock"
+        return subprocess.check_output(["virsh", "-qc", uri, *words], text=True).strip()
 
     def act(self, action, **params):
         values = self.params | params
         environment = {f"OCF_RESKEY_{name}": str(value) for name, value in values.items()}
         environment |= {"OCF_RESOURCE_INSTANCE": "vm", "HA_RSCTMP": str(self.folder)}
-        environment |= {"KVMHA_RUN": str(self.folder / "run"), "PATH": os.environ["PATH"]}
+        environment |= {"KVMHA_RUN": str(self.folder / "run")}
+        environment |= {"PATH": f"{self.folder}/bin:{os.environ['PATH']}"}
         alone = ["unshare", "--mount", "sh", "-c", AS_SYSTEM, self.folder]
         argv = [*alone, self.folder / "agents/VirtualDomain", action]
         with (self.folder / "errors").open("w") as errors:
@@ -79,7 +94,7 @@ def host(example, changed, tmp_path):
     vm |= {"heartbeat": "serial", "disks": [{"file": "disk0.raw", "size": "1MiB", "bus": "ide"}]}
     changes = {"storage.filesystems[0].mount": str(tmp_path / "vmstore"), "vms": [vm]}
     made = Host(tmp_path, load(changed(example("lab"), changes)))
-    with private(tmp_path, QEMU_CONF):
+    with private(tmp_path, QEMU_CONF, SHARE_STATES):
         assert made.act("start") == 0
         log = made.xml.parent / "serial.log"
         eventually(lambda: "" if log.read_text() else "the guest is silent", timeout=120)
@@ -160,9 +175,7 @@ def test_a_vm_that_has_lost_its_storage_does_not_migrate_and_is_powered_off(host
 @pytest.mark.parametrize("job", ["backup", "commit"])
 def test_a_migration_aborts_what_libvirt_would_refuse_it_for(host, job):
     def virsh(verb, *arguments):
-        uri = f"qemu:///system?socket={host.folder}/libvirt-sock"
-        argv = ["virsh", "--quiet", "--connect", uri, verb, host.vm.name, *arguments]
-        return subprocess.check_output(argv, text=True).strip()
+        return host.virsh(verb, host.vm.name, *arguments)
 
     if job == "backup":
         xml = format_libvirt.backup(["hda"], f"{host.folder}/nbd", str(host.folder), "", ())
@@ -194,17 +207,55 @@ def test_a_guest_that_fails_its_check_on_arrival_is_left_to_the_monitor(host):
 
 def test_a_connection_that_libvirt_cuts_is_no_failure_of_the_vm(host):
     """A stand-in for virsh answers once as the real one does when the daemon restarts under it."""
-    path, waiting = host.folder / "bin", host.folder / "asks"
-    path.mkdir()
-    (path / "virsh").write_text(
-        f'#!/bin/sh\n[ -e {waiting} ] && exec /usr/bin/virsh "$@"\n'
-        f": > {waiting}; echo \"error: failed to get domain '{host.vm.name}'\" >&2; exit 1\n"
+    waiting = host.folder / "asks"
+    host.stand_in(
+        "virsh",
+        f'[ -e {waiting} ] && exec /usr/bin/virsh "$@"\n'
+        f": > {waiting}; echo \"error: failed to get domain '{host.vm.name}'\" >&2; exit 1",
     )
-    (path / "virsh").chmod(0o755)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("PATH", f"{path}:{os.environ['PATH']}")
-        assert host.act("monitor") == 0
+    (host.folder / "qemu/driver.pid").touch()  # as by the new daemon
+    assert host.act("monitor") == 0
     assert waiting.exists()
+
+
+def test_libvirt_is_asked_only_if_its_files_leave_a_doubt(host):
+    asked = host.folder / "asked"
+    host.stand_in("virsh", f": > {asked}; echo 'error: failed to get domain' >&2; exit 1")
+    assert host.act("monitor") == host.act("migrate_from") == 0
+    assert host.act("monitor", config=f"/{host.vm.name[:-1]}.xml", CRM_meta_interval=0) == 7
+    assert not asked.exists()
+
+    (status := host.folder / f"qemu/{host.vm.name}.xml").rename(hidden := host.folder / "hidden")
+    assert host.act("monitor", CRM_meta_interval=0, CRM_meta_timeout=12000) == 1
+    assert host.reason.endswith("but libvirt does not know it")
+    hidden.rename(status)
+
+    host.signal_libvirtd(signal.SIGSTOP)  # so its files still say that the VM runs
+    os.kill(int(status.with_suffix(".pid").read_text()), signal.SIGKILL)
+    eventually(lambda: "QEMU lives" if host.runs else "", timeout=60, interval=0.1)
+    assert host.act("monitor") == 7
+
+
+@pytest.mark.slow
+def test_no_start_reloads_systemd_and_each_keeps_the_order_at_shutdown(host):
+    """The stand-in for cat tells the stock agent that systemd runs."""
+    host.stand_in("cat", '[ "$1" = /proc/1/comm ] && echo systemd || exec /bin/cat "$@"')
+    assert host.act("start", monitor_scripts="/bin/false") == 0, "it runs already"
+    assert host.act("stop", shutdown_timeout=0) == 0
+    assert host.act("start", start_resources="true") == 0
+    assert host.act("migrate_from", start_resources="true") == 0
+    calls = (host.folder / "systemctl").read_text().splitlines()
+    assert calls == ["start --no-block virt-guest-shutdown.target"] * 4
+
+
+@pytest.mark.slow
+def test_a_start_waits_for_libvirt_and_removes_a_definition(host):
+    assert host.act("stop", shutdown_timeout=0) == 0
+    (other := host.folder / "other.xml").write_text(re.sub("<uuid>.*", "", host.xml.read_text()))
+    host.virsh("define", other)
+    host.stand_in("virsh", 'rm "$0"; exec /usr/bin/virsh -c "qemu:///system?socket=$0" list')
+    assert host.act("start") == 0
+    assert host.virsh("list", "--transient", "--name") == host.vm.name
 
 
 @pytest.mark.slow

@@ -139,9 +139,9 @@ def test_a_migration_that_fails_is_reported(story):
 def test_a_vm_that_dies_on_arrival_is_restarted_at_once(story):
     source, before = story.host_of("db1"), starts(story, "db1")
     target = next(node for node in story.nodes if node.name != source)
-    agent = "/usr/lib/ocf/resource.d/heartbeat/VirtualDomain"
-    dies = "kill -KILL $(cat /run/libvirt/qemu/db1.pid)"
-    target.run(f"sed -i.whole '/^VirtualDomain_migrate_from() {{/a {dies}' {agent}")
+    agent = "/usr/lib/ocf/resource.d/kvmha/VirtualDomain"
+    dies = "kill -KILL $(cat /run/libvirt/qemu/db1.pid); while find_qemu; do sleep 1; done"
+    target.run(f"sed -i.whole '/^migrate_from() {{/a {dies}' {agent}")
     try:
         said = run(story, f"move_vm db1 to={target.name}", 1)
     finally:

@@ -96,10 +96,13 @@ stalled() {{  # by a job of kvmha, during this check or just before it
 }}
 """
 _UNASKED = """
-unasked() {{  # the way to the agent is through libvirt, which is away or has only just started
-    local started now
+unasked() {{  # the way to the agent is through libvirt, which is away, busy or has just started
+    local started now asked=$SECONDS
     [[ $why == "the guest agent "* ]] || return
-    if timeout 10 virsh --quiet --connect qemu:///system domstate {vm} > /dev/null 2>&1; then
+    # Unlike domstate, dumpxml queues for the same threads of libvirt as a command for the agent.
+    if timeout 10 virsh --quiet --connect qemu:///system dumpxml {vm} > /dev/null 2>&1; then
+        end=$((2 * SECONDS - asked + 1))  # the queue may have cleared only now
+        agent {vm} && why="the guest agent answers late" && return
         started=$(stat --format=%Y /run/libvirt/qemu/driver.pid 2> /dev/null) || return
         printf -v now '%(%s)T' -1
         ((started <= now && now - SECONDS <= started + {recovery})) || return

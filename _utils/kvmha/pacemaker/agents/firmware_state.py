@@ -10,7 +10,7 @@ FUNCTIONS = r"""
 readonly shared_xml=$OCF_RESKEY_config folder=${OCF_RESKEY_config%/*}
 readonly found=$folder/found stores=/var/lib/libvirt/qemu/nvram tpms=/var/lib/libvirt/swtpm
 readonly kinds=(tpm2 tpm1.2)
-readonly running=/run/libvirt/qemu/$name.xml defined=/etc/libvirt/qemu/$name.xml
+readonly running=$states/$name.xml defined=/etc/libvirt/qemu/$name.xml
 readonly copied=$run/vms/$name.nvram  # what found/ has of the store that QEMU writes on this host
 readonly started_local=$run/vms/$name.local
 readonly flushed=$run/vms/$name.flushed  # the time of the last flush, and the lock of `flush_state`
@@ -42,7 +42,7 @@ is_local() { [[ ! -L $1 && -d $1 ]]; }
 # Succeeds if the running VM has state here that its folder lacks. Reads only local files.
 has_unsaved_state() {
     local xml kind
-    [[ -r $running ]] && xml=$(< "$running") || return
+    read -rd '' xml 2> /dev/null < "$running"
     if [[ $xml =~ "$stores/$name"_VARS\.[a-z0-9.]+ ]]; then
         cmp -s "${BASH_REMATCH[0]}" "$copied" || return 0
     fi
@@ -171,7 +171,7 @@ keep_state() {
     return $status
 }
 
-lock_state() { mkdir -p "$run/vms" && exec 9> "$run/vms/$name.lock" && flock "$@" 9; }
+lock_state() { exec 9> "$run/vms/$name.lock" && flock "$@" 9; }
 
 # Only this process can hang on the filesystem; nobody has to wait for it. Sets `keeper`.
 keep_in_background() {
@@ -219,7 +219,9 @@ flush_state() {
 # One process for each running VM that has such state. Reads only local files. Storage that hangs
 # holds only that process, which flushes when the storage is back.
 flush_in_background() {
-    grep -qsF -e "$folder/${name}_VARS." -e '<tpm' "$running" && mkdir -p "$run/vms" || return
+    local xml
+    read -rd '' xml 2> /dev/null < "$running"
+    [[ $xml == *"$folder/${name}_VARS."* || $xml == *\<tpm* ]] || return
     {
         flock -n 8 && exec setsid "$0" flush-state "$name" # the name is for the process list
     } 8>> "$flushed" < /dev/null &> /dev/null &
@@ -252,7 +254,7 @@ prepare_state() (
     lock_state && take_state || exit
     [[ $tpm ]] && ! has_tpm || exit 0
     for kind in "${kinds[@]}"; do rm -f "$tpms/$uuid/$kind"; done
-    virsh --quiet --connect "${OCF_RESKEY_hypervisor:-qemu:///system}" \
+    virsh --quiet --connect "$uri" \
         "create --paused --autodestroy '$1'; destroy '$name'" 9>&- && take_state && has_tpm
 )
 """

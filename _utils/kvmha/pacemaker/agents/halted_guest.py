@@ -25,8 +25,7 @@ read_domstatus() {
 
 # Asks libvirt within half of the time that is left to this action.
 ask_in_time() {
-    within $(((limit - 2 - SECONDS) / 2)) \
-        virsh --quiet --connect "${OCF_RESKEY_hypervisor:-qemu:///system}" "$@" 2> /dev/null
+    within $(((limit - 2 - SECONDS) / 2)) virsh --quiet --connect "$uri" "$@" 2> /dev/null
 }
 
 allow_recovery() { # has the guest check wait, as after a job's stall
@@ -127,7 +126,7 @@ find_excuse() { # for a failed monitor; sets `excuse`
     elif [[ $errors == *"silent on its serial line"* ]] && serial_log_is_stuck; then
         excuse="its serial log cannot grow"
     else
-        [[ $errors == *"Monitor command"* ]] && may_be_dumping &&
+        [[ $errors == *"guest check:"* ]] && may_be_dumping &&
             excuse="it may be writing a crash dump"
     fi
 }

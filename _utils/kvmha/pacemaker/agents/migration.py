@@ -26,7 +26,7 @@ readonly members="/cib/status/node_state[@join='member']"
 readonly history="lrm/*/lrm_resource[@id='$resource']" values='transient_attributes/*/nvpair'
 readonly is_true="contains(' true on yes y 1 ', concat(' ', @value, ' '))"
 
-ask() { within 10 virsh --quiet --connect "${OCF_RESKEY_hypervisor:-qemu:///system}" "$@"; }
+ask() { within 10 virsh --quiet --connect "$uri" "$@"; }
 
 state() { ask domstate --reason "$name" 2> /dev/null; }
 
@@ -56,7 +56,8 @@ pin_here() { pin "$here" "$(date +%s) $target $reason"; }
 
 # The target of a killed job would draw the VM back after its failover.
 forget_target() {
-    local rule="//rsc_location[@id='kvmha-start-$resource'][rule/expression/@value != '$here']"
+    local rule="/cib/configuration/constraints/rsc_location[@id='kvmha-start-$resource']"
+    rule+="[rule/expression/@value != '$here']"
     [[ $here ]] && cib_has "$rule" && within 10 cibadmin --delete --xpath "$rule"
 }
 
@@ -175,7 +176,9 @@ forget_old_migrations() {
 
 scheduler_inputs() { # a change of any of these makes Pacemaker plan again
     local pattern=' (epoch|dc-uuid|in_ccm|join)="[^"]*"|id="status-.*|_last_failure_0"'
-    within 10 cibadmin --query | grep -oE "$pattern"
+    local nodes=/cib/status/node_state failures="lrm/*/*/*[contains(@id, '_last_failure_0')]"
+    local parts="/cib | $nodes | $nodes/$values | $nodes/$failures"
+    within 10 cibadmin --query --no-children --xpath "$parts" | grep -oE "$pattern"
 }
 
 would_complete() { # if Pacemaker planned again after a success of migrate_to
@@ -189,7 +192,7 @@ would_complete() { # if Pacemaker planned again after a success of migrate_to
 depends_on_a_migration() {
     local rules="/cib/configuration/constraints/rsc_colocation[contains(@score, 'INF')]"
     local partners="${rules}[@rsc='$resource']/@with-rsc | ${rules}[@with-rsc='$resource']/@rsc"
-    cib_has "$members/lrm/*/*[@id = ($partners)]/*[@operation='migrate_to'][@rc-code != 0] |
+    cib_has "$members/lrm/*/*[*[@operation='migrate_to'][@rc-code != 0]][@id = ($partners)] |
         $members/${values}[substring-after(@name, '$KEEP') = ($partners)][@value != '$ARRIVING']"
 }
 
@@ -209,7 +212,7 @@ migrate_to() {
     [[ ! -e $migrating ]] || fail "the last migration of $name has just failed"
     now
     inputs=$(scheduler_inputs) began=$now epoch=$(date +%s) before=$(state)
-    mkdir -p "$run/vms" && echo $$ > "$migrating"
+    echo $$ > "$migrating"
     if [[ $OCF_RESKEY_CRM_meta_on_fail == block ]]; then
         setsid --fork "$0" recover $$ "$before" < /dev/null &> /dev/null
     fi
@@ -244,14 +247,16 @@ migrate_to() {
 
 # Succeeds if QEMU lives: a guest that fails its check is left to the monitor.
 migrate_from() {
-    local waiting
+    local patience=$((limit > 40 ? limit - 20 : limit / 2))
     if read_attribute $KEEP "$OCF_RESKEY_CRM_meta_migrate_source"; then
         fail "$name did not migrate, and cannot stay: ${value#* * }"
     fi
-    timeout --signal=KILL $((limit > 40 ? limit - 20 : limit / 2)) "$stock" migrate_from &
-    waiting=$!
-    while [[ -d /proc/$waiting ]] && find_qemu; do sleep 0.2; done
-    kill -KILL -- -$waiting 2> /dev/null
+    if needs_stock; then # it would wait for a dead QEMU until its time is over
+        timeout --signal=KILL $patience "${stock_without_systemd[@]}" migrate_from &
+        while [[ -d /proc/$! ]] && { is_known_to_run || find_qemu; }; do sleep 0.2; done
+        kill -KILL -- -$! 2> /dev/null
+    fi
+    await_guest $patience
     find_qemu || { record failed-migration; fail "QEMU of $name has ended since it arrived"; }
     unpin "$here"
     # A host without the link has received the TPM into a folder of its own.

@@ -1,4 +1,7 @@
-"""``ocf:kvmha:VirtualDomain``: the distribution's agent, checked against QEMU's process."""
+"""``ocf:kvmha:VirtualDomain``: the distribution's agent, checked against QEMU's process.
+
+See docs/adr/0081-a-healthy-vm-costs-no-program.md for the actions that do without that agent.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +22,7 @@ _COMMON = r"""#!/bin/bash
 # Runs a VM with ocf:heartbeat:VirtualDomain, and adds:
 #  * A stop succeeds only when no QEMU process of the VM is left on this host.
 #  * Stop and monitor do not depend on the shared filesystem, or on an answer from libvirt.
+#  * An ordinary start is one call of virsh, and the monitor of a healthy VM needs none.
 #  * A VM that has lost its storage is powered off at once.
 #  * A VM that an I/O error has paused is resumed, and one that has panicked fails its monitor.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
@@ -36,6 +40,8 @@ readonly limit=$((${OCF_RESKEY_CRM_meta_timeout:-90000} / 1000))
 grace=${OCF_RESKEY_shutdown_timeout:-$((limit > 120 ? limit - 60 : limit / 2))}
 ((grace <= limit - 15)) || grace=$((limit - 15))
 readonly starting=$run/vms/$name.starting
+readonly uri=${OCF_RESKEY_hypervisor:-qemu:///system} states=/run/libvirt/qemu
+export -n OCF_RESKEY_monitor_scripts # see check_guest
 
 meta_data() {
     "$stock" meta-data | sed '/<\/parameters>/ i \
@@ -66,16 +72,36 @@ now() { # sets `now`; the clock may jump, the uptime does not
 # Ends with HUNG after $1 seconds, even if the program is blocked in the kernel.
 within() { timeout --signal=KILL "$(($1 > 1 ? $1 : 1))" "${@:2}"; }
 
+is_on() { [[ " ${*,,} " =~ \ (1|true|yes|ja|on)\  ]]; } # any of the arguments
+
+saves_config() { is_on "$OCF_RESKEY_save_config_on_stop" "$OCF_RESKEY_sync_config_on_stop"; }
+
+# Succeeds if a parameter gives the stock agent work of its own at a start or a monitor.
+needs_stock() {
+    [[ $uri != qemu:///system* || $OCF_RESKEY_snapshot$OCF_RESKEY_backingfile ]] || saves_config ||
+        is_on "${OCF_RESKEY_autoset_utilization_cpu-1}" "$OCF_RESKEY_unset_utilization_cpu" \
+            "${OCF_RESKEY_autoset_utilization_host_memory-1}" \
+            "${OCF_RESKEY_autoset_utilization_hv_memory-1}" \
+            "$OCF_RESKEY_unset_utilization_host_memory" "$OCF_RESKEY_unset_utilization_hv_memory" \
+            "$OCF_RESKEY_start_resources" "$OCF_RESKEY_stateless" "$OCF_RESKEY_trace_ra"
+}
+
+# The stock agent would reload systemd twice, for an order at shutdown that kvmha-libvirt.conf has.
+readonly stock_without_systemd=(sh -c "systemctl() { :; }; . '$stock'" "$stock")
+
+# That order holds only while this target is active, and a stop of libvirt may have ended it.
+keep_shutdown_order() {
+    [[ ! -d /run/systemd/system ]] ||
+        within 10 systemctl start --no-block virt-guest-shutdown.target
+}
+
 # All that the stock agent reads from the XML to stop or monitor a VM is in this local file.
 use_local_config() {
-    case ${OCF_RESKEY_save_config_on_stop,,}${OCF_RESKEY_sync_config_on_stop,,} in
-        *1* | *true* | *yes* | *on*) return ;;
-    esac
+    ! saves_config || return
     local config=$run/vms/$name.xml
-    [[ -s $config ]] || {
-        mkdir -p "$run/vms" &&
-            printf '<name>%s</name>\n<emulator>qemu-kvm</emulator>\n' "$name" > "$config"
-    } && export OCF_RESKEY_config=$config
+    [[ -s $config ]] ||
+        printf '<name>%s</name>\n<emulator>qemu-kvm</emulator>\n' "$name" > "$config" &&
+        export OCF_RESKEY_config=$config
 }
 
 # -- QEMU's process ------------------------------------------------------------------------------
@@ -83,18 +109,32 @@ use_local_config() {
 # Adds the processes of the VM to `pids`; fails if none lives. A process that is blocked on a disk
 # while it exits has no command line, and is found through libvirt's pid file.
 find_qemu() {
-    local pid recorded words word file=/run/libvirt/qemu/$name.pid
-    [[ ! -r $file ]] || read -r recorded < "$file"
+    local pid recorded file files=()
+    [[ ! -r $states/$name.pid ]] || read -r recorded < "$states/$name.pid"
     for pid in $(pgrep '^(qemu|kvm$)'); do
-        words=()
-        mapfile -d '' words 2> /dev/null < "/proc/$pid/cmdline"
-        [[ ${#words[@]} == 0 && $pid == "$recorded" ]] && pids[pid]=$pid
-        for word in "${words[@]}"; do
-            [[ $word, == "guest=$name,"* ]] && pids[pid]=$pid
-        done
+        files+=("/proc/$pid/cmdline")
+        [[ $pid != "$recorded" ]] || read -rd '' _ 2> /dev/null < "${files[-1]}" || pids[pid]=$pid
+    done
+    [[ ${files[*]} ]] && for file in $(grep -lszE "^guest=${name//./\\.}(,|\$)" "${files[@]}"); do
+        pid=${file//[^0-9]/}
+        pids[pid]=$pid
     done
     qemu_lives
 }
+
+# Succeeds, without starting a program, if QEMU lives and libvirt would call it running or paused.
+# libvirt rewrites the status file when it restarts, unless it has lost track of the domain.
+is_known_to_run() {
+    local pid daemon word
+    read_domstatus && [[ $domstatus == running* || $domstatus == paused* ]] || return
+    read -r daemon < $states/driver.pid
+    [[ $daemon && -e /proc/$daemon/exe && $running -nt $states/driver.pid ]] || return
+    read -r pid < "$states/$name.pid"
+    while read -rd '' word; do
+        [[ $word, == "guest=$name,"* ]] && return
+    done < "/proc/${pid:-0}/cmdline"
+    return 1
+} 2> /dev/null
 
 has_thread() { # in a state that matches $1
     local pid file stat
@@ -143,10 +183,10 @@ storage_has_stalled() {
 _ACTIONS = r"""
 # -- Actions -------------------------------------------------------------------------------------
 
-# Sets `reason` from the stock agent's output in the file $1: the words of libvirt, QEMU or the
-# guest check, or else its own. Pacemaker keeps 128 characters, and the cause is often at the end.
+# Sets `reason` from the errors in the file $1: the words of libvirt, QEMU or the guest check, or
+# else the stock agent's. Pacemaker keeps 128 characters, and the cause is often at the end.
 find_reason() {
-    reason=$(sed -nE 's/^ocf-exit-reason:Monitor command .* with output:/error: guest check:/
+    reason=$(sed -nE 's/^guest check:/error: &/
         s/^(.* )?[^ ]*(qemu-system-[^ ]*|kvm): (-[a-z]+ (\{.*\}|[^ ]*): )?/error: /
         /^error: warning: /d; s/^error: (internal error: )?//p' "$1" | tail -n 1)
     : "${reason:=$(sed -n 's/^ocf-exit-reason://p' "$1" | head -n 1)}"
@@ -154,14 +194,51 @@ find_reason() {
     ((${#reason} <= 128)) || reason="${reason::45}...${reason: -80}"
 }
 
+# Runs monitor_scripts until the uptime $1 at most. They may hang on the VM's filesystem, and would
+# then keep a pipe open.
+check_guest() {
+    local script output=$run/vms/$name.check
+    for script in $OCF_RESKEY_monitor_scripts; do
+        now
+        within $(($1 - now)) "$script" &> "$output" && continue
+        (($? != HUNG)) || return $HUNG
+        echo "guest check: $(< "$output")" >&2
+        return $FAILED
+    done
+}
+
+await_guest() { # until second $1 of this action, while QEMU lives
+    now
+    local end=$((now + $1 - SECONDS))
+    until check_guest $end; do
+        is_known_to_run || find_qemu || { echo "error: QEMU of $name has ended" >&2; return 1; }
+        sleep 1
+        now
+        ((now < end)) || return $HUNG
+    done
+}
+
+# The stock agent deals with a domain that libvirt has already, and waits for an absent libvirt.
+create() {
+    if ! needs_stock && [[ ! -e $running && ! -e $defined && -r $shared_xml ]]; then
+        within $((limit - SECONDS - 3)) virsh --quiet --connect "$uri" create "$shared_xml"
+        local status=$? pattern='connect to the hypervisor|domain .* already'
+        ((status == FAILED)) && [[ $(< "$errors") =~ $pattern ]] || return $status
+    fi
+    within $((limit - SECONDS - 3)) "${stock_without_systemd[@]}" start
+}
+
 # Ends before Pacemaker's timeout, which would hide the reason. No error is a hard one: a missing
 # XML file may return.
 start() {
-    local status reason errors=$run/vms/$name.start
-    mkdir -p "$run/vms" && : > "$starting"
+    local status reason was_running errors=$run/vms/$name.start
+    ! is_known_to_run || was_running=1
+    : > "$starting"
     prepare_state "$shared_xml" || fail "cannot prepare the UEFI or TPM state of $name in $folder"
-    # The variable is for the guest check.
-    KVMHA_STARTING=$starting within $((limit - SECONDS - 3)) "$stock" start 2> "$errors"
+    {
+        # The variable is for the guest check.
+        create && { [[ $was_running ]] || KVMHA_STARTING=$starting await_guest $((limit - 3)); }
+    } 2> "$errors"
     status=$?
     ((status == HUNG)) || rm -f "$starting"
     ((status)) || return 0
@@ -173,32 +250,34 @@ start() {
 
 # A restart of libvirt cuts its connections, so a bad answer about a live QEMU is asked for again.
 ask_until_sure() {
-    local status began reason errors=$run/vms/$name.monitor
-    [[ -d $run/vms ]] || mkdir -p "$run/vms"
-    now
-    began=$now
-    while within $((began + limit - 5 - now)) "$stock" monitor 2> "$errors"; status=$?; do
-        ((status)) || return 0
-        [[ $(< "$errors") != *"Monitor command"* ]] || break # the guest check has its own patience
-        find_qemu || break
+    local status
+    use_local_config
+    while within $((began + limit - 5 - now)) "$stock" monitor; status=$?; do
+        ((status)) && find_qemu || break
         sleep 1
         now
         ((now - began < (limit < 45 ? limit / 3 : 15))) || break
     done
-    cat "$errors" >&2
-    find_reason "$errors"
-    [[ $reason != 'guest check:'* ]] || echo "ocf-exit-reason:$reason" >&2
     return $status
 }
 
 monitor() {
+    local status began reason errors=$run/vms/$name.monitor
+    needs_stock || [[ -e $running || -e $starting ]] || find_qemu || return $NOT_RUNNING
+    now
+    began=$now
     ! has_unsaved_state || keep_in_background -n
     flush_in_background
     ! tend_guest || return 0
-    use_local_config
-    ask_until_sure
-    local status=$?
+    {
+        { ! needs_stock && is_known_to_run || ask_until_sure; } &&
+            check_guest $((began + limit - 5))
+    } 2> "$errors"
+    status=$?
     ((status)) || return 0
+    cat "$errors" >&2
+    find_reason "$errors"
+    [[ $reason != 'guest check:'* ]] || echo "ocf-exit-reason:$reason" >&2
     find_qemu || return $((status == HUNG ? NOT_RUNNING : status))
     if ((status == NOT_RUNNING)); then
         fail "QEMU of $name runs as process ${pids[*]}, but libvirt does not know it"
@@ -293,16 +372,21 @@ stop() {
     return 0
 }
 
+[[ -d $run/vms || $1 == meta-data ]] || mkdir -p "$run/vms"
 pids=()
 case $1 in
     meta-data) meta_data ;;
-    start) close_migration; forget_target; start ;;
+    start)
+        close_migration
+        { keep_shutdown_order; forget_target; } &
+        trap wait EXIT
+        start ;;
     stop) close_migration; unpin "$here"; stop ;;
     monitor)
         ((OCF_RESKEY_CRM_meta_interval)) || close_migration
         [[ -e $migrating ]] || monitor ;; # a new DC may have queued it behind a migration
     migrate_to) migrate_to ;;
-    migrate_from) migrate_from && resume_on_arrival ;;
+    migrate_from) keep_shutdown_order; migrate_from && resume_on_arrival ;;
     # For kvmha itself:
     recover) "$@" ;;
     flush-state) flush_state ;;
