@@ -69,9 +69,10 @@ def _targets(results: Measured) -> list[Target]:
     adding = {count: it["both"] for count, it in results.one_more.items()}
     largest = sorted(seconds)[-2:]  # with few VMs, what does not grow hides the rest
     growth = exponent(largest, [seconds[count] for count in largest]) if largest[1:] else None
-    most = results.unchanged.get(MOST, {})
+    many, most = (results.unchanged.get(count, {}) for count in (MANY, MOST))
     return [
-        Target(f"CPU for {MANY} VMs", 2, seconds.get(MANY), unit=" s"),
+        Target(f"CPU for {MANY} VMs, to YAML", 40, ratio(many.get("both"), many.get("yaml"))),
+        Target(f"memory for {MANY} VMs", 300, many.get("peak_mib"), unit=" MiB"),
         Target(f"CPU for {MOST} VMs", 20, seconds.get(MOST), unit=" s"),
         Target(f"memory for {MOST} VMs", 300, most.get("peak_mib"), unit=" MiB"),
         Target(f"answer for {MOST} VMs", 999, most.get("answer_kib"), unit=" KiB"),
