@@ -21,7 +21,6 @@ from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, with_file
 from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.format_results import function_of
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, only, own_path, typed
 from kvmha.salt_adapter.progress_events import heard
@@ -159,7 +158,7 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
     lines = report["failures"] or [
         state["comment"]
         for tag, state in results.items()
-        if function_of(tag) == "kvmha.migration_possible"
+        if deployment_report.function_of(tag) == "kvmha.migration_possible"
     ]
     return exit_status(__context__, report["result"]) | {"matrix": "\n".join(lines).splitlines()}
 

@@ -320,12 +320,8 @@ def completed(name: str) -> dict[str, Any]:
         Nothing is left to do:
           kvmha.completed: []
     """
-    return checked(
-        name,
-        missing=lambda: _master().call(completion.left),
-        test=__opts__["test"],
-        notes=lambda: completion.side_effects(_master()) + completion.sick_vms(_master()),
-    )
+    failures, notes = _master().call(completion.left)
+    return checked(name, missing=lambda: failures, test=__opts__["test"], notes=lambda: notes)
 
 
 @when_due

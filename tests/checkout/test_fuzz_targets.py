@@ -12,7 +12,6 @@ LIBRARY = ROOT / "_utils/kvmha"
 WITHOUT_PARSER = {
     "monitoring/format_prometheus.py",  # only writes
     "notifications/format_message.py",  # only writes
-    "salt_adapter/format_results.py",  # Salt's data
     "vm_backup/format_records.py",  # the classes of a JSON record
     "vms/snapshots/format_catalogue.py",  # the classes of a JSON record
 }

@@ -74,4 +74,4 @@ def test_the_status_names_the_command_only_where_it_gives_quorum(example, change
 def test_the_plan_gives_it_only_the_time_for_a_ping(site):
     before = site.cluster.time
     succeeds(site, "plan")
-    assert site.cluster.time - before <= 7  # virtual seconds; each of the two jobs takes one
+    assert site.cluster.time - before <= 10 + 2 + 5  # virtual seconds: typing, two jobs, the wait

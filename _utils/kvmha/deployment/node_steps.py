@@ -17,6 +17,7 @@ LIVE = "libvirt_domain.running_plan"
 PACEMAKER = "pacemaker.plan"
 # IDs that other rows refer to.
 SERVICES = "The cluster runs on this node"
+HAS_KEY = "The corosync key is installed"
 JOINED = "All nodes have joined the new cluster"  # only in a highstate
 LABELLED = "The filesystems are labelled for libvirt"
 VMS_RUN = "Pacemaker runs the virtual machines"
@@ -118,7 +119,7 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
         yield Step("SAN disks are present", "kvmha.disks_present")
     yield Step("Resized LUNs are rescanned", "libvirt_disk.rescanned", "libvirt_disk.rescan_plan")
     yield Step("corosync is configured", "corosync.managed", "corosync.plan", drift="corosync")
-    yield Step("The corosync key is installed", "corosync.authkey_managed", "corosync.authkey_plan")
+    yield Step(HAS_KEY, "corosync.authkey_managed", "corosync.authkey_plan")
     yield _once(
         "SBD disks are initialized",
         "sbd.initialized",

@@ -13,12 +13,26 @@ from kvmha.core.serialize import from_dict
 from kvmha.deployment import cluster_plan, outline, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.health.failover_result import FailoverResult
-from kvmha.salt_adapter.format_results import function_of, is_skipped
 
 # States whose ID would read as the opposite of their failure.
 _PLANNING = ("kvmha.spec_valid", "kvmha.planned")
 # States of nodes whose notes say what a change has cost, or has left behind.
 _NOTING = ("libvirt_disk.", "kvmha_maintenance.nodes_forgotten", "pacemaker.vm_absent")
+_SKIPPED = ("One or more requisite failed", "State was not run because")
+
+
+def function_of(tag: str) -> str:
+    """Return the function of the state whose result has the key ``tag``: ``kvmha.stage``."""
+    parts = tag.split("_|-")
+    return f"{parts[0]}.{parts[-1]}"
+
+
+def is_skipped(state: Mapping[str, Any]) -> bool:
+    """Tell whether a state was not run: one before it failed, or found nothing to do.
+
+    Salt 3006 tells the first by its comment only.
+    """
+    return str(state.get("comment", "")).startswith(_SKIPPED)
 
 
 def of_run(results: Any, *, seconds: float) -> dict[str, Any]:

@@ -17,14 +17,14 @@ from kvmha.health.answers import grouped
 from kvmha.host.desired_runtime import RESET
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_health import keep_as_latest, latest
+from kvmha.jobs.system_health import keep_as_latest
 from kvmha.salt_adapter.system_salt_master import Master
 
 _MOST = 3  # addresses that a line names
 
 
-def left(master: Master) -> list[str]:
-    """Plan the nodes' steps again at the end of a run; return what is left, or unconfirmed.
+def left(master: Master) -> tuple[list[str], list[str]]:
+    """Plan the nodes' steps again at the end of a run; return the failures, and notes.
 
     Validation becomes due if the cluster has problems by now.
     """
@@ -38,7 +38,7 @@ def left(master: Master) -> list[str]:
     keep_as_latest(master, snapshot, is_unjudged=True)
     if decided.due and gates.gate("validated").problems_among(cluster, snapshot, names):
         decided.due.idle.pop(VALIDATED, None)
-    decided.is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
+    is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
     parts = cluster_plan.parts(listed, seen.answers)
     lines = [
         line.text(names)
@@ -51,7 +51,8 @@ def left(master: Master) -> list[str]:
     if reasons := grouped(_unconfirmed(master, seen), names):
         lines += ["These changes were not reported, and cannot be checked:", *reasons]
     hint = f"(hint: {DEPLOY} again; if they remain, send salt-run kvmha.support with a bug report)"
-    return [*lines, hint] if lines else []
+    notes = _side_effects(master, is_partial=is_partial) + sickness.notes(cluster, snapshot)
+    return [*lines, hint] if lines else [], notes
 
 
 def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
@@ -72,14 +73,9 @@ def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
             yield Problem(node, printable.line(f"{printable.some(addresses, _MOST)}: {reason}"))
 
 
-def sick_vms(master: Master) -> list[str]:
-    """Return a note for each VM that was sick before this deployment, and still is."""
-    return sickness.notes(master.cluster(None)[1], latest(master, None))
-
-
-def side_effects(master: Master) -> list[str]:
+def _side_effects(master: Master, *, is_partial: bool) -> list[str]:
     """Return a note on the planned changes that no step has reported."""
     named = printable.some(sorted(master.run.deployment.unreported), _MOST)
-    if named and master.run.deployment.is_partial:
+    if named and is_partial:
         return [f"planned, but not confirmed: {named} (hint: salt-run kvmha.plan)"]
     return [f"planned, and in effect through other changes: {named}"] if named else []

@@ -14,7 +14,7 @@ from kvmha.core.memo import once, one_look
 from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
 from kvmha.deployment import cluster_plan, cluster_wide
-from kvmha.deployment.node_steps import DOMAIN, LIVE
+from kvmha.deployment.node_steps import DOMAIN, HAS_KEY, LIVE
 from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import Answer, answer_of
@@ -63,7 +63,8 @@ def report(
 ) -> tuple[ClusterSpec, dict[str, Any]]:
     """Read the pillar again; return its cluster, and the result of ``kvmha_observe.plan``."""
     pillar = cast(MutableMapping[str, Any], minion.pillar)
-    renew(minion.opts, pillar, lambda: minion.salt["saltutil.refresh_pillar"](wait=True))
+    if only is None or HAS_KEY in only:  # a run that changes only VMs adds no keys to the pillar
+        renew(minion.opts, pillar, lambda: minion.salt["saltutil.refresh_pillar"](wait=True))
     with one_look():
         document = own_document(pillar, spec)
         document = with_locking(document, locking) if locking else document

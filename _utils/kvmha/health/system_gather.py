@@ -33,7 +33,7 @@ def observe_cluster(
     A host that the others report as offline may still be up, so it gets a brief chance, once in a
     command. One that is ``needed`` gets the full wait.
     """
-    absent = nodes.master.absent
+    absent = nodes.master.run.absent
 
     def waits(answers: Mapping[str, ObservedNode | Unknown]) -> dict[str, Wait]:
         seen = snapshot_of(nodes, answers)
@@ -60,8 +60,8 @@ def observe_cluster(
 
 def remember_absent(nodes: Nodes, seen: Snapshot, asked: Collection[str]) -> None:
     """Note the offline hosts that were ``asked`` in vain, so that later calls do not wait."""
-    nodes.master.absent.difference_update(it for it in nodes.minions if seen.is_member(it))
-    nodes.master.absent.update(
+    nodes.master.run.absent.difference_update(it for it in nodes.minions if seen.is_member(it))
+    nodes.master.run.absent.update(
         it for it in seen.offline if it in asked and not seen.node(it).answered
     )
 

@@ -56,7 +56,6 @@ class Deployment:
     targets: Mapping[str, str] | None = None  # if a move is left out: see ``staying``
     expected: Sequence[tuple[Step, str, Plan]] = ()  # with the node that planned the changes
     unreported: set[str] = field(default_factory=set)  # addresses that no node has changed yet
-    is_partial: bool = False  # the second plan lacks a node or a step
     copies: Mapping[str, str] = field(default_factory=dict)  # VM with disks to copy -> its node
 
 
@@ -66,7 +65,7 @@ class Run:
 
     began: float | None = None  # progress lines count from here
     out: tuple[str, ...] = ()  # nodes that take no part
-    silent: set[str] = field(default_factory=set)  # former minions that were waited for in vain
+    absent: set[str] = field(default_factory=set)  # offline or former nodes, asked in vain
     in_use: Sequence[str] = ("they were not checked when this run began",)  # why hosts are not new
     is_new: bool = False  # Pacemaker has never run on any of the hosts
     skips_fenced: bool = False  # a fenced host gets no time to show that it is up again

@@ -27,6 +27,8 @@ from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
+# Costly, and judged by no gate and no step after one.
+_FOR_REPORTS = {Aspect.RESTARTS, Aspect.VM_BACKUPS, Aspect.EVENTS, Aspect.SERVICES}
 _SETTLE = 30  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
 
 
@@ -57,6 +59,7 @@ def check_gate(
             problems += _write_test_files(master, cluster, pillar)
     if gate.is_thorough or not (writing and master.run.is_unjudged):
         needs = USUAL | {Aspect.EXAMINATION} if gate.is_thorough else USUAL
+        needs = needs if gate.is_validation else needs - _FOR_REPORTS
         observe(master, cluster, pillar, needs, settle=_SETTLE)
     master.run.is_unjudged, snapshot = False, latest(master, spec)
     problems += gate.problems(cluster, snapshot)

@@ -104,7 +104,7 @@ class Job:
         if not test:
             job._await_earlier_run()
         idle = {name for name, it in job.snapshot.each(MinionState).items() if not it.busy}
-        for name in marks.keys() & (idle | master.absent):
+        for name in marks.keys() & (idle | master.run.absent):
             for mark in marks[name]:
                 files.remove(mark)
         job._refuse_blind()

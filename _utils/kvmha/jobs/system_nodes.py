@@ -120,7 +120,7 @@ class Nodes:
 
         Hosts that this command has found absent are waited for only if no other is asked.
         """
-        absent = self.master.absent
+        absent = self.master.run.absent
         waits = {} if absent.issuperset(nodes) else dict.fromkeys(absent, Wait.NO)
         return self.try_until(lambda _: waits, nodes, function, *args, **kwargs)
 
@@ -177,7 +177,7 @@ class Nodes:
             return waits(answers)
 
         read(self.replies(nodes, function, kwargs, read))
-        self.master.absent.difference_update(n for n in answers if not is_silent(answers[n]))
+        self.master.run.absent.difference_update(n for n in answers if not is_silent(answers[n]))
         return {node: answers.get(node, SILENT) for node in self.minions if node in nodes}
 
     def replies(

@@ -38,7 +38,7 @@ def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 
 def of_answers(master: Master, cluster: ClusterSpec, planned: survey.Answers) -> Plan:
-    """Return the same by the answers to ``kvmha_observe.plan``, without another question."""
+    """Return the same by the answers to the survey, without another question."""
     keys = {
         node: Unknown(str(answer.ssh["error"])) if "error" in answer.ssh else answer.ssh
         for node, answer in planned.items()

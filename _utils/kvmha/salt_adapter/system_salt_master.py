@@ -41,7 +41,6 @@ class Master:
     pillar: Mapping[str, Any]
     run: Run = field(default_factory=Run)
     simulation: World | None = None
-    absent: set[str] = field(default_factory=set)  # silent hosts that the others report as down
 
     def __post_init__(self) -> None:
         """Raise KvmhaError unless this process runs on the master."""

@@ -40,7 +40,7 @@ def follow(
     aspects = LOCAL | {Aspect.CONFIGURATION} if light else _SHOWN
 
     def snapshot() -> Snapshot:
-        master.absent.clear()  # a host that boots answers before it is a member
+        master.run.absent.clear()  # a host that boots answers before it is a member
         return system_gather.observe_cluster(nodes, aspects)
 
     looks = watch.follow(

@@ -51,7 +51,7 @@ class Nodes(PlanningNodes):
     def sls(self, name, asked):
         return {"a_|-b_|-c_|-d": {"result": True, "changes": {name: asked["mods"]}}}
 
-    def restart_plan(self, _name, _asked):
+    def plan_restart(self, _name, _asked):
         return Plan().to_dict()
 
 
@@ -78,7 +78,7 @@ def test_a_validated_cluster_tells_where_vms_run(states, nodes):
     ret = states.validated("it")
     assert ret["result"] is True, ret["comment"]
     assert ret["comment"] == "web1 runs on ha-host1, guest answers"
-    assert nodes.asked.count("filesystem.write_test_files") == 1
+    assert nodes.asked.count("write_test_files") == 1
 
 
 def test_cpu_time_fails_no_deployment_and_proves_no_guest(states, changed):
@@ -95,13 +95,13 @@ def test_a_deployment_waits_for_a_stop_and_tells_that_the_power_was_cut(states, 
     host |= {"transitions": {"vm-web1": {"state": "stopping"}}, "power_cuts": {"db1": 1}}
 
     def observe(name, asked):
-        if nodes.asked.count("kvmha_observe.node") == 2:
+        if nodes.asked.count("observe") == 2:
             host.update(transitions={}, power_cuts={"db1": 1, "web1": 60})
         return look(name, asked)
 
     nodes.observe = observe
     ret = states.gate("it", "vms")
-    assert ret["result"] is True and nodes.asked.count("kvmha_observe.node") == 2
+    assert ret["result"] is True and nodes.asked.count("observe") == 2
     (note,) = ret["plan"]["notes"]
     assert note.startswith("web1 did not shut down: its power was cut on ha-host1 at 1970-01-01")
 
@@ -125,7 +125,7 @@ def test_a_filesystem_that_is_not_shared_is_no_validated_cluster(states, nodes):
 def test_a_preview_of_the_validation_writes_nothing(states, nodes):
     states.__opts__["test"] = True
     assert states.validated("it")["result"] is True
-    assert nodes.asked == ["kvmha_observe.node"]
+    assert nodes.asked == ["observe"]
 
 
 @pytest.mark.parametrize("used", [[], ["Pacemaker has run there before"]])
@@ -288,9 +288,7 @@ def test_what_all_nodes_must_agree_on_waits_for_the_end_of_a_maintenance(without
 def test_a_node_is_added_to_a_cluster_that_has_its_key(deployed, nodes):
     folder = Path(deployed.__opts__["conf_file"]).parent / "kvmha/alpha"
     (folder / "members.json").write_text(json.dumps(["ha-host1", "ha-host2"]))
-    nodes.authkey_proof = lambda _name, asked: {
-        "proof": sign(folder / "authkey", asked["challenge"])
-    }
+    nodes.prove_key = lambda _name, asked: sign(folder / "authkey", asked["challenge"])
     assert "master:members[alpha]" in deployed.planned("planned")["changes"]
 
 

@@ -84,7 +84,7 @@ def _removal(job: Job) -> _Removal:
         doubts := job.snapshot.unknown(Aspect.CRM, sorted(present - {*removal.running}))
     ):
         raise Refused("\n".join(doubts), hint="salt-run kvmha.status")
-    silent = job.master.run.silent
+    silent = job.master.run.absent
     fenced = {name for name in removal.ids if is_fenced(job.snapshot, name)}
     # Only the minion of a host that answers can tell its node's name.
     dead = {*minions} if fenced == {*removal.ids} else {*minions} & fenced
