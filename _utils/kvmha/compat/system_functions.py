@@ -1,4 +1,4 @@
-"""The Salt functions of earlier releases, each with its arguments and what does its work today."""
+"""The Salt functions of earlier releases, each with its arguments and its adapter."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the nodes' functions of release 6571236 did; ``salt`` are the globals of their module."""
+"""The nodes' functions of release 6571236; ``salt`` are the globals of their module."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the master's functions of release 6571236 did, by today's jobs."""
+"""The master's functions of release 6571236, on top of today's jobs."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def failover_apply(master: Master, expect: str | None = None) -> dict[str, Any]:
 
 
 def gate(master: Master, name: str) -> list[str]:
-    """Look once, and return what keeps the gate ``name`` closed."""
+    """Look once, and return the problems that keep the gate ``name`` closed."""
     return list(health.check_gate(master, name)["problems"])
 
 

@@ -9,6 +9,7 @@ import pytest
 
 from kvmha.adoption import desired as adoption
 from kvmha.core.errors import Refused
+from kvmha.core.serialize import from_dict
 from kvmha.corosync import desired, diff, export, format_conf, validate_version
 from kvmha.pillar import load
 from tests.conftest import ROOT
@@ -32,7 +33,7 @@ def found(case: str, version: int):
         "cib": {},
     }
     return format_conf.parse(text), {
-        name: adoption.Found(name, **common) for name in names.values()
+        name: from_dict(adoption.Found, common | {"name": name}) for name in names.values()
     }
 
 

@@ -67,7 +67,7 @@ def _key(job: Job, nodes: Answers) -> Iterator[Step]:
     """The quorate nodes decide; in a stopped cluster, all do."""
     master, cluster = job.master, job.cluster
     held = {node: host.key for node, host in nodes.items() if host.key}
-    held = {node: key for node, key in held.items() if nodes[node].is_quorate} or held
+    held = {node: key for node, key in held.items() if nodes[node].node.is_quorate} or held
     if not held or "kvmha_authkey" in master.pillar:
         return
     if len(set(held.values())) > 1:
