@@ -77,7 +77,9 @@ def test_answers_of_nodes_are_printable(example):
 def test_one_node_that_talks_nonsense_does_not_hide_the_others(example, answer):
     spec = load(example("lab"))
     first, second, _ = (node.name for node in spec.nodes)
-    snapshot = snapshot_from(spec, {first: answer, second: {"dc": FAKED}}, 0.0)
+    snapshot = snapshot_from(
+        spec, {first: {"answered": True, **answer}, second: {"answered": True, "dc": FAKED}}, 0.0
+    )
     assert snapshot.nodes[1].crm.dc == "lost The cluster is up."
     assert snapshot.nodes[0].name == first
     assert "invalid response" in snapshot.nodes[0].failure

@@ -14,7 +14,14 @@ BOTH = ["ha-host1", "ha-host2"]
 
 def inactive(spec, **where):
     """Return what is wrong with the volumes when Pacemaker has them active on these nodes."""
-    node = {"pacemaker": True, "corosync": True, "quorate": True, "members": BOTH, "online": BOTH}
+    node = {
+        "answered": True,
+        "pacemaker": True,
+        "corosync": True,
+        "quorate": True,
+        "members": BOTH,
+        "online": BOTH,
+    }
     resources = {f"lv-vg--vms-{name}": nodes for name, nodes in where.items()}
     snapshot = snapshot_from(spec, {"ha-host1": {**node, "resources": resources}}, 0.0)
     problems = problems_storage.storage(spec, combined(spec, snapshot))
