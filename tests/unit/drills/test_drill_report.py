@@ -351,7 +351,8 @@ def test_the_manuals_pictures_are_what_the_tool_draws(tmp_path):
 
 def test_who_has_no_drawsvg_is_told_how_to_get_it(monkeypatch):
     monkeypatch.setitem(sys.modules, "drawsvg", None)
-    for name in [name for name in sys.modules if name.startswith("kvmha.drills.report.")]:
+    drawing = ("kvmha.drills.report.", "kvmha.observing.views.page.")
+    for name in [name for name in sys.modules if name.startswith(drawing)]:
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.delattr(report, "page", raising=False)
     with pytest.raises(KvmhaError, match="salt-pip install drawsvg"):
