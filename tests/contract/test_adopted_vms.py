@@ -100,7 +100,9 @@ def test_the_status_lists_them_and_no_gate_waits_for_one_that_is_down(nodes, mas
 
 def test_patch_and_maintenance_move_them_and_check_those_moves(nodes, master, monkeypatch):
     checked, verdict = [], []
-    monkeypatch.setattr(migration, "check_moves", lambda _, moves: checked.extend(moves) or verdict)
+    monkeypatch.setattr(
+        migration, "check_moves", lambda _, moves, **_more: checked.extend(moves) or verdict
+    )
     impact = "\n".join(patch.apply(master(), allow=ALLOW, test=True)["impact"])
     assert "guest_wiki migrates live from ha-host1" in impact
     assert {(move.vm, move.source, move.is_live) for move in checked} == {
@@ -121,7 +123,7 @@ def test_a_host_stays_in_standby_if_a_vm_could_not_return_to_it(nodes, master, m
     text = standby._propose(nodes.runner, standby.standby(["ha-host1"], "patch"), nodes.text).new
     text = simulation.played(nodes.runner, text)
     nodes.runner.path.write_text(text.replace('score="100"', 'score="INFINITY"'))
-    monkeypatch.setattr(migration, "check_moves", lambda _, moves: [repr(moves)])
+    monkeypatch.setattr(migration, "check_moves", lambda _, moves, **_more: [repr(moves)])
     job = Job.begin(master(), "a test", test=True)
     job.allowed = job.allowance(ALLOW)
     with pytest.raises(Refused, match=r"stays in standby.*\n.*'wiki'[^)]*target='ha-host1'"):

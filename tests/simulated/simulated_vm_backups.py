@@ -9,6 +9,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock
 from kvmha.migration.offers import Offer
+from kvmha.observing.facts.aspects import Tasks
 from kvmha.vm_backup.system_node import Outcome
 from kvmha.vms.tasks.record import BACKUP, GIVING_WAY, Record
 from tests.simulated.cluster_model import Violation
@@ -26,7 +27,7 @@ class NodeWithVmBackups(Node):
 
     def _observed(self) -> ObservedNode:
         jobs = {vm: Record(vm, kind, self.host.name, 0).job for vm, kind in self._busy().items()}
-        return replace(super()._observed(), jobs=jobs)
+        return replace(super()._observed(), tasks=Tasks(jobs))
 
     def migration__offer(self, question: Answer) -> Offer:
         offer, jobs = super().migration__offer(question), ("a job is running: Backup",)
