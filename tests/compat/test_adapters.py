@@ -17,10 +17,12 @@ from kvmha.core.runner import Result, Runner
 from kvmha.deployment import system_failover
 from kvmha.jobs import system_lock
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.salt_adapter.system_salt_world import SaltWorld
 from kvmha.storage import system_marks
 from kvmha.vms.adopt import system as adopt_system
 from kvmha.vms.domain import desired as domain_desired
 from tests.conftest import ROOT
+from tests.fleet.minions import finished_job
 from tests.simulated.conftest import site_with  # noqa: F401 - a fixture
 from tests.simulated.real_modules import salt_module
 from tests.unit.master.test_failover_proof import Nodes
@@ -110,12 +112,12 @@ def test_spec_takes_the_place_of_the_pillar(master, site):
 
 
 def test_explain_asks_the_nodes(master, monkeypatch):
-    def publish(minions, function, kwargs):
-        answer = {"error": f"no {kwargs['vm']} for {function}"}
-        yield {minion: {"ret": answer, "retcode": 0} for minion in minions}
+    def start(_world, minions, _function, request, _tell):
+        error = {"ret": f"no {request['arguments']['vm']} here", "retcode": 1}
+        return finished_job(dict.fromkeys(minions, error))
 
-    monkeypatch.setattr(Master, "publish", staticmethod(publish))
-    with pytest.raises(CommandExecutionError, match=r"no web9 for kvmha_observe\.explain"):
+    monkeypatch.setattr(SaltWorld, "start", start)
+    with pytest.raises(CommandExecutionError, match="no web9 here"):
         master.type("kvmha_status.explain web9")
 
 
@@ -168,7 +170,7 @@ def test_a_vm_is_adopted_by_plan_and_apply(master, site):
 
 def test_a_failover_is_proven_once_and_only_by_its_plan(master, example, monkeypatch):
     nodes, spec = Nodes(), example("lab")
-    monkeypatch.setattr(Master, "cmd", lambda _master, *args, **more: nodes.cmd(*args, **more))
+    monkeypatch.setattr(SaltWorld, "start", nodes.start)
     monkeypatch.setattr(system_failover, "validate", lambda _master, _spec: [])
     todo = master["kvmha_master.failover_plan"](spec)
     with pytest.raises(CommandExecutionError, match=f"expect={todo['digest']}"):

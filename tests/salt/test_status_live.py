@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from salt.utils.event import get_master_event
 
-from kvmha.jobs.system_nodes import SILENT, Nodes, Wait
+from kvmha.jobs.system_nodes import Nodes, Wait
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 

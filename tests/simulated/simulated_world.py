@@ -31,8 +31,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm_list import system_node as vm_list
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed
-from kvmha.salt_adapter.system_salt_world import Replies
-from kvmha.salt_adapter.waiting import WORKING
+from kvmha.salt_adapter.waiting import WORKING, Replies
 from kvmha.vms import system_lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
@@ -143,10 +142,8 @@ class SimulatedWorld:
         due = [(self.clock() + self.lag.get(name, 0), name, it) for name, it in replies.items()]
         yield SimulatedJob(self, minions, due)
 
-    def cmd(
-        self, minions: list[str], function: str, kwargs: dict[str, Any], **timeouts: int
-    ) -> Replies:
-        """Let each host that is on answer. That takes a second, and the timeout if one is off."""
+    def cmd(self, minions: list[str], function: str, kwargs: dict[str, Any]) -> Replies:
+        """Let each host that is on answer. That takes a second."""
         self._stop_if_killed()
         if (records := self.records()) != self._records:
             self._records = records
@@ -157,19 +154,10 @@ class SimulatedWorld:
             self.cluster.log.append(line)
         alive = [name for name in minions if self.cluster.hosts[name].is_on]
         replies = {name: self._reply(name, function, kwargs) for name in alive}
-        self.cluster.pass_time(1 if alive == minions else timeouts.get("timeout", 1))
+        self.cluster.pass_time(1)
         if line:
             self._step(line)
         return replies
-
-    def publish(
-        self, minions: list[str], function: str, kwargs: dict[str, Any]
-    ) -> Iterator[Replies | None]:
-        """Yield the replies, then None each second."""
-        yield self.cmd(minions, function, kwargs)
-        while True:
-            self.pause(1)
-            yield None
 
     def sync(self, minions: list[str], seconds: int) -> None:
         """Do nothing: the nodes have the master's code."""

@@ -41,7 +41,7 @@ from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.rolling_restart import system_master as restart
-from kvmha.salt_adapter.call_minions import doubtful
+from kvmha.salt_adapter.master_pillar import doubtful
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec

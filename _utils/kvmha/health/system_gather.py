@@ -16,8 +16,6 @@ from kvmha.observing.facts.aspects import (
 )
 from kvmha.observing.facts.system import observe
 
-SILENT = 5.0
-
 
 def observe_cluster(
     nodes: Nodes,

@@ -139,7 +139,8 @@ class Job:
 
     def _await_earlier_run(self) -> None:
         def busy(snapshot: Snapshot) -> list[str]:
-            return [name for name, it in snapshot.each(MinionState).items() if it.busy]
+            heard = (node for node in snapshot.nodes if node.answered and not node.failure)
+            return [it.name for it in heard if isinstance(it.minion, Unknown) or it.minion.busy]
 
         def still_busy() -> list[str]:
             return busy(gather.observe_cluster(self.nodes, [Aspect.MINION], names=names))

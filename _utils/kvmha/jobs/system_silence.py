@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Collection
 
 from kvmha.core.errors import Problem
 from kvmha.core.salt_commands import salt_call
@@ -38,7 +37,7 @@ _HOST_RUNS = (
 
 
 def causes(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Problem]:
-    """Return a problem for each silent node of which more is known than that."""
+    """Return the known cause for each unreachable minion."""
     problems = []
     for node in cluster.nodes:
         if snapshot.node(node.name).answered or node.name in snapshot.out_of_service:
@@ -49,14 +48,6 @@ def causes(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Pro
             hint = cause[1].format(shlex.quote(node.minion_id), salt_call(), keys)
             problems.append(Problem(node.name, cause[0], hint, code="MINION_UNREACHABLE"))
     return problems
-
-
-def still_silent(master: Master, minions: Collection[str]) -> set[str]:
-    """Return which ``minions`` of fenced hosts give no sign of life within five seconds."""
-    if not minions:
-        return set()
-    replies = master.cmd(sorted(minions), "test.ping", timeout=2, gather_job_timeout=3)
-    return {*minions} - {*replies}
 
 
 def _of_key(master: Master, minion: str) -> tuple[str, str] | None:

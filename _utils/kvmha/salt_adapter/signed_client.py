@@ -24,7 +24,7 @@ _SIGNED = {"tgt_type": "list", "module_executors": [EXECUTOR, "direct_call"]}
 class SignedClient(LocalClient):  # type: ignore[misc]
     """A client that hears nothing but signed answers of ``minions``.
 
-    Any other accepted minion can sign, too, and Salt would wait for it. ``unsigned`` are the ids in
+    Any other accepted minion can sign, too. ``unsigned`` are the ids in
     whose name something else came.
     """
 
@@ -32,24 +32,6 @@ class SignedClient(LocalClient):  # type: ignore[misc]
         super().__init__(mopts=client_config(conf_file))
         self.unsigned: set[str] = set()
         self.is_signed, self._minions = checker(self.opts), frozenset(minions)
-        self._inquiries: set[str] = set()
-
-    def gather_job_info(self, *args: Any, **kwargs: Any) -> Any:
-        """Ask whether a job still runs, and remember the id of that question."""
-        inquiry = super().gather_job_info(*args, **kwargs)
-        self._inquiries.add(inquiry.get("jid"))
-        return inquiry
-
-    def get_returns_no_block(
-        self, tag: str, match_type: str | None = None
-    ) -> Iterator[dict[str, Any] | None]:
-        """Yield the signed answers among the events below ``tag``, None while nothing comes.
-
-        All that Salt's client hears of a job, it hears by this method.
-        """
-        for event in super().get_returns_no_block(tag, match_type):
-            if event is None or (event := self.answer(event)):
-                yield event
 
     def answer(self, event: Mapping[str, Any]) -> dict[str, Any] | None:
         """Return ``event`` with the answer that a minion has signed for that job, else None."""
@@ -66,9 +48,6 @@ class SignedClient(LocalClient):  # type: ignore[misc]
             return None
         if packed:
             answer, success = unpacked(self.opts, signed)
-        if job in self._inquiries:  # Salt's client trusts the shape of these answers
-            is_running = success and isinstance(answer, Mapping) and "jid" in answer
-            answer, success = {"jid": ""} if is_running else {}, True
         data = {"id": minion, "jid": job, "return": answer, "retcode": int(not success)}
         return {"tag": event["tag"], "data": data}
 
@@ -110,7 +89,8 @@ class SignedJob:
             return dict.fromkeys(self._client.unsigned, UNSIGNED)
         data = answer["data"]
         if data["jid"] != self._jid:
-            return {data["id"]: WORKING} if data["return"] else {}
+            is_running = isinstance(data["return"], Mapping) and "jid" in data["return"]
+            return {data["id"]: WORKING} if is_running else {}
         return {data["id"]: {"ret": data["return"], "retcode": data["retcode"]}}
 
 
@@ -127,27 +107,6 @@ def start(
         yield SignedJob(client, minions, function, kwargs, tell)
 
 
-def cmd(
-    conf_file: str, minions: list[str], function: str, kwargs: dict[str, Any], **options: Any
-) -> dict[str, dict[str, Any]]:
-    """Return minion -> answer, as ``saltutil.cmd`` does, UNSIGNED where none was signed.
-
-    ``conf_file`` is the master's configuration, ``options`` are ``timeout`` and
-    ``gather_job_timeout``, in seconds, and ``is_enough``, which ends the wait for more answers.
-    """
-    is_enough = options.pop("is_enough", lambda _answers: False)
-    answers: dict[str, dict[str, Any]] = {}
-    with (
-        SignedClient(conf_file, minions) as client,
-        closing(client.cmd_iter(minions, function, kwarg=kwargs, **_SIGNED, **options)) as replies,
-    ):
-        for reply in replies:
-            answers |= reply
-            if answers.keys() >= set(minions) or is_enough(answers):
-                break
-        return {name: UNSIGNED for name in minions if name in client.unsigned} | answers
-
-
 def sync(conf_file: str, minions: list[str], *, timeout: int) -> None:
     """Have ``minions`` fetch our modules, without which they cannot sign.
 
@@ -161,21 +120,3 @@ def sync(conf_file: str, minions: list[str], *, timeout: int) -> None:
         for count, _ in enumerate(replies, start=1):
             if count == len(minions):
                 break
-
-
-def publish(
-    conf_file: str, minions: list[str], function: str, kwargs: dict[str, Any]
-) -> Iterator[dict[str, dict[str, Any]] | None]:
-    """Yield what ``minions`` say as it comes, else None; see ``call_minions_fast``."""
-    with SignedClient(conf_file, minions) as client:
-        job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED)
-        missing = set(job.get("minions", ()))
-        while missing:
-            event = client.event.get_event(wait=0.25, tag=f"salt/job/{job['jid']}/ret/", full=True)
-            answer = client.answer(event) if event else None
-            if answer is None:
-                yield dict.fromkeys(client.unsigned & missing, UNSIGNED) or None
-                continue
-            data = answer["data"]
-            missing.discard(data["id"])
-            yield {data["id"]: {"ret": data["return"], "retcode": data["retcode"]}}

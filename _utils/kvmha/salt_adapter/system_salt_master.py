@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
-from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
@@ -20,9 +19,8 @@ from kvmha.jobs.run_record import Run, run_of
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
-from kvmha.salt_adapter.call_minions import own_pillar
+from kvmha.salt_adapter.master_pillar import own_pillar
 from kvmha.salt_adapter.modules import guard
-from kvmha.salt_adapter.progress_events import heard
 from kvmha.salt_adapter.system_salt_pillar import DOCUMENT, compiled, document_of_node
 from kvmha.salt_adapter.system_salt_world import SaltWorld, World
 from kvmha.spec.cluster import ClusterSpec
@@ -153,17 +151,6 @@ class Master:
         path = self.folder_of(cluster) / name
         return records.parse_cache(kind, files.read(path), path)
 
-    def cmd(self, minions: list[str], function: str, **options: Any) -> dict[str, dict[str, Any]]:
-        """Call a function on minions like ``saltutil.cmd``, but accept only signed answers.
-
-        After ``timeout`` seconds, Salt asks which minions still run the job. It waits for their
-        replies for ``gather_job_timeout``, but at least ``patience`` seconds.
-        """
-        kwargs = options.pop("kwarg", {})
-        if patience := options.pop("patience", 0):
-            options["gather_job_timeout"] = max(patience, self.opts.get("gather_job_timeout", 0))
-        return self.world.cmd(minions, function, kwargs, **options)
-
     def sync(self, cluster: ClusterSpec, nodes: Collection[str]) -> None:
         """Have ``nodes`` fetch our modules. A process keeps the library that it loaded before."""
         minions = [node.minion_id for node in cluster.nodes if node.name in nodes]
@@ -179,11 +166,6 @@ class Master:
         """The version of Salt on the master."""
         return str(self.opts["grains"].get("saltversion", ""))
 
-    @property
-    def publish(self) -> Callable[..., Any]:
-        """The function that ``call_minions_fast`` publishes jobs with."""
-        return self.world.publish
-
     def progress(self, text: str, jid: str = "") -> None:
         """Print a progress line to standard error. With a job's ``jid``, also fire an event."""
         if self.run.began is None:
@@ -192,12 +174,6 @@ class Master:
             progress.say(text, self.world.clock() - self.run.began)
         if jid:
             self.send_event(f"salt/run/{jid}/progress", {"message": text})
-
-    def showing_progress(self) -> AbstractContextManager[None]:
-        """Print the progress lines of nodes while the block runs."""
-        if self.simulation or self.opts.get("quiet"):
-            return nullcontext()
-        return heard(self.opts, members.nodes, self.progress)
 
     def send_event(self, tag: str, data: dict[str, Any]) -> None:
         """Put an event on the master's bus."""

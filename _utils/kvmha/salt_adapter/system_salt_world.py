@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -13,7 +13,6 @@ from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_pillar import forget
 from kvmha.salt_adapter.waiting import SaltJob
 
-Replies = dict[str, dict[str, Any]]  # minion -> its answer under "ret", and "retcode"
 # These ask the master for the pillar, which may have a new document or new keys.
 _READ_PILLAR = (".system_node_plan.survey", "state.sls")
 
@@ -25,19 +24,6 @@ class World(Protocol):
         self, minions: list[str], function: str, kwargs: dict[str, Any], tell: Callable[[str], None]
     ) -> AbstractContextManager[SaltJob]:
         """Publish ``function``. ``tell`` gets the progress lines of ``minions``."""
-
-    def cmd(
-        self, minions: list[str], function: str, kwargs: dict[str, Any], **options: Any
-    ) -> Replies:
-        """Call ``function`` and wait for the minions that work on it; silent ones are missing.
-
-        ``options`` are those of ``signed_client.cmd``.
-        """
-
-    def publish(
-        self, minions: list[str], function: str, kwargs: dict[str, Any]
-    ) -> Iterator[Replies | None]:
-        """Call ``function``; yield replies as they come, and None at least once a second."""
 
     def sync(self, minions: list[str], seconds: int) -> None:
         """Have ``minions`` fetch kvmha's modules."""
@@ -65,20 +51,6 @@ class SaltWorld:
         if kwargs.get("name", function).endswith(_READ_PILLAR):
             forget(self.opts, minions)
         return signed_client.start(self.opts["conf_file"], minions, function, kwargs, tell)
-
-    def cmd(
-        self, minions: list[str], function: str, kwargs: dict[str, Any], **options: Any
-    ) -> Replies:
-        """Return the signed replies."""
-        if function in _READ_PILLAR:
-            forget(self.opts, minions)
-        return signed_client.cmd(self.opts["conf_file"], minions, function, kwargs, **options)
-
-    def publish(
-        self, minions: list[str], function: str, kwargs: dict[str, Any]
-    ) -> Iterator[Replies | None]:
-        """Yield the signed replies."""
-        return signed_client.publish(self.opts["conf_file"], minions, function, kwargs)
 
     def sync(self, minions: list[str], seconds: int) -> None:
         """Run ``saltutil.sync_all``."""

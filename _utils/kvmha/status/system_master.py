@@ -16,7 +16,7 @@ from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_silence as silence
 from kvmha.jobs.system_nodes import SILENT, Nodes, Wait, is_silent
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
-from kvmha.salt_adapter.call_minions import doubtful
+from kvmha.salt_adapter.master_pillar import doubtful
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.status.figures import Figures
 from kvmha.status.system_deleted import deleted_vms

@@ -18,12 +18,10 @@ from tests.unit.health.conftest import facts, healthy, spec  # noqa: F401 - fixt
 def make_master(monkeypatch, tmp_path) -> Callable[..., Master]:
     """Return a function that makes a master with a pillar, whose minions are ``nodes``.
 
-    ``nodes.cmd`` is called as ``Master.cmd`` is; ``run`` has fields of its ``Run``.
+    ``nodes.cmd`` returns their replies; ``run`` has fields of its ``Run``.
     """
 
     def make(nodes: Any, pillar: dict[str, Any], **run: Any) -> Master:
-        monkeypatch.setattr(Master, "cmd", lambda _master, *args, **more: nodes.cmd(*args, **more))
-
         def start(_world, minions, function, kwargs, _tell):
             """A stand-in for a Salt job: silent minions are given up at once."""
             replies = nodes.cmd(minions, function, kwarg=kwargs)

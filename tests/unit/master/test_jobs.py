@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 from kvmha.core.errors import Refused
@@ -9,6 +11,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import desired
 from kvmha.corosync.diff import diff
+from kvmha.jobs.system_checks import plan_votes
 from kvmha.operations.patch import system_master as patch
 from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.operations.vm_restart import system_master as vm_restart
@@ -25,12 +28,15 @@ class Stopped:
         conf = desired.build(load(deployed), None)
         self.plan = Plan(tuple(diff(conf, desired.build(load(edited), conf), running=False)))
 
-    def cmd(self, minions, function, **_options):
+    def cmd(self, minions, _function, kwarg):
         def answer(name):
             node = observed(name, answered=True, held=True)
-            return self.plan.to_dict() if function == "corosync.plan" else to_dict(node)
+            here = SimpleNamespace(
+                minion=SimpleNamespace(salt={"corosync.plan": self.plan.to_dict})
+            )
+            return (plan_votes(here) if kwarg["name"].endswith("plan_votes") else node).to_dict()
 
-        return {name: {"ret": answer(name), "retcode": 0} for name in minions}
+        return {name: {"ret": {"result": answer(name)}} for name in minions}
 
 
 @pytest.mark.parametrize("count", [2, 4])
@@ -59,7 +65,7 @@ class Busy:
             )
             return to_dict(node) | {"errors": {"pacemaker": "stopped after 5 s"}}
 
-        return {name: {"ret": answer(name), "retcode": 0} for name in minions}
+        return {name: {"ret": {"result": answer(name)}} for name in minions}
 
 
 def test_no_vm_is_called_foreign_because_pacemaker_was_late(make_master, example):
@@ -70,29 +76,24 @@ def test_no_vm_is_called_foreign_because_pacemaker_was_late(make_master, example
 
 
 class Restarting:
-    """Nodes of a healthy cluster; after the restart, the host of web1 has the power ``cuts``.
+    """Nodes of a healthy cluster; after the restart, the host of web1 has the power ``cuts``."""
 
-    Unless the node ``tells`` them with its result, it has the code of an earlier release.
-    """
+    def __init__(self, healthy, cuts) -> None:
+        self.healthy, self.cuts = healthy, cuts
 
-    def __init__(self, healthy, cuts, tells) -> None:
-        self.healthy, self.cuts, self.tells = healthy, cuts, tells
-
-    def cmd(self, minions, function, **_options):
+    def cmd(self, minions, _function, kwarg):
         plan = Plan((Change(Action.RUN, "vm:web1", None, "restart"),)).to_dict()
-        if function.endswith("restart_vm_apply"):
-            incidents = {"power_cuts": self.cuts, "failed_migrations": {}}
-            (plan if self.tells else self.healthy["ha-host1"]).update(incidents)
-        answers = self.healthy if function == "kvmha_observe.node" else dict.fromkeys(minions, plan)
-        return {name: {"ret": answers[name], "retcode": 0} for name in minions}
+        if kwarg["name"].endswith("first_look"):
+            return {
+                it: {"ret": {"result": {"node": self.healthy[it] | {"name": it}}}} for it in minions
+            }
+        cuts = {"power_cuts": self.cuts} if "confirm" in kwarg else {}
+        return {name: {"ret": {"result": plan} | cuts} for name in minions}
 
 
 @pytest.mark.parametrize(("cuts", "count"), [({}, 0), ({"web1": 5}, 0), ({"web1": 60}, 1)])
-@pytest.mark.parametrize("tells", [True, False])
-def test_a_restart_tells_its_own_power_cut_only(
-    make_master, example, healthy, cuts, count, *, tells
-):
+def test_a_restart_tells_its_own_power_cut_only(make_master, example, healthy, cuts, count):
     healthy["ha-host1"]["power_cuts"] = {"web1": 5}
-    master = make_master(Restarting(healthy, cuts, tells), {"kvmha": example("lab")})
+    master = make_master(Restarting(healthy, cuts), {"kvmha": example("lab")})
     notes = vm_restart.apply(master, ["web1"], confirm="web1")["notes"]
     assert sum("web1 did not shut down: its power was cut" in note for note in notes) == count

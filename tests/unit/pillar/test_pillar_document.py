@@ -7,7 +7,7 @@ import pytest
 from kvmha.jobs.system_node_calls import Minion
 from kvmha.pillar import load
 from kvmha.pillar.document import PillarDiffers, digest, own_document
-from kvmha.salt_adapter.call_minions import own_pillar
+from kvmha.salt_adapter.master_pillar import own_pillar
 
 
 def test_own_pillar_a_document_or_its_digest(example):
@@ -69,7 +69,7 @@ def test_a_node_with_an_old_pillar_reads_it_again(example, monkeypatch):
     )
 
     def minion(wanted):
-        salt = {"saltutil.refresh_pillar": lambda wait: refreshes.append(wait)}
+        salt = {"saltutil.refresh_pillar": lambda **given: refreshes.append(given["wait"])}
         opts = {"id": "ha-host1", "master_uri": "a stand-in"}
         return Minion(opts=opts, pillar={"kvmha": {"old": 1}}, salt=salt, digest=digest(wanted))
 

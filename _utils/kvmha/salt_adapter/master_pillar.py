@@ -1,0 +1,36 @@
+"""The cluster in the master's own pillar."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from kvmha.core.errors import KvmhaError, Problem
+from kvmha.pillar import doubts, load
+from kvmha.pillar import format_file as pillar_file
+from kvmha.pillar.document import digest, own_document
+from kvmha.schema.fields import fields_of
+from kvmha.spec.cluster import ClusterSpec
+
+
+def own_pillar(
+    master: str, pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = None
+) -> tuple[str, ClusterSpec]:
+    """Return the digest of the master's document, for ``spec`` of the nodes, and the cluster.
+
+    ``master`` is the id by which the master asks for its own ``pillar``. KvmhaError without any.
+    """
+    document = own_document(pillar, spec)
+    if not document:
+        raise KvmhaError(
+            f"the master ({master}) has no pillar kvmha",
+            hint="add the master to the pillar's top file, or specify a node that has the pillar: "
+            "minion=ha-host1",
+        )
+    return digest(document), load(document)
+
+
+def doubtful(pillar: Mapping[str, Any], spec: Mapping[str, Any] | None = None) -> list[Problem]:
+    """Return the settings in the master's pillar that have no effect, each with the reason."""
+    beside = pillar_file.beside(pillar, dict(fields_of(ClusterSpec)))
+    return [*beside, *doubts(own_document(pillar, spec))]
