@@ -78,7 +78,7 @@ def test_every_code_of_the_status_is_on_its_page():
         "observing/problems/settings.py",
         "status/system_master.py",
         "jobs/system_silence.py",
-        *("health/answers.py", "health/preflight.py", "health/capacity.py", "migration/joining.py"),
+        *("health/preflight.py", "health/capacity.py", "migration/joining.py"),
         *("deployment/cluster_plan.py", "deployment/system_plan.py", "deployment/running_vms.py"),
     )
     used = {

@@ -54,12 +54,15 @@ def refusals(runner, spec):
 
 
 @pytest.mark.parametrize("name", ["in_maintenance", "fencing_device_stopped"])
-def test_crm_mon_reports_what_the_case_says(name, example, monkeypatch):
+def test_crm_mon_reports_what_the_case_says(name, example, monkeypatch, tmp_path):
     folder, spec = planted.CASES[0].with_name(name), load(example("lab"))
-    monkeypatch.setenv("CIB_file", str(folder / "cib.xml"))
+    states = "".join(f'<node_state id="{it.id}" uname="{it.name}"/>' for it in spec.nodes)
+    text = (folder / "cib.xml").read_text().replace("<status/>", f"<status>{states}</status>")
+    (tmp_path / "cib.xml").write_text(text)
+    monkeypatch.setenv("CIB_file", str(tmp_path / "cib.xml"))
     crm = to_dict(look(Runner(), spec).crm)
     seen = {"all": {"crm": {key: crm[key] for key in ("options", "flags", "troubles", "stopped")}}}
-    lines = "\n".join(planted.refusals(spec, (folder / "cib.xml").read_text(), seen))
+    lines = "\n".join(planted.refusals(spec, text, seen))
     for line in yaml.safe_load((folder / "problems.yaml").read_text()):
         assert all(part in lines for part in line.split(": "))
 

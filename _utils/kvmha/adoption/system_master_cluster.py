@@ -13,10 +13,10 @@ from kvmha.config_backup.system_master import fetch_key
 from kvmha.core import files, printable
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey
-from kvmha.health import answers
 from kvmha.health.pillar_warnings import warnings
 from kvmha.jobs.system_job import refuse
 from kvmha.jobs.system_nodes import Nodes
+from kvmha.observing.problems.grouping import grouped
 from kvmha.pillar import load
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
@@ -80,7 +80,7 @@ def _problems(pillar: dict[str, Any]) -> tuple[Problem, ...]:
 
 def _lines(changes: dict[str, dict[str, list[str]]], part: str) -> list[str]:
     listed = (Problem(node, line) for node, own in changes.items() for line in own.get(part, ()))
-    return answers.grouped(listed, changes)
+    return grouped(listed, changes)
 
 
 def _advice(changes: dict[str, dict[str, list[str]]]) -> Iterator[str]:

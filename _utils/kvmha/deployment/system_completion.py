@@ -13,11 +13,11 @@ from kvmha.deployment import system_copies as copies
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.survey import Survey
 from kvmha.health import gates, sickness
-from kvmha.health.answers import grouped
 from kvmha.host.desired_runtime import RESET
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_health import keep_as_latest
+from kvmha.observing.problems.grouping import grouped
 from kvmha.salt_adapter.system_salt_master import Master
 
 _MOST = 3  # addresses that a line names

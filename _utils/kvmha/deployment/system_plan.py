@@ -21,7 +21,6 @@ from kvmha.deployment.steps import NodeSls, Step
 from kvmha.deployment.survey import Answers, Survey
 from kvmha.health import gates
 from kvmha.health import preflight as health_preflight
-from kvmha.health.answers import by_node
 from kvmha.health.problems import problems
 from kvmha.health.snapshot import Snapshot
 from kvmha.health.status import combined
@@ -37,6 +36,7 @@ from kvmha.migration import system_joining as joining
 from kvmha.migration import system_master as migration
 from kvmha.migration.moves import moves
 from kvmha.observing.facts.aspects import Configuration, Tasks
+from kvmha.observing.problems.grouping import by_node
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
 from kvmha.operations.node_removal import system_master as removal

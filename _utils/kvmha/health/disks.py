@@ -8,8 +8,8 @@ from kvmha.core.errors import Problem
 from kvmha.disks.sources import device_sizes
 from kvmha.disks.validate_owners import claimed
 from kvmha.fencing.schema import LOST
-from kvmha.health.answers import by_node
 from kvmha.health.facts import HostDisks
+from kvmha.observing.problems.grouping import by_node
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import paths
 

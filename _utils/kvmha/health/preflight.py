@@ -10,11 +10,11 @@ from kvmha.core.salt_commands import is_managed_server
 from kvmha.core.values import duration
 from kvmha.corosync import validate_version as corosync_version
 from kvmha.health import capacity
-from kvmha.health.answers import grouped
 from kvmha.health.disks import check_disks, check_initiators, missing, spared
 from kvmha.health.facts import HostFacts
 from kvmha.health.pillar_warnings import warnings
 from kvmha.health.snapshot import Snapshot
+from kvmha.observing.problems.grouping import grouped
 from kvmha.pacemaker.desired import initial
 from kvmha.spec.cluster import ClusterSpec, Node
 

@@ -9,7 +9,6 @@ from typing import Any
 from kvmha.core.errors import Problem, texts
 from kvmha.core.unknown import Unknown
 from kvmha.health import (
-    answers,
     gates,
     guests,
     problems_cluster,
@@ -24,6 +23,7 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_checks import write_test_files
 from kvmha.jobs.system_nodes import Nodes, is_silent
 from kvmha.observing.facts.aspects import USUAL, Aspect
+from kvmha.observing.problems.grouping import grouped
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -65,7 +65,7 @@ def check_gate(
     problems += gate.problems(cluster, snapshot)
     if writing:
         problems += guests.standing(cluster, earlier(master, snapshot), snapshot)
-    lines = answers.grouped(problems, [node.name for node in cluster.nodes])
+    lines = grouped(problems, [node.name for node in cluster.nodes])
     if any(problem.resource for problem in problems):
         lines = list(dict.fromkeys([*lines, *excuses.blamed(master, snapshot)]))
     return {"problems": lines, "is_final": gates.is_final(problems)}

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import answers, gates, problems_vms
+from kvmha.health import gates, problems_vms
 from kvmha.health.status import combined
+from kvmha.observing.problems.grouping import grouped
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
 from tests.observed import flat_crm, snapshot_from
 from tests.unit.health.seen import NAMES, problems
@@ -59,7 +60,7 @@ def given_up(spec, healthy):
         for answer in healthy.values():
             answer.update(flat_crm(NOT_RUNNING | {"running": True} | status))
         closed = problems(spec, healthy, gate)
-        return gates.is_final(closed), answers.grouped(closed, healthy)
+        return gates.is_final(closed), grouped(closed, healthy)
 
     return check
 

@@ -6,7 +6,8 @@ import pytest
 
 from kvmha import __version__
 from kvmha.core.errors import Problem, texts
-from kvmha.health import answers, preflight
+from kvmha.health import preflight
+from kvmha.observing.problems.grouping import grouped
 from kvmha.pillar import load
 from tests.unit.health.seen import NAMES, SBD, STORE, change, hosts
 
@@ -67,7 +68,7 @@ def test_what_several_nodes_have_is_said_once_and_each_nodes_lines_are_together(
         Problem("a", "cold"),
         Problem("", "a: is no place"),
     ]
-    assert answers.grouped(problems, ("a", "b")) == [
+    assert grouped(problems, ("a", "b")) == [
         "b: no KVM",
         "b: no address",
         "clocks: b is late",
