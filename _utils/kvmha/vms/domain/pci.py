@@ -168,7 +168,10 @@ def _free_slot(devices: Element) -> int:
 
 
 def _unaddressed(devices: Element, kinds: tuple[str, ...]) -> list[Element]:
-    return [device for kind in kinds for device in select(devices, f"{kind}[not(address)]")]
+    paths = [f"{kind}[not(address)]" for kind in kinds]
+    if not select(devices, " | ".join(paths)):  # the usual case; a union has another order
+        return []
+    return [device for path in paths for device in select(devices, path)]
 
 
 def _used(devices: Element) -> set[Address]:
