@@ -12,6 +12,7 @@ from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.log import keep_quiet
 from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.salt_adapter.screen import for_people
+from kvmha.spec.json_schema import json_schema, schema_text
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -71,8 +72,6 @@ def schema(path: str = "") -> dict[str, Any]:
 
         salt-run kvmha.schema path=/srv/pillar/kvmha.schema.json
     """
-    from kvmha.spec.json_schema import json_schema, schema_text
-
     if not path:
         return json_schema()
     try:
