@@ -42,7 +42,9 @@ class Host:
         self.folder, self.spec, self.vm = folder, spec, spec.vms[0]
         self.xml = Path(xml_path(spec, self.vm))
         self.xml.parent.mkdir(parents=True)
-        self.xml.write_text(desired_xml(spec, self.vm, Observed()))
+        xml = desired_xml(spec, self.vm, Observed())
+        # With a panic device, a failed check waits for a dump: see test_halted_guests.py.
+        self.xml.write_text(re.sub("(?s)<panic[^>]*/>|<panic.*</panic>", "", xml))
         (self.xml.parent / "disk0.raw").write_bytes(boot_sector().ljust(1024**2, b"\x00"))
         self.params = {**vms.primitive(spec, self.vm).params[0].values}
         self.params |= {"CRM_meta_timeout": "60000", "CRM_meta_interval": "20000"}

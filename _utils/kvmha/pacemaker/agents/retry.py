@@ -216,7 +216,7 @@ round() {
     for resource in $failed; do
         is_slow=
         [[ $slow_ones != *" $resource "* ]] || is_slow=/slow
-        measure_rest && ((rest >= pause)) || continue
+        { measure_rest && ((rest >= pause)); } || continue
         [[ $stopped_ones == *" $resource "* ]] || ((rest >= memory)) || continue
         due+=("$resource" "$rest" "$is_slow")
     done

@@ -109,13 +109,14 @@ use_local_config() {
 # Adds the processes of the VM to `pids`; fails if none lives. A process that is blocked on a disk
 # while it exits has no command line, and is found through libvirt's pid file.
 find_qemu() {
-    local pid recorded file files=()
+    local pid recorded file matches files=()
     [[ ! -r $states/$name.pid ]] || read -r recorded < "$states/$name.pid"
     for pid in $(pgrep '^(qemu|kvm$)'); do
         files+=("/proc/$pid/cmdline")
         [[ $pid != "$recorded" ]] || read -rd '' _ 2> /dev/null < "${files[-1]}" || pids[pid]=$pid
     done
-    [[ ${files[*]} ]] && for file in $(grep -lszE "^guest=${name//./\\.}(,|\$)" "${files[@]}"); do
+    [[ ! ${files[*]} ]] || matches=$(grep -lszE "^guest=${name//./\\.}(,|\$)" "${files[@]}")
+    for file in $matches; do
         pid=${file//[^0-9]/}
         pids[pid]=$pid
     done
@@ -253,7 +254,8 @@ ask_until_sure() {
     local status
     use_local_config
     while within $((began + limit - 5 - now)) "$stock" monitor; status=$?; do
-        ((status)) && find_qemu || break
+        ((status)) || break
+        find_qemu || break
         sleep 1
         now
         ((now - began < (limit < 45 ? limit / 3 : 15))) || break
