@@ -60,6 +60,7 @@ class Watched(Three):
         files.write(files.below(root, system_watcher.BOOT_ID), str(time.time()))
         super().boot(
             name,
+            f"mkdir -p {root}/var; ln -sfT /var/log {root}/var/log; "
             f"ln -s /dev/zero /run/disk; {sys.executable} -m {system_watcher.__name__} {root} &",
             STORAGE_WATCH=storage_watch.SCRIPT.replace(" iflag=direct", ""),
             PYTHONPATH=str(ROOT / "_utils"),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import logging
 import threading
 import time
@@ -55,9 +56,14 @@ def _filling(root: Path) -> Iterator[Condition]:
         )
 
 
+@functools.lru_cache(maxsize=1)
+def _read_paused(root: Path, _version: float) -> tuple[str, ...]:
+    return system_paused.by_io_error(root)
+
+
 def _paused(root: Path, node: str) -> Iterator[Condition]:
     folder, now = files.below(root, _PAUSED), time.monotonic()
-    for vm in system_paused.by_io_error(root):
+    for vm in _read_paused(root, system_paused.version(root)):
         files.write(folder / vm, str(now))
     for vm, seen in _records(root, _PAUSED).items():
         if now > float(seen) + STEADY_SECONDS:

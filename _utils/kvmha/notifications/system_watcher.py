@@ -30,13 +30,13 @@ from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff, system_room
 from kvmha.pacemaker.agents.storage_watch import REPORT
-from kvmha.pacemaker.format_crm_mon import ClusterState
+from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
 
 log = logging.getLogger(__name__)
 
 MEMORY = f"/run/{NAME}/memory.json"  # systemd keeps it over a restart of the service
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
-_LOOK, _DELIVER, _SAVE, _TIMEOUT = 5.0, 1.0, 60.0, 30.0  # seconds
+_LOOK, _REUSE, _DELIVER, _SAVE, _TIMEOUT = 5.0, 30.0, 1.0, 60.0, 30.0  # seconds
 
 # A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
 # While it returns None, its problems neither begin nor end.
@@ -50,6 +50,38 @@ SOURCES: tuple[Source, ...] = (
 )
 
 
+class Observer:
+    """Asks Pacemaker only if its log shows that something may have changed. See ADR 81."""
+
+    def __init__(self, runner: Runner, root: Path) -> None:
+        self._runner, self._log = runner, files.below(root, pacemaker.LOG)
+        self._answer = NOT_RUNNING, ""
+        self._asked = 0.0
+        self._stamp: tuple[int, int] | None = None  # of the log, before the last answer
+        self._is_logging = False
+
+    def latest(self, now: float) -> tuple[ClusterState, str]:
+        """Return the result of ``observe``, which may be the last one."""
+        stamp = self._read_stamp()
+        is_quiet = self._is_logging and stamp == self._stamp
+        if not (is_quiet and self._answer[0]["quorate"] and 0 <= now - self._asked < _REUSE):
+            answer = observe(self._runner)
+            if stamp != self._stamp:
+                self._is_logging = stamp is not None
+            elif answer != self._answer:
+                self._is_logging = False
+            self._answer, self._asked, self._stamp = answer, now, stamp
+        return self._answer
+
+    def _read_stamp(self) -> tuple[int, int] | None:
+        """The time of the log would also change with a write that fails."""
+        try:
+            found = self._log.stat()
+        except OSError:
+            return None
+        return found.st_ino, found.st_size
+
+
 class Watcher:
     """Continues where this node's last watcher has ended."""
 
@@ -61,6 +93,7 @@ class Watcher:
         clock: Callable[[], float] = time.time,
     ) -> None:
         self._runner, self._root, self._sources, self._clock = runner, root, sources, clock
+        self._observer = Observer(runner, root)
         path = files.below(root, MEMORY)
         self._memory = records.parse_cache(Memory, files.read(path), path) or Memory(clock())
         self._state = read_state(root) or State()
@@ -74,7 +107,7 @@ class Watcher:
         if not (settings := outbox.read_settings(self._root)):
             return
         began = self._clock()
-        status, reports = observe(self._runner)
+        status, reports = self._observer.latest(began)
         if not status["running"]:
             self._memory = Memory(since=began)
         try:

@@ -17,6 +17,7 @@ from kvmha.pacemaker.system_cib import query as query  # noqa: PLC0414
 from kvmha.pacemaker.system_cib import require_cib as require_cib  # noqa: PLC0414
 from kvmha.pacemaker.system_verify import find_faults
 
+LOG = "/var/log/pacemaker/pacemaker.log"
 # Exit code of Pacemaker's tools (crm_exit_t, results.h).
 _NO_INPUT = 66  # what crm_verify says when it cannot ask for the CIB
 

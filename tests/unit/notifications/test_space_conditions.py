@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import threading
 from types import SimpleNamespace
 
@@ -69,6 +70,8 @@ def test_a_pause_lasts_through_an_attempt_to_resume(seen, tmp_path, monkeypatch)
         return [(item.kind, item.subject) for item in seen("h1")]
 
     assert not kinds("paused", "user")
+    os.utime(tmp_path / "h1/run/libvirt/qemu", (1, 1))  # long at rest
+    assert not seen("h1")
     assert kinds("paused", "ioerror") == kinds("running", "unpaused") == [("vm_paused", "web1")]
     monkeypatch.setattr(space, "STEADY_SECONDS", 0)
     assert not kinds("running", "unpaused")

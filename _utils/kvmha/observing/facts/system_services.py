@@ -20,9 +20,10 @@ from kvmha.notifications.desired import SETTINGS, UNIT
 from kvmha.notifications.system_state import for_status
 from kvmha.observing.facts.aspects import Authkey, Events, Services
 from kvmha.observing.facts.system_look import Look
+from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup.desired import TIMER as BACKUPS
 
-LOG = Path("/var/log/pacemaker/pacemaker.log")
+LOG = Path(pacemaker.LOG)
 _TAIL = 4 << 20  # bytes
 
 
