@@ -17,7 +17,6 @@ from kvmha.core.runner import Result, Runner
 from kvmha.deployment import system_failover
 from kvmha.jobs import system_lock
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_world import SaltWorld
 from kvmha.storage import system_marks
 from kvmha.vms.adopt import system as adopt_system
 from kvmha.vms.domain import desired as domain_desired
@@ -25,6 +24,7 @@ from tests.conftest import ROOT
 from tests.fleet.minions import finished_job
 from tests.simulated.conftest import site_with  # noqa: F401 - a fixture
 from tests.simulated.real_modules import salt_module
+from tests.simulated.simulated_world import SimulatedWorld
 from tests.unit.master.test_failover_proof import Nodes
 
 GRAINS = {"os": "Debian", "os_family": "Debian", "osrelease": "12", "osmajorrelease": 12}
@@ -116,7 +116,7 @@ def test_explain_asks_the_nodes(master, monkeypatch):
         error = {"ret": f"no {request['arguments']['vm']} here", "retcode": 1}
         return finished_job(dict.fromkeys(minions, error))
 
-    monkeypatch.setattr(SaltWorld, "start", start)
+    monkeypatch.setattr(SimulatedWorld, "start", start)
     with pytest.raises(CommandExecutionError, match="no web9 here"):
         master.type("kvmha_status.explain web9")
 
@@ -170,7 +170,7 @@ def test_a_vm_is_adopted_by_plan_and_apply(master, site):
 
 def test_a_failover_is_proven_once_and_only_by_its_plan(master, example, monkeypatch):
     nodes, spec = Nodes(), example("lab")
-    monkeypatch.setattr(SaltWorld, "start", nodes.start)
+    monkeypatch.setattr(SimulatedWorld, "start", nodes.start)
     monkeypatch.setattr(system_failover, "validate", lambda _master, _spec: [])
     todo = master["kvmha_master.failover_plan"](spec)
     with pytest.raises(CommandExecutionError, match=f"expect={todo['digest']}"):

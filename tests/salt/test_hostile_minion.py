@@ -74,7 +74,12 @@ def test_a_status_has_nothing_that_another_minion_says(salt, tmp_path):
     forged = {"quorate": True, "dc": AWAY, "answered": True, "errors": {"it": "TAKEN-OVER"}}
     asked = ("kvmha.status", "drift=False", "silent=15", "--out=json")
     with (
-        forging(salt, live.STRANGER, {"kvmha_observe.node": forged}, tmp_path / "log"),
+        forging(
+            salt,
+            live.STRANGER,
+            {"kvmha_job.look": {"result": forged | {"name": "ha-host1"}}},
+            tmp_path / "log",
+        ),
         salt.frozen("ha-host1"),
     ):
         shown = salt.run("salt-run", *asked).stdout

@@ -82,6 +82,7 @@ def test_the_list_of_vms_follows_an_edit_and_explains_an_unknown_state(salt):
     path = salt.pillar / "alpha.sls"
     with edited(path, path.read_text().replace("web1", "web7")):
         shown = salt.run("salt-run", "kvmha.vms")
+    salt.run("salt", "ha-host[12]", "saltutil.refresh_pillar", "wait=True")
     assert shown.returncode == 1 and "PILLAR_DIFFERS" not in shown.stdout
     assert "web7: ha-host3: cannot check pacemaker: no response over Salt" in shown.stdout
     assert "the state of web7 is unknown" in shown.stdout
