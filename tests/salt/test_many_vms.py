@@ -47,7 +47,9 @@ def calls_of(plan) -> int:
 
     def note(frame, event, _argument):
         nonlocal count
-        count += event == "call" and frame.f_code.co_filename.startswith(own)
+        path = frame.f_code.co_filename
+        varies = path.endswith("/system_processes.py")  # with the machine's other processes
+        count += event == "call" and path.startswith(own) and not varies
 
     plan()  # imports, and what is read only once in a process
     sys.setprofile(note)
