@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import salt.loader
 
+from kvmha.core.fingerprint import fingerprint
 from kvmha.core.plan import Plan
 from kvmha.deployment.system_node_plan import survey
 from kvmha.host import system as host
@@ -145,9 +146,13 @@ def test_the_plan_of_a_node_has_the_facts_of_this_host(pillar, modules):
     assert facts["hostname"] == os.uname().nodename
     assert facts["devices"]["/dev/disk/by-id/scsi-lab-sbd"]["kind"] == "missing"
     assert facts["addresses"] == []
+
+
+def test_a_survey_arrives_typed_and_can_be_limited(pillar, modules):
+    pillar["kvmha"]["as_found"] = ["packages"]  # their plan would ask this host's repositories
     entry, request = node_calls.request(survey)
     answer = node_calls.result(survey, modules("ha-host1", pillar)[entry](**request))
-    assert answer.is_able and answer.node.answered and answer.code == facts["code"]
+    assert answer.is_able and answer.node.answered and answer.code == fingerprint()
     step = "corosync is configured"
     assert answer.plans[step].plan and len(answer.plans) > 1
     entry, request = node_calls.request(survey, only=frozenset([step]))
