@@ -28,7 +28,7 @@ def snapshot_from(spec: ClusterSpec, answers: Mapping[str, Any], now: float) -> 
     def node(name: str) -> ObservedNode:
         if (answer := answers.get(name)) is None:
             return ObservedNode.unseen(name)
-        found = result(observe, {"result": to_dict(answer) | {"name": name}})
+        found = result(observe, {"result": {"answered": True, **to_dict(answer), "name": name}})
         if "error" in answer:
             found = Unknown(answer["error"])
         is_failure = isinstance(found, Unknown)

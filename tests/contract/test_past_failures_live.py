@@ -42,7 +42,7 @@ CIB = {"properties": {"stonith-enabled": True}, "resources": [FENCER]}
 def judged(spec, status):
     """Return what the status of a cluster says of this one: problems and notes."""
     node = observed("ha-host1", corosync=True, members=("ha-host1",), **flat_crm(status))
-    whole = Status("alpha", Snapshot(0.0, (node,)), failures=node.failures)
+    whole = Status("alpha", Snapshot(0.0, (node,)), failures=node.crm.failures)
     return list(vms.resources(spec, whole)), list(vms.past_failures(whole))
 
 
