@@ -34,7 +34,7 @@ def imported(pattern: str, then: str = "") -> list[str]:
 def test_loading_all_runners_imports_no_command():
     names = imported("_runners/*.py")
     assert not [name for name in names if name.endswith(".system_master")]
-    assert 0 < len(names) <= 220
+    assert 0 < len(names) <= 190
 
 
 def test_a_node_reads_its_pillar_for_a_look_with_few_modules():
