@@ -11,9 +11,7 @@ from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.jobs import system_nodes
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
-from kvmha.observing.facts.aspects import (
-    Aspect,
-)
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.system import observe
 
 

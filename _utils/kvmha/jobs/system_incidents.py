@@ -14,9 +14,7 @@ from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError, Problem, Refused, texts
 from kvmha.health import guests
 from kvmha.health.snapshot import Snapshot
-from kvmha.observing.facts.aspects import (
-    Host,
-)
+from kvmha.observing.facts.aspects import Host
 from kvmha.salt_adapter.system_salt_master import Master
 
 

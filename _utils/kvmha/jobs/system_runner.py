@@ -16,11 +16,7 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.window import next_start
-from kvmha.observing.facts.aspects import (
-    BASIC,
-    USUAL,
-    Aspect,
-)
+from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
 

@@ -17,9 +17,7 @@ from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_nodes import Nodes, Wait, required
 from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.observing.facts.aspects import (
-    BASIC,
-)
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup import system_node as node
 from kvmha.vm_backup.system_node import Entry, Listing

@@ -9,9 +9,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.observing.facts.aspects import (
-    BASIC,
-)
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.notify.system_node import send_test
 from kvmha.salt_adapter.system_salt_master import Master
 

@@ -15,10 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vm_named
-from kvmha.observing.facts.aspects import (
-    BASIC,
-    Aspect,
-)
+from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.vm_console.format_screenshot import as_png
 from kvmha.operations.vm_console.system_node import Consoles, consoles
 from kvmha.salt_adapter.modules import own_path

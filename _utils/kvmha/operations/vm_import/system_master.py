@@ -11,9 +11,7 @@ from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.observing.facts.aspects import (
-    BASIC,
-)
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm_import import desired, system_node
 from kvmha.operations.vm_import.desired import Drivers, Networks, Request, Survey
 from kvmha.pillar import load

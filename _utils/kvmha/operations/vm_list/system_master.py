@@ -12,11 +12,7 @@ from kvmha.health.snapshot import Snapshot
 from kvmha.health.system_gather import snapshot_of
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_nodes import Nodes, Wait
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    Crm,
-    known,
-)
+from kvmha.observing.facts.aspects import Aspect, Crm, known
 from kvmha.operations.vm_list.system_node import Details, Overview, is_at_rest, overview
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.schema import Vm

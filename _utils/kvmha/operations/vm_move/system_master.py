@@ -15,11 +15,7 @@ from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.migration.offers import Question
 from kvmha.migration.system_master import failing_moves
 from kvmha.migration.system_node import offer
-from kvmha.observing.facts.aspects import (
-    BASIC,
-    Aspect,
-    Tasks,
-)
+from kvmha.observing.facts.aspects import BASIC, Aspect, Tasks
 from kvmha.operations.vm_move import system_node
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.tasks.record import gives_way

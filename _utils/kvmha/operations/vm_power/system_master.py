@@ -14,10 +14,7 @@ from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.migration.system_master import failing_moves
-from kvmha.observing.facts.aspects import (
-    BASIC,
-    Aspect,
-)
+from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.vm_power import system_resume
 from kvmha.salt_adapter.system_salt_master import Master
 

@@ -12,9 +12,7 @@ from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, preview, run
-from kvmha.observing.facts.aspects import (
-    BASIC,
-)
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm_restart.system_node import longest, plan_restart, restart
 from kvmha.salt_adapter.system_salt_master import Master
 

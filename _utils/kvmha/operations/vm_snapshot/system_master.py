@@ -15,9 +15,7 @@ from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.observing.facts.aspects import (
-    BASIC,
-)
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm_snapshot import system_node as snapshot_node
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.snapshots import listing

@@ -13,9 +13,7 @@ from kvmha.core.values import age
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named, vms_named
-from kvmha.observing.facts.aspects import (
-    Aspect,
-)
+from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_tasks import system_node
 from kvmha.salt_adapter.system_salt_master import Master

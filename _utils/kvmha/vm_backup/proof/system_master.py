@@ -12,9 +12,7 @@ from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.observing.facts.aspects import (
-    BASIC,
-)
+from kvmha.observing.facts.aspects import BASIC
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup.proof import system as system_proof
 
