@@ -206,12 +206,13 @@ retry() {
 round() {
     local now resource rest is_slow i due=() failed slow_ones stopped_ones
     local counted="substring-before(substring-after(@name, 'fail-count-'), '#')"
+    local is_stopped="[$counted = ../../../${histories}[$stopped]/@id]"
     local -A last_actions
     IFS=. read -r now _ < /proc/uptime # the clock may jump after a blackout
     failed=$(failed_resources '')
     [[ $failed ]] || return 0
-    slow_ones=" $(list id "$slow" | xargs) "
-    stopped_ones=" $(failed_resources "[$counted = ../../../${histories}[$stopped]/@id]" | xargs) "
+    slow_ones=" $(list id "$slow" | tr '\n' ' ') "
+    stopped_ones=" $(failed_resources "$is_stopped" | tr '\n' ' ') "
     read_last_actions
     for resource in $failed; do
         is_slow=
