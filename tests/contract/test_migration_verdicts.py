@@ -17,12 +17,11 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.health.snapshot import Snapshot
-from kvmha.jobs.run_record import Deployment, Run
+from kvmha.jobs.run_record import Deployment, Move, Run
 from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.migration import system_host, system_node
 from kvmha.migration import system_master as master_migration
-from kvmha.migration.moves import Move
 from kvmha.migration.offers import (
     Offer,
     Question,

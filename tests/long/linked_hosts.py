@@ -18,9 +18,8 @@ import pytest
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.health.snapshot import Snapshot
-from kvmha.jobs.run_record import Run
+from kvmha.jobs.run_record import Move, Run
 from kvmha.migration import system_master as system_migration
-from kvmha.migration.moves import Move
 from kvmha.migration.system_host import Host as Programs
 from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load

@@ -14,10 +14,24 @@ if TYPE_CHECKING:  # every command loads this file, and few need these
     from kvmha.deployment.due import Due
     from kvmha.deployment.steps import Step
     from kvmha.health.snapshot import Snapshot
-    from kvmha.migration.moves import Move
     from kvmha.spec.cluster import ClusterSpec
 
 PowerCuts = set[tuple[str, int]]  # VM and time
+
+
+@dataclass(frozen=True)
+class Move:
+    """Pacemaker moves ``resource``, which runs the domain ``vm``: live, or by a restart.
+
+    A move that comes ``after_jobs`` begins when the jobs on the VM have ended.
+    """
+
+    vm: str
+    resource: str
+    source: str
+    target: str
+    is_live: bool
+    after_jobs: bool = False
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ from kvmha.core.plan import Disruption, Plan
 from kvmha.core.printable import table as aligned
 from kvmha.core.values import canonical
 from kvmha.health.snapshot import Snapshot
+from kvmha.jobs.run_record import Move
 from kvmha.migration import shortages
 from kvmha.migration.offers import (
     ABSENT,
@@ -30,21 +31,6 @@ Reasons = list[str]
 Matrix = dict[str, dict[str, Reasons]]
 
 _NO_TPM = "(hint: update the hosts, or set migrate: false)"
-
-
-@dataclass(frozen=True)
-class Move:
-    """Pacemaker moves ``resource``, which runs the domain ``vm``: live, or by a restart.
-
-    A move that comes ``after_jobs`` begins when the jobs on the VM have ended.
-    """
-
-    vm: str
-    resource: str
-    source: str
-    target: str
-    is_live: bool
-    after_jobs: bool = False
 
 
 def moves(plan: Plan, snapshot: Snapshot) -> list[Move]:

@@ -14,12 +14,12 @@ from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
 from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import survey
+from kvmha.jobs.run_record import Move
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes, required
 from kvmha.migration import moves as migration
 from kvmha.migration import system_node
-from kvmha.migration.moves import Move
 from kvmha.migration.offers import (
     Offers,
     Question,

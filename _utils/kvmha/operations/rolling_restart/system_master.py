@@ -15,12 +15,13 @@ from kvmha.health import gates, sickness
 from kvmha.health.stopping import resets
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
+from kvmha.jobs.run_record import Move
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.jobs.system_runner import Step, perform
 from kvmha.jobs.system_states import leader_of_run
-from kvmha.migration.moves import Move, moves
+from kvmha.migration.moves import moves
 from kvmha.migration.system_master import check_moves
 from kvmha.operations.maintenance.system_node import plan_standby
 from kvmha.operations.rolling_restart import system_node
