@@ -16,5 +16,5 @@ def test_each_step_of_the_master_runs_if_it_alone_has_a_change(example):
     spec, part = load(example("lab")), Part({CLUSTER: Plan((Change.between("master:a", 1, 2),))})
     up = [observed(it.name, answered=True, pacemaker=True, quorate=True) for it in spec.nodes]
     for step in (row for row in rows(spec) if isinstance(row, MasterStep)):
-        todo = due(spec, {step.id: part}, Snapshot(0, tuple(up)), "ha-host1")
-        assert todo is None if step.affects_all else step.id not in todo.idle, step.id
+        todo = due(spec, {step.id: part}, Snapshot(0, tuple(up)), "ha-host1", ())
+        assert bool(todo.steps) is not step.affects_all and step.id not in todo.idle, step.id
