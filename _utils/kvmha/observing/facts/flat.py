@@ -67,6 +67,8 @@ def parse(data: Mapping[str, Any]) -> Aspects:
     if not data.get("answered"):
         return dict.fromkeys(Aspect, NO_RESPONSE)
     not_asked = serialize.load(tuple[str, ...], data.get("not_asked", ()))
+    if data.get("busy", ()) is None and "pillar" not in reasons:  # an earlier release's form
+        not_asked += (Aspect.MINION.value,)
     fields = {**data, **_derived(data, reasons)}
 
     def read(aspect: Aspect) -> Any:
