@@ -32,9 +32,8 @@ from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.health.leader import seen_by
 from kvmha.health.snapshot import ObservedNode
-from kvmha.migration.offers import (
-    Offer,
-)
+from kvmha.migration.offers import Offer
+from kvmha.observing.facts.crm import reasons_in
 from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.operations.node_removal.system_node import Departure
 from kvmha.operations.patch.system_node import Updated
@@ -72,7 +71,7 @@ def recorded(function: str) -> Answer:
 @functools.cache
 def _pacemaker_view(cib: str, *, is_dc: bool) -> Answer:
     marks = system_archive.marks_as_data(cib, None, live=False) if is_dc else []
-    return flat_crm(status_of(cib)) | {"marks": marks}
+    return flat_crm(status_of(cib)) | {"marks": marks, "reasons": reasons_in(document.parse(cib))}
 
 
 @dataclass
