@@ -35,14 +35,14 @@ def test_its_host_is_not_removed(site, changed):
 
 
 def test_another_host_is_maintained_whatever_a_task_does_to_its_vm(site, monkeypatch):
-    host, hold = site.cluster.hosts["ha-host3"], Minion.kvmha_maintenance__hold
+    host, hold = site.cluster.hosts["ha-host3"], Minion.maintenance__hold
 
     def pause_meanwhile(node, **arguments):
         host.paused.add("db1")
         return hold(node, **arguments)
 
     host.tasks["db1"] = RESTORE
-    monkeypatch.setattr(Minion, "kvmha_maintenance__hold", pause_meanwhile)
+    monkeypatch.setattr(Minion, "maintenance__hold", pause_meanwhile)
     assert site.type("maintenance ha-host1 confirm=ha-host1").problems == []
     site.cluster.hosts["ha-host1"].is_on = False
     _, row = text(site.type("tasks new1").answer).splitlines()
