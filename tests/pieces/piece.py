@@ -14,6 +14,7 @@ from typing import Any
 from lab.api import Lab
 from lab.nas import Nas
 from tests.cluster import uplinks
+from tests.cluster.namespace_lab import NamespaceLab
 from tests.cluster.story import Story
 
 BUDGET = 40  # minutes of a piece on two cores, without building images
@@ -27,7 +28,7 @@ class Site:
     deployed: False leaves the first deployment to the tests. binding: the nodes get
     libvirt-python, so kvmha does not call virsh. booted: False leaves even the boot to the tests.
     uplinks: the nodes get the network of ``tests.cluster.uplinks``. nas: the protocol by which
-    each node mounts ``lab.nas``.
+    each node mounts ``lab.nas``. namespaces: the lab is a ``NamespaceLab``.
     """
 
     pillar: dict[str, Any] | Path
@@ -43,6 +44,7 @@ class Site:
     nas: Sequence[str] = ()
     deployed: bool = True
     booted: bool = True
+    namespaces: bool = False
 
     @contextmanager
     def opened(self, name: str) -> Iterator[Story]:
@@ -51,7 +53,7 @@ class Site:
             yield Story(Lab())
             return
         kept = os.environ.get("KVMHA_LAB")
-        story = Story(Lab(kept or name))
+        story = Story((NamespaceLab if self.namespaces else Lab)(kept or name))
         with ExitStack() as stack:
             if not (kept and story.lab.is_up()):
                 self._boot(story.lab, stays=bool(kept))
@@ -61,6 +63,10 @@ class Site:
             yield story
 
     def _boot(self, lab: Lab, *, stays: bool) -> None:
+        if isinstance(lab, NamespaceLab):
+            assert isinstance(self.pillar, dict)
+            lab.boot(self.pillar, self.nodes, self.release, SALT, stays)
+            return
         with tempfile.TemporaryDirectory() as folder:
             pillar = self.pillar
             if not isinstance(pillar, Path):

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from lab import nas, san
+from lab import bmc, nas, san
 from lab.model import CHECKOUT, MASTER_ADDRESS
 from tests import receivers
 from tests.cluster import uplinks
@@ -234,3 +234,32 @@ def xfs_on_a_volume() -> Pillar:
     xfs = {"name": "dbfiles", "type": "xfs", "device": "/dev/vg-vms/dbfiles"}
     filesystems = [_STORE, xfs | {"mount": "/srv/dbfiles"}]
     return cluster(2, storage={"lvm": _LVM, "volume_groups": groups, "filesystems": filesystems})
+
+
+def many_vms(count: int) -> Pillar:
+    """Return a cluster for a ``NamespaceLab``, with kvmha's default timeouts and deadlines."""
+    login = {"ip": MASTER_ADDRESS, "username": bmc.USER, "lanplus": True, "cipher": 3}
+    hosts = nodes(1, 2, 3)
+    devices = [
+        {
+            "name": f"ipmi{host['id']}",
+            "agent": "fence_ipmilan",
+            "params": login | {"ipport": bmc.port(host["name"])},
+            "secrets": {"password": "ipmi"},
+            "nodes": [host["name"]],
+        }
+        for host in hosts
+    ]
+    vm = {key: _boot_sector("")[key] for key in ("type", "memory", "disks", "heartbeat")}
+    return {
+        "kvmha": {
+            "cluster": {"name": "alpha"},
+            "nodes": hosts,
+            "fencing": {"devices": devices},
+            "cib": {"properties": {"stonith-action": "off"}},  # these hosts would be back at once
+            "storage": {"filesystems": [_STORE | {"type": "gfs2"}]},
+            "libvirt": {"locking": "virtlockd"},
+            "vms": [vm | {"name": f"vm{n:03}", "migrate": True} for n in range(1, count + 1)],
+            "validate": {"failover": False},
+        }
+    }
