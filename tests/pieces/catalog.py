@@ -43,6 +43,7 @@ _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _POWER_CUTS = Site(pillars.two_linux_guests())
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
+MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
 
 # fmt: off
 QUICK = Piece("check", "the main job with a power loss, in the lab", _MAIN_JOB,
@@ -125,6 +126,8 @@ FURTHER = (
           Site(pillars.two_links(), kernel="compiled", deployed=False)),
 
     Piece("vm-commands", "list, move, stop, start and restart", live(vm_commands=REST), _LINUX),
+    Piece("hundred", "a hundred VMs on hosts in namespaces; one is emptied, one fenced",
+          live(hundred=REST), MANY_VMS),
     Piece("failed-migrations", "each way in which a migration fails",
           live(failed_migrations=REST), _MIGRATING),
     Piece("upgrade-1.0", "an upgrade from 1.0.0; a killed deployment, and VMs that do not arrive",
