@@ -19,6 +19,7 @@ from benchmarks import (
     bootstrap,
     cib,
     commands,
+    hundred,
     lab,
     nas,
     peers,
@@ -42,6 +43,7 @@ def main() -> int:
         signal.signal(number, signal.default_int_handler)
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
+    known |= {"hundred": _hundred}
     return known[args.command](args)
 
 
@@ -62,6 +64,11 @@ def _commands(args: argparse.Namespace) -> int:
     return _measured(
         args, results, lambda: commands.measure(results, args.runs, _say), commands.text
     )
+
+
+def _hundred(args: argparse.Namespace) -> int:
+    results = hundred.Measured(args.vms)
+    return _measured(args, results, lambda: hundred.measure(results, args.runs, _say), hundred.text)
 
 
 def _backup(args: argparse.Namespace) -> int:
@@ -173,6 +180,9 @@ def _parse_arguments() -> argparse.Namespace:
     snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")
     daily = names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
     daily.add_argument("--runs", type=int, default=5, help="runs for the median")
+    hundred_parser = names.add_parser("hundred", help="commands and a failover among many VMs")
+    hundred_parser.add_argument("--vms", type=int, default=100, help="number of running VMs")
+    hundred_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     for command in names.choices.values():
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
     args = parser.parse_args()
