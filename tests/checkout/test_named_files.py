@@ -10,7 +10,7 @@ from tests.conftest import ROOT
 PAGES = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "formulas").rglob("*.md")]
 CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
 LIBRARY = ROOT / "_utils" / "kvmha"
-OURS = {path.name for path in ROOT.iterdir()}
+OURS = {path.name for path in ROOT.iterdir()} - {"build"}  # has only the output of earlier runs
 
 
 @check_all("page", {str(page.relative_to(ROOT)): page for page in PAGES})
