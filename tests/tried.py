@@ -143,8 +143,9 @@ def main() -> None:
     load = salt.loader.runner if asked["runners"] else salt.loader.minion_mods
     functions = load(whole, context={})
     list(functions)  # loading starts programs: Salt's own modules ask for theirs
+    records, sys.stdout = sys.stdout, sys.stderr  # kvmha.watch prints its events
     for record in _answers(watch, functions, asked["calls"], asked["document"]):
-        print(json.dumps(record, default=str), flush=True)
+        print(json.dumps(record, default=str), file=records, flush=True)
 
 
 if __name__ == "__main__":
