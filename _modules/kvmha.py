@@ -9,14 +9,13 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
 from kvmha.deployment.system_layout import node_layout
 from kvmha.fencing.system_start_delay import start_delay
-from kvmha.health import gates, system_host
-from kvmha.health.snapshot import Snapshot
 from kvmha.host import platforms, system_firewall
 from kvmha.host import system as host
 from kvmha.host import system_boot as boot
@@ -24,9 +23,11 @@ from kvmha.host import system_installation as installation
 from kvmha.host import system_services as services
 from kvmha.host.desired_packages import modules, packages_for, refuse_unavailable
 from kvmha.host.system_services import Unit
-from kvmha.jobs.system_node_calls import Minion, NodeContext
+from kvmha.observing.facts import system_host
 from kvmha.observing.facts.aspects import BASIC, known
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.system import observe
+from kvmha.observing.problems import gates
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED, refuse_other_forms

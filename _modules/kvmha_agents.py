@@ -6,8 +6,8 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.agents import system as agents
 from kvmha.pillar import load_own
+from kvmha.resources.agents import system as agents
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
 

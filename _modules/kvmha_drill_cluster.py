@@ -2,10 +2,10 @@
 
 from typing import Any
 
+from kvmha.calls.system_node_calls import Minion
 from kvmha.compat import system_kvmha_drill_cluster
 from kvmha.compat.system_adapters import adapters
 from kvmha.drills import system
-from kvmha.jobs.system_node_calls import Minion
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import disruptive, user_errors
 

@@ -7,9 +7,9 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.runner import Runner
-from kvmha.health.system_incidents import incidents
-from kvmha.jobs import system_node_calls as node_calls
+from kvmha.observing.facts.system_incidents import incidents
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import (
     cluster_name,

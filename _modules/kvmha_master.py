@@ -9,11 +9,11 @@ from kvmha.compat.layout import of_master
 from kvmha.compat.system_functions import former_functions
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment import sls
+from kvmha.observing.views import system_master_status as status
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.status import system_master as status
 
 __virtualname__ = "kvmha_master"
 __opts__: dict[str, Any]

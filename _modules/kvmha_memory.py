@@ -6,8 +6,8 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system_room
 from kvmha.pillar import load_own
+from kvmha.resources import system_room
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
 

@@ -7,21 +7,21 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha import __version__
+from kvmha.calls.system_node_calls import Minion
 from kvmha.compat import system_kvmha_observe
 from kvmha.compat.system_adapters import adapters
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.deployment.system_layout import highstate_leader
-from kvmha.deployment.system_node_plan import (
+from kvmha.first_pillar import system as first_pillar
+from kvmha.host import platforms
+from kvmha.jobs.system_node_plan import (
     report,
 )
-from kvmha.first_pillar import system as first_pillar
-from kvmha.health import system_explain
-from kvmha.host import platforms
-from kvmha.jobs.system_node_calls import Minion
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.observing.facts.system import observe
+from kvmha.observing.views import system_explain
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors

@@ -6,8 +6,8 @@
 from collections.abc import Mapping
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.loading import virtual

@@ -20,12 +20,13 @@ from kvmha.deployment import system_desired_cib as desired_cib
 from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_removal as removal
-from kvmha.pacemaker.agents import system_switch
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
+from kvmha.resources import system as resources
+from kvmha.resources import system as resources_system
+from kvmha.resources import system_removal as removal
+from kvmha.resources.agents import system_switch
+from kvmha.resources.system_retries import status_and_limits
 from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import allowance, disruptive, own_path, user_errors
@@ -272,7 +273,7 @@ def status(cib_file: str | None = None) -> dict[str, Any]:
 
         salt ha-host1 pacemaker.status
     """
-    return pacemaker.status_and_limits(Runner(), own_path(__opts__, cib_file))
+    return status_and_limits(Runner(), own_path(__opts__, cib_file))
 
 
 @user_errors

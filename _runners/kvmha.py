@@ -264,13 +264,13 @@ def status(
         salt-run kvmha.status
         salt-run kvmha.status drift=False --out=json
     """
-    from kvmha.health import text as health_text
-    from kvmha.status import system_master as status_master
+    from kvmha.observing.views import system_master_status as status_master
+    from kvmha.observing.views import text as views_text
 
     answer = answer_of(__opts__, status_master.status, pillar, minion, silent=silent, drift=drift)
     if "snapshot" in answer and is_for_people(__opts__, "status"):
         return exit_status(__context__, not answer["problems"]) | {
-            "status": health_text.of_data(answer)
+            "status": views_text.of_data(answer)
         }
     return exit_status(__context__, not answer["problems"]) | answer
 
@@ -302,9 +302,9 @@ def support(
         salt-run kvmha.support anonymous=True
     """
     from kvmha.deployment import preview, system_plan
-    from kvmha.health import support as health_support
-    from kvmha.health import text as health_text
-    from kvmha.status import system_master as status_master
+    from kvmha.observing.views import support as views_support
+    from kvmha.observing.views import system_master_status as status_master
+    from kvmha.observing.views import text as views_text
 
     try:
         target = own_path(__opts__, str(path))
@@ -321,10 +321,10 @@ def support(
             )
             is_complete = "snapshot" in status
             facts["status"] = (
-                health_text.of_data(status) if is_complete else "\n".join(status["problems"])
+                views_text.of_data(status) if is_complete else "\n".join(status["problems"])
             )
         versions = {"kvmha": kvmha.__version__, "Salt": salt_version, "Python": python_version()}
-        text = health_support.text(time.time(), versions, facts, anonymous=bool(anonymous))
+        text = views_support.text(time.time(), versions, facts, anonymous=bool(anonymous))
         if target:
             files.write(target, text)
     except (KvmhaError, OSError) as error:
@@ -354,7 +354,7 @@ def explain(
 
         salt-run kvmha.explain web1
     """
-    from kvmha.status import system_master as status_master
+    from kvmha.observing.views import system_master_status as status_master
 
     answer = answer_of(__opts__, status_master.explain, pillar, minion, vm=vm, silent=silent)
     if "text" in answer and is_for_people(__opts__, "explain"):
@@ -390,7 +390,7 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.watch
         salt-run kvmha.watch interval=2 | tee events.log
     """
-    from kvmha.watch.system_master import follow
+    from kvmha.observing.views.watch.system_master import follow
 
     answer = answer_of(
         __opts__, follow, pillar, minion, interval=interval, count=count, silent=silent, light=light

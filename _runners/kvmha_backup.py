@@ -144,7 +144,7 @@ def drift(minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.drift
     """
-    from kvmha.status import system_drift
+    from kvmha.observing.views import system_drift
 
     answer = answer_of(__opts__, system_drift.check, None, minion)
     status = exit_status(__context__, not (answer["problems"] or answer["drift"]))

@@ -4,10 +4,10 @@ from typing import Any
 
 from kvmha.config_backup import system_master as system_backup
 from kvmha.jobs import system_excuses as excuses
+from kvmha.observing.views import system_drift
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import user_errors
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.status import system_drift
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]

@@ -18,9 +18,9 @@ from benchmarks.figures import Target, table
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.pacemaker.agents.system import FOLDER
-from kvmha.pacemaker.resources.vms import primitive
 from kvmha.pillar import load
+from kvmha.resources.agents.system import FOLDER
+from kvmha.resources.vms import primitive
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import desired_monitor
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path

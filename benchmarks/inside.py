@@ -19,14 +19,14 @@ started = time.monotonic()
 
 from kvmha.core import files  # noqa: E402
 from kvmha.core.runner import Result, Runner  # noqa: E402
-from kvmha.pacemaker import desired as pacemaker_desired  # noqa: E402 - the seconds of importing are measured
 from kvmha.pacemaker import desired_xml  # noqa: E402
 from kvmha.pacemaker.cib import document as cib  # noqa: E402
 from kvmha.pacemaker.cib import merge as cib_merge  # noqa: E402
-from kvmha.pacemaker.resources import system as resources  # noqa: E402
-from kvmha.pacemaker.system_agent_types import Typed  # noqa: E402
 from kvmha.pacemaker.system_agents import Catalogue  # noqa: E402
 from kvmha.pillar import load_part  # noqa: E402
+from kvmha.resources import desired as resources_desired  # noqa: E402 - the seconds of importing are measured
+from kvmha.resources import system as resources  # noqa: E402
+from kvmha.resources.system_agent_types import Typed  # noqa: E402
 
 IMPORTING = time.monotonic() - started
 
@@ -106,7 +106,7 @@ def desired_cib(document: dict[str, Any], runner: Runner) -> cib.DesiredCib:
     """Return what the document wants, as ``_modules/pacemaker.py`` makes it."""
     part = load_part(document)
     types = Typed(Catalogue(runner), refuse=part.agents == "refuse")
-    return pacemaker_desired.of_words(part.cib, unmanaged=part.unmanaged, types=types)
+    return resources_desired.of_words(part.cib, unmanaged=part.unmanaged, types=types)
 
 
 def main() -> None:

@@ -8,10 +8,10 @@ from typing import Any
 from lxml import etree
 
 from benchmarks.workload import AGENT, VALUE
-from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load_part
+from kvmha.resources import desired as resources_desired
 
 PAIRS, RESOURCES, PLACES = 3700, 250, 7
 HOSTS, GUESTS, SERVICES = 16, 64, 16
@@ -72,7 +72,7 @@ CIBS: Mapping[str, Callable[[], str]] = {
 
 def _build_cib(sections: dict[str, Any]) -> str:
     part = load_part({"cib": {"properties": _PROPERTIES, **sections}})
-    root = cib.parse(cib_merge.edit(cib.EMPTY, pacemaker_desired.of_words(part.cib))[0])
+    root = cib.parse(cib_merge.edit(cib.EMPTY, resources_desired.of_words(part.cib))[0])
     root.set("have-quorum", "1")
     root.set("dc-uuid", "1")
     return str(etree.tostring(root, encoding="unicode"))

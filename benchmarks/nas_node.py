@@ -14,10 +14,10 @@ from pathlib import Path
 import yaml
 
 from benchmarks.forked import forked
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.vm_backup.restore.system_node import preview, restore
 from kvmha.vm_backup.restore.system_survey import Request

@@ -32,7 +32,7 @@ from kvmha.core import files
 ROOT = Path(__file__).resolve().parent.parent
 FOLDER, MOUNT = Path("/srv"), "/srv/vmstore"
 NODES = ("ha-host1", "ha-host2", "ha-host3")
-_SURVEY = "deployment.system_node_plan.survey"
+_SURVEY = "jobs.system_node_plan.survey"
 _CIB, _ANSWER, _JOB = FOLDER / "cib.xml", FOLDER / "answer", "1"
 
 
@@ -67,8 +67,8 @@ def deploy(data: dict[str, Any], cib_file: Path) -> None:
     from kvmha.disks.sources import sources  # noqa: PLC0415
     from kvmha.pacemaker.cib.document import EMPTY  # noqa: PLC0415
     from kvmha.pacemaker.cib.merge import edit  # noqa: PLC0415
-    from kvmha.pacemaker.desired import build  # noqa: PLC0415
     from kvmha.pillar import load  # noqa: PLC0415
+    from kvmha.resources.desired import build  # noqa: PLC0415
     from kvmha.vms.domain.desired import Observed, desired_xml, xml_path  # noqa: PLC0415
 
     cluster = load(data)

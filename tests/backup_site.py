@@ -13,8 +13,8 @@ from unittest.mock import patch
 
 import yaml
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.vm_backup.format_records import History, Manifest
 from kvmha.vm_backup.store import system as store

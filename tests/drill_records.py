@@ -6,9 +6,9 @@ import itertools
 
 from kvmha.corosync.quorum import Cut, Outcome, Partition
 from kvmha.drills.record import Absence, Breach, Record, StepRecord
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.timeline import BOTH, Sample
 from kvmha.observing.facts.aspects import Link
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.timeline import BOTH, Sample
 from tests.observed import observed as observed_node
 
 EPOCH = 1_795_800_000.0

@@ -16,13 +16,13 @@ from lxml import etree
 from kvmha.core.errors import texts
 from kvmha.drills.preflight import hazards
 from kvmha.fencing import desired_sbd as sbd
-from kvmha.health.gates import gate
-from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.cib_settings import of_cib
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.system_settings import of_corosync
-from kvmha.pacemaker import desired as build
+from kvmha.observing.problems.gates import gate
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
+from kvmha.resources import desired as build
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from tests.observed import observed as observed_node

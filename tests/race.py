@@ -12,9 +12,9 @@ import time
 from lxml import etree
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 
 WRITER = "race-written"
 CLEANING = [

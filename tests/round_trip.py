@@ -8,12 +8,12 @@ from typing import Any
 from lxml import etree
 
 from kvmha.core import secrets
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import desired_xml as cib_codec
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
 
 
 def exported(text: str) -> dict[str, Any]:

@@ -18,24 +18,24 @@ ADVICE = re.compile(r"\(hint: .*")
 
 # file, or file and function: why it may write
 EXCEPTIONS = {
-    "pacemaker/system_transition.py": "the one way",
+    "resources/transition/system.py": "the one way",
     "pacemaker/system_cib.py": "the programs of the one way",
-    "pacemaker/system.py:_apply_to_file": "a CIB in a file",
-    "pacemaker/system_migrations.py:_attribute": "private attributes, which are not in the CIB",
+    "resources/system.py:_apply_to_file": "a CIB in a file",
+    "resources/transition/system_migrations.py:_attribute": "private attributes, outside the CIB",
     "notifications/system_space.py:_update": "a private attribute, which is not in the CIB",
-    "pacemaker/agents/migration.py": "an agent, which Pacemaker runs",
-    "pacemaker/agents/retry.py": "an agent, which Pacemaker runs",
-    "pacemaker/agents/storage_watch.py": "an agent, which Pacemaker runs",
-    "pacemaker/agents/uplink_watch.py": "an agent, which Pacemaker runs",
-    "pacemaker/agents/system_switch.py": "detached, so that its holds end if the minion dies",
-    "pacemaker/agents/system.py:apply": "repeats the probes that found no agent",
+    "resources/agents/migration.py": "an agent, which Pacemaker runs",
+    "resources/agents/retry.py": "an agent, which Pacemaker runs",
+    "resources/agents/storage_watch.py": "an agent, which Pacemaker runs",
+    "resources/agents/uplink_watch.py": "an agent, which Pacemaker runs",
+    "resources/agents/system_switch.py": "detached, so that its holds end if the minion dies",
+    "resources/agents/system.py:apply": "repeats the probes that found no agent",
     "pacemaker/system_poweroff.py": "transient attributes; a battery cannot wait for anything",
     "config_backup/system_restore.py:_clean_up": "clears the failures of orphans in an erased CIB",
     "operations/cluster_wide/system_node.py:_add_slots": "runs DLM's agent without Pacemaker",
     "operations/node_removal/system_node.py:forget": "only crm_node clears the daemons' caches",
     "drills/faults/system_migration.py": "a drill begins a migration, and cleans up after it",
     "drills/system.py": "drills act as an administrator would",
-    "health/explain_nodes.py": "advice for people; it runs no program",
+    "observing/views/explain_nodes.py": "advice for people; it runs no program",
 }
 
 

@@ -10,7 +10,7 @@ from tests.fuzz.targets import TARGETS
 
 LIBRARY = ROOT / "_utils/kvmha"
 WITHOUT_PARSER = {
-    "monitoring/format_prometheus.py",  # only writes
+    "observing/views/format_prometheus.py",  # only writes
     "notifications/format_message.py",  # only writes
     "vm_backup/format_records.py",  # the classes of a JSON record
     "vms/snapshots/format_catalogue.py",  # the classes of a JSON record

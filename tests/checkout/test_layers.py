@@ -162,6 +162,8 @@ def test_no_circle_between_folders():
         subject = path.relative_to(LIBRARY).parts[0]
         if subject == "core":
             return subject
+        if subject == "observing":  # its facts lie below the jobs, and its views above
+            subject = str(path.relative_to(LIBRARY).parent)
         if role(path) == "schema":
             return f"{subject}/schema*"
         acts = role(path) == "system" or subject == "salt_adapter"
@@ -171,6 +173,26 @@ def test_no_circle_between_folders():
     for path in library_files().values():
         graph[storey(path)] |= {storey(target) for target in used(path)} - {storey(path)}
     graphlib.TopologicalSorter(graph).prepare()  # raises CycleError, which names the circle
+
+
+def test_no_circle_between_files():
+    graph = {path: set(used(path)) - {path} for path in library_files().values()}
+    graphlib.TopologicalSorter(graph).prepare()
+
+
+def imports_from(folder: str) -> set[str]:
+    return {name for path in python_files(f"_utils/kvmha/{folder}") for name in imported(path)}
+
+
+def test_the_library_for_pacemaker_imports_none_of_its_users():
+    ours = {name.split(".")[1] for name in imports_from("pacemaker") if name.startswith("kvmha.")}
+    assert ours == {"core", "schema", "pacemaker"}
+
+
+def test_observing_goes_from_facts_to_problems_to_views():
+    for folder, above in {"facts": ("problems", "views"), "problems": ("views",)}.items():
+        prefixes = tuple(f"kvmha.observing.{name}." for name in above)
+        assert not [it for it in imports_from(f"observing/{folder}") if it.startswith(prefixes)]
 
 
 def test_system_files_know_nothing_of_salt():

@@ -11,10 +11,10 @@ from kvmha.corosync import diff as corosync_diff
 from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.fencing import desired_sbd as sbd
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
+from kvmha.resources import desired as build
 from tests.conftest import ROOT
 
 SBD = "/etc/sysconfig/sbd"

@@ -70,15 +70,18 @@ def test_every_code_of_the_status_is_on_its_page():
     """Codes are the constants in capitals where problems and notes are made."""
     library = ROOT / "_utils/kvmha"
     makers = (
-        *library.glob("health/problems*.py"),
-        *("health/disks.py", "pacemaker/retries.py"),
-        "health/failover_result.py",
-        *("health/guests.py", "vms/snapshots/listing.py"),
+        *(
+            f"observing/problems/{it}.py"
+            for it in ("checks", "backups", "cluster", "storage", "vms")
+        ),
+        *("observing/problems/disks.py", "resources/retries.py"),
+        "observing/facts/failover_result.py",
+        *("observing/problems/guests.py", "vms/snapshots/listing.py"),
         "pacemaker/cib/marks.py",
         "observing/problems/settings.py",
-        "status/system_master.py",
+        "observing/views/system_master_status.py",
         "jobs/system_silence.py",
-        *("health/preflight.py", "health/capacity.py", "migration/joining.py"),
+        *("deployment/preflight.py", "observing/problems/capacity.py", "migration/joining.py"),
         *("deployment/cluster_plan.py", "deployment/system_plan.py", "deployment/running_vms.py"),
     )
     used = {

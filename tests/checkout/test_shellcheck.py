@@ -10,8 +10,8 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.host import desired_boot, desired_runtime
-from kvmha.pacemaker.agents import system as agents
 from kvmha.pillar import load
+from kvmha.resources.agents import system as agents
 from kvmha.vms import desired_monitor
 
 # For each code, what must match "MESSAGE | LINE OF THE SCRIPT". A directive in the script itself

@@ -95,7 +95,7 @@ def test_arguments_keys_and_confirmation(node, programs, monkeypatch, tmp_path, 
         return result
 
     monkeypatch.setattr(owner, name, standin)
-    monkeypatch.setattr("kvmha.health.system_incidents.RECORDS", tmp_path)
+    monkeypatch.setattr("kvmha.observing.facts.system_incidents.RECORDS", tmp_path)
     if "confirm" in command:
         assert "would" in node.type(f"{module}.{command} test=True")
         with pytest.raises(CommandExecutionError, match="not confirmed"):

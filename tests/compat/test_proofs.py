@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kvmha.health.failover_result import doubts
+from kvmha.observing.facts.failover_result import doubts
 from kvmha.pillar import load
 
 HERE = Path(__file__).parent

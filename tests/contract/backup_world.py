@@ -20,13 +20,13 @@ from typing import Any
 import pytest
 import yaml
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_snapshot import system_node as snapshots
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING

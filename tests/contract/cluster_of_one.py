@@ -15,8 +15,8 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import filesystem, retry, storage_watch, uplink_watch, virtual_domain
 from kvmha.pacemaker.cib.document import EMPTY
+from kvmha.resources.agents import filesystem, retry, storage_watch, uplink_watch, virtual_domain
 
 CONF = """\
 totem {

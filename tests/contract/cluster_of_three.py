@@ -19,15 +19,15 @@ import pytest
 from kvmha.core import files, xml_text
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import desired
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.resources import vms as vm_resources
 from kvmha.pacemaker.schema import Cib
 from kvmha.pillar import load_part
+from kvmha.resources import desired
+from kvmha.resources import vms as vm_resources
+from kvmha.resources.transition import system_simulation as simulation
 from kvmha.spec.cluster import ClusterSpec
 from lab import chroot
 from tests.contract import cluster_of_one

@@ -11,10 +11,10 @@ from typing import Any
 
 import yaml
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
-from kvmha.jobs import system_node_calls as node_calls
 from kvmha.operations.vm_import import desired, system_node
 from kvmha.operations.vm_import.desired import Request, Survey
 from kvmha.pillar import load

@@ -14,7 +14,7 @@ from pathlib import Path
 from shlex import quote
 
 from kvmha.core.wait import eventually
-from kvmha.pacemaker.agents.system import install
+from kvmha.resources.agents.system import install
 from tests.contract import cluster_of_one, disks
 from tests.contract.libvirtd import NO_CGROUPS
 from tests.contract.two_libvirts import SMALLEST_XFS

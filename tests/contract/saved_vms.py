@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pillar import load
 from kvmha.vm_backup.format_records import Manifest, SavedDisk
 from kvmha.vm_backup.restore import system_node

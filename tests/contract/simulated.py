@@ -12,10 +12,10 @@ from typing import Any
 
 from lxml import etree
 
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
+from kvmha.resources import desired as build
 from kvmha.spec.cluster import ClusterSpec
 
 _QUORATE = '<cib have-quorum="1" dc-uuid="1" '
@@ -79,7 +79,7 @@ class Simulated:
 
     def _transition(self, *injections: str) -> list[str]:
         """Have one transition made. It ends with 1 where a database can run nowhere: see
-        ``kvmha.pacemaker.system_simulation``."""
+        ``kvmha.resources.transition.system_simulation``."""
         output = self.folder / "after.xml"
         argv = ["crm_simulate", "--xml-pipe", f"--save-output={output}"]
         failing = [injection for injection in injections if injection.startswith("--op-fail")]

@@ -17,16 +17,16 @@ from typing import Any
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import NodeContext
-from kvmha.pacemaker import desired as pacemaker
 from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pacemaker.cib.merge import edit
 from kvmha.pillar import load
+from kvmha.resources import desired as pacemaker
 from kvmha.storage import system_answers
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain

@@ -13,20 +13,20 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.health import gates
-from kvmha.health.problems import status
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.migration import system_master as migration
+from kvmha.observing.problems import gates
+from kvmha.observing.problems.checks import status
 from kvmha.operations.maintenance import system_master as maintenance
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.patch import system_master as patch
-from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.system_domains import adopted
 from kvmha.pillar import load
+from kvmha.resources import desired
+from kvmha.resources import system as resources
+from kvmha.resources.system_domains import adopted
+from kvmha.resources.transition import system_simulation as simulation
 from tests import round_trip
 from tests.conftest import ROOT
 from tests.contract.simulated import Simulated

@@ -17,16 +17,17 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker import retries, system_cib
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents import switch, system_switch
-from kvmha.pacemaker.agents.system import install
-from kvmha.pacemaker.agents.virtual_domain import AGENT, STOCK
+from kvmha.pacemaker import system_cib
 from kvmha.pacemaker.cib.document import parse
-from kvmha.pacemaker.desired import of_words
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load_part
+from kvmha.resources import retries
+from kvmha.resources import system as resources
+from kvmha.resources import system as resources_system
+from kvmha.resources.agents import switch, system_switch
+from kvmha.resources.agents.system import install
+from kvmha.resources.agents.virtual_domain import AGENT, STOCK
+from kvmha.resources.desired import of_words
 from tests.conftest import ROOT
 from tests.contract.cluster_of_one import Inside, inside, started
 

@@ -6,12 +6,12 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources_system
-from kvmha.pacemaker.system_agent_types import Typed
 from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources_system
+from kvmha.resources.system_agent_types import Typed
 
 MOUNT = {"device": "/dev/disk/by-id/san", "directory": "/srv/a", "fstype": "ocfs2"}
 

@@ -13,9 +13,9 @@ import yaml
 
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.simulated import Simulated
 
 CASES = sorted((Path(__file__).parents[1] / "cases" / "allow").glob("*.yaml"))

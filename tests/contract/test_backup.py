@@ -18,11 +18,11 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_archive as archive
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources_system
 from tests.contract.cluster_of_one import CONF, Inside, started
 
 MASTER, NODE, STRANGER = (rsa.generate_private_key(65537, 2048) for _ in range(3))

@@ -181,7 +181,7 @@ import json, pathlib, sys
 library, pillar, uri, private = sys.argv[1:]
 sys.path.insert(0, library)
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.pacemaker import format_crm_mon, system as pacemaker
 from kvmha.pillar import load
 from kvmha.vm_backup import system_backup, system_running

@@ -15,9 +15,9 @@ from kvmha.core.errors import KvmhaError
 from kvmha.host import system_boot as boot
 from kvmha.host.desired_boot import HOLD, PROGRAM, UNITS
 from kvmha.notifications.system_boot import conditions
-from kvmha.pacemaker import desired
 from kvmha.pacemaker.cib import document, merge
 from kvmha.pillar import load
+from kvmha.resources import desired
 
 # Each pause between two rounds runs the next of the test's events; without one, the script ends.
 STANDINS = r"""

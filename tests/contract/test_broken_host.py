@@ -11,9 +11,9 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, TimedOut, of_system
 from kvmha.core.runner import Runner
-from kvmha.health import system_host
 from kvmha.host import system as host
 from kvmha.host import system_packages as packages
+from kvmha.observing.facts import system_host
 from kvmha.pillar import load
 from kvmha.vms.system_lock import holder, vm_lock
 from kvmha.vms.tasks import system_child

@@ -10,7 +10,7 @@ from lxml import etree
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources
+from kvmha.resources import system as resources
 from tests import round_trip
 from tests.fuzz import cibs, report
 

@@ -13,7 +13,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources
+from kvmha.resources import system as resources
 from tests import round_trip, taken_out
 from tests.contract.test_cib_accepted import VALID, names
 from tests.unit.pacemaker.test_cib_properties import LONG, examples

@@ -6,10 +6,10 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 
 NODES = '<nodes><node id="1" uname="ha-host1"/><node id="2" uname="ha-host2"/></nodes>'
 

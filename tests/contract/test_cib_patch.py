@@ -9,13 +9,13 @@ import pytest
 from lxml import etree
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import patch as cib_patch
 from kvmha.pacemaker.cib.match import printed
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.cluster_of_one import Inside, started
 
 CORPUS = sorted((Path(__file__).parents[1] / "cases" / "cib_corpus").glob("*.xml"))

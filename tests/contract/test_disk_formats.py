@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.deployment import system_copies
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vms import system_images as images
 from kvmha.vms import system_lock as lock
 from kvmha.vms import system_running_disks as running_disks

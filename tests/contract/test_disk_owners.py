@@ -15,9 +15,9 @@ from kvmha.core.serialize import from_dict
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_owners as disk_owners
 from kvmha.fencing import system_sbd as sbd
-from kvmha.health import system_host as host_facts
-from kvmha.health.disks import check_disks
-from kvmha.health.facts import HostDisks
+from kvmha.observing.facts import system_host as host_facts
+from kvmha.observing.facts.host_facts import HostDisks
+from kvmha.observing.problems.disks import check_disks
 from kvmha.pillar import load
 from kvmha.storage.local import system as filesystem
 from tests.contract import disks

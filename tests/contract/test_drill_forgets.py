@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import Minion
 from kvmha.core.wait import eventually
 from kvmha.drills import system as drill_orders
-from kvmha.health.snapshot import Snapshot
-from kvmha.jobs.system_node_calls import Minion
-from kvmha.pacemaker import desired as build
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.cluster_of_one import Inside, started
 from tests.observed import flat_crm, observed
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.calls.system_node_calls import Minion
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.drills import system as orders
-from kvmha.jobs.system_node_calls import Minion
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib_document
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
 

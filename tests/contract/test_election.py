@@ -11,13 +11,14 @@ from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused, StalePlan, TimedOut
 from kvmha.core.wait import eventually
 from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import steering, system_transition
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import parse
-from kvmha.pacemaker.proposal import Proposal
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources_system
+from kvmha.resources.transition import steering
+from kvmha.resources.transition import system as system_transition
+from kvmha.resources.transition.proposal import Proposal
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 
 OPERATIONS = [{"name": name, "interval": "0", "timeout": "10min"} for name in ("start", "stop")]

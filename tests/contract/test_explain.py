@@ -9,8 +9,8 @@ from lxml import etree
 
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Result, Runner
-from kvmha.health import explain_text as reasons
-from kvmha.health import system_explain as explain
+from kvmha.observing.views import explain_text as reasons
+from kvmha.observing.views import system_explain as explain
 from kvmha.pacemaker import system as pacemaker
 
 CASES = sorted((Path(__file__).parents[1] / "cases" / "explain").iterdir())

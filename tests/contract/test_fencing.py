@@ -10,13 +10,13 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.fencing import system as fencing
 from kvmha.fencing import system_sbd as sbd
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.system_agent_types import Typed
 from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
+from kvmha.resources.system_agent_types import Typed
 from tests.contract.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.agents.system import install
+from kvmha.resources.agents.system import install
 from lab import chroot
 from tests.contract import mounts
 from tests.contract.mounts import DISK, MOUNT, RENAME, VANISH

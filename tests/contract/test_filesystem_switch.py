@@ -12,16 +12,16 @@ from kvmha.core.plan import Disruption
 from kvmha.core.xml_text import text_of
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_cib
-from kvmha.pacemaker.agents import switch, system_switch
-from kvmha.pacemaker.agents.filesystem import AGENT, SCRIPT, STOCK
-from kvmha.pacemaker.agents.system import FOLDER
 from kvmha.pacemaker.cib.document import parse
-from kvmha.pacemaker.desired import of_words
-from kvmha.pacemaker.resources import storage
-from kvmha.pacemaker.resources import system as resources_system
-from kvmha.pacemaker.resources.parts import after, clone, op, values
 from kvmha.pacemaker.schema import Cib
 from kvmha.pillar import load
+from kvmha.resources import storage
+from kvmha.resources import system as resources_system
+from kvmha.resources.agents import switch, system_switch
+from kvmha.resources.agents.filesystem import AGENT, SCRIPT, STOCK
+from kvmha.resources.agents.system import FOLDER
+from kvmha.resources.desired import of_words
+from kvmha.resources.parts import after, clone, op, values
 from kvmha.storage.schema import Filesystem
 from tests.contract import mounts
 from tests.contract.cluster_of_three import HOSTS, VERSIONS, started, until

@@ -13,9 +13,9 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.host import system as host
 from kvmha.host.desired_packages import unavailable
 from kvmha.host.platforms import SLES_15_SP6, SLES_15_SP7
-from kvmha.pacemaker import desired as cib
 from kvmha.pacemaker.cib import document, merge
 from kvmha.pillar import load
+from kvmha.resources import desired as cib
 from kvmha.storage import system_platform
 from kvmha.storage.gfs2 import desired as build
 from kvmha.storage.gfs2 import system as gfs2

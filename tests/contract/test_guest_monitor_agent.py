@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
+from kvmha.resources import vms
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms.domain import desired as build
 from lab import guest

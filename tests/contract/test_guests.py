@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.health import system_host as host_facts
+from kvmha.observing.facts import system_host as host_facts
 from tests.contract import disks
 
 QEMU = ["qemu-system-x86_64", "-S", "-display", "none", "-m", "16", "-nodefaults"]

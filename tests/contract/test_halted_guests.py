@@ -11,14 +11,14 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_power import system_resume
-from kvmha.pacemaker.agents import virtual_domain
-from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
+from kvmha.resources import vms
+from kvmha.resources.agents import virtual_domain
 from kvmha.vms import desired_monitor, system_paused
 from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import desired

@@ -6,12 +6,11 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import printable
 from kvmha.core.errors import texts
 from kvmha.core.runner import Runner
-from kvmha.health.snapshot import Snapshot
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.migration import system_joining as master_joining
 from kvmha.migration import system_node
@@ -19,6 +18,7 @@ from kvmha.migration.offers import (
     Question,
 )
 from kvmha.migration.system_host import Host
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.storage import system_answers

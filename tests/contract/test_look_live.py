@@ -18,10 +18,9 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.core.values import timestamp
-from kvmha.health import fencing_history
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.observing.facts import system_basic
+from kvmha.observing.facts import fencing_history, system_basic
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.system_examination import settings_digest
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar import load

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_archive as cib_archive
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources_system
 from tests.contract.cluster_of_one import Inside, started
 
 SPEC = {

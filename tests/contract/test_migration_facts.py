@@ -7,10 +7,10 @@ from contextlib import nullcontext
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.compat import system_libvirt_migration as released
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.migration.offers import (
     Question,
 )

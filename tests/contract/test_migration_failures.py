@@ -14,8 +14,8 @@ from kvmha.notifications.look import Look
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.outcome import MigrationFailed
-from kvmha.pacemaker.resources import system as resources
+from kvmha.resources import system as resources
+from kvmha.resources.transition.outcome import MigrationFailed
 from tests.contract.cluster_of_three import until
 from tests.contract.commands_on_three import location, site, spec, three  # noqa: F401
 

@@ -7,12 +7,12 @@ import pytest
 from kvmha.config_backup import older_cib
 from kvmha.core.plan import Disruption
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker import desired
 from kvmha.pacemaker.cib import marks, read, versions
 from kvmha.pacemaker.cib.document import KEEP, parse
-from kvmha.pacemaker.resources import PARTS
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired
+from kvmha.resources import system as resources
+from kvmha.resources.shorthands import PARTS
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 

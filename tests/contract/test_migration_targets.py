@@ -6,23 +6,23 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.config_backup import system_restore as restore
 from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.operations.vm_move import system_node as move
-from kvmha.pacemaker import desired
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load
+from kvmha.resources import desired
+from kvmha.resources import system as resources
+from kvmha.resources import system as resources_system
+from kvmha.resources.transition import system_simulation as simulation
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 

@@ -13,12 +13,11 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.run_record import Deployment, Move, Run
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.migration import system_host, system_node
 from kvmha.migration import system_master as master_migration
@@ -27,6 +26,7 @@ from kvmha.migration.offers import (
     Question,
 )
 from kvmha.migration.system_host import Host
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.contract import libvirtd

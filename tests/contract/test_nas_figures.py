@@ -6,11 +6,11 @@ import os
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
+from kvmha.observing.facts import system_figures as system_node
+from kvmha.observing.facts.figures import Space
 from kvmha.pillar import load
-from kvmha.status import system_node
-from kvmha.status.figures import Space
 
 
 @pytest.mark.filterwarnings("ignore:.*fork")

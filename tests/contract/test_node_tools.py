@@ -15,12 +15,12 @@ from kvmha.core.runner import Result, Runner
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system_authkey as authkey
 from kvmha.disks import system_identity as identity
-from kvmha.health.failover_result import FailoverResult
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_packages as packages
 from kvmha.host import system_services as services
 from kvmha.host.system_services import Unit
+from kvmha.observing.facts.failover_result import FailoverResult
 from kvmha.pillar import load
 from kvmha.storage import system_marks as marks
 

@@ -12,14 +12,14 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.health.gates import GATES
-from kvmha.health.problems import status
-from kvmha.health.snapshot import Snapshot
 from kvmha.notifications import desired, schema, system, system_watcher
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.schema import Mail, Notifications
 from kvmha.notifications.system_delivery import Courier
 from kvmha.notifications.system_state import for_status
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems.checks import status
+from kvmha.observing.problems.gates import GATES
 from kvmha.operations.notify.system_node import deliveries
 from kvmha.pillar.loader import load
 from tests import receivers

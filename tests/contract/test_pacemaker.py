@@ -12,12 +12,13 @@ from kvmha.core.errors import KvmhaError, StalePlan
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.fencing import system_fencer as fencers
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import retries
+from kvmha.resources import system as resources
+from kvmha.resources.system_retries import status_and_limits
 
 EXAMPLES = ["lab", "minimal", "two_node", "three_node"]
 STRANGERS = """\
@@ -137,7 +138,7 @@ def test_a_change_by_another_in_between_is_kept_and_the_plan_made_afresh(example
 
 
 def test_tries_are_bounded(example, cib_file, monkeypatch):
-    monkeypatch.setattr("kvmha.pacemaker.resources.system.TRIES", 5)
+    monkeypatch.setattr("kvmha.resources.system.TRIES", 5)
     runner = Meddling(cib_file, times=99)
     with pytest.raises(KvmhaError, match="5 times"):
         resources.apply(runner, wanted_of(example("lab")), cib_file=str(cib_file))
@@ -343,7 +344,7 @@ def test_a_vm_that_was_given_up_elsewhere_is_a_problem_when_no_node_is_left(runn
         injected = f"--op-inject=vm-web1_start_0@{other}=1"
         Runner().run(["crm_simulate", "--in-place", f"--xml-file={running}", injected])
         set_fail_count(running, "vm-web1", other, "INFINITY")
-        status = pacemaker.status_and_limits(Runner(), str(running))
+        status = status_and_limits(Runner(), str(running))
         results.append([retries.outlook(status, failure) for failure in status["failures"]])
     assert results == [[retries.KEPT_OFF], [retries.GIVEN_UP] * 2]
 

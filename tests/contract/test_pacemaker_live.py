@@ -13,13 +13,13 @@ from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
 from kvmha.corosync import system as corosync
 from kvmha.fencing import system_fencer as fencers
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources_system
 from tests.contract.cluster_of_one import Inside, started
 
 pytestmark = [

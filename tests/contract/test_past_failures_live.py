@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.health import problems_vms as vms
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import Status
-from kvmha.pacemaker import desired as build
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import vms
+from kvmha.observing.problems.status import Status
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.cluster_of_one import Inside, started
 from tests.observed import flat_crm, observed
 

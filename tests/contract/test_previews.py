@@ -11,9 +11,9 @@ import pytest
 import yaml
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 
 CASES = sorted((Path(__file__).parents[1] / "cases" / "previews").iterdir())
 

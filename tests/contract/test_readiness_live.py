@@ -7,15 +7,15 @@ import subprocess
 import pytest
 import yaml
 
+from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.compat.system_readiness import answer
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
 from kvmha.corosync import system as corosync
 from kvmha.drills.preflight import hazards
-from kvmha.health.snapshot import Snapshot
-from kvmha.jobs.system_node_calls import Minion, NodeContext
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.system import observe
 from kvmha.pillar import load
 from tests import planted

@@ -7,9 +7,10 @@ import time
 
 import pytest
 
-from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents.retry import AGENT
+from kvmha.resources import retries
+from kvmha.resources.agents.retry import AGENT
+from kvmha.resources.system_retries import status_and_limits
 from tests.contract.cluster_of_three import HOSTS, until
 from tests.contract.commands_on_three import site, spec, three  # noqa: F401
 
@@ -64,11 +65,11 @@ def fail_everywhere(site):
 
 def test_a_vm_starts_when_the_cause_has_ended_and_drags_no_partner_along(site):
     fail_everywhere(site)
-    assert pacemaker.status_and_limits(site.runner)["retried"] == []
+    assert status_and_limits(site.runner)["retried"] == []
     before = len(site.ap1.starts())
     site.deploy(resources=[retry()], constraints=[beside("vm-ap1", "vm-db1")])
     until(lambda: len(site.ap1.starts()) > before + 2, "ap1 is not tried again")
-    assert pacemaker.status_and_limits(site.runner)["retried"] == ["vm-ap1"]
+    assert status_and_limits(site.runner)["retried"] == ["vm-ap1"]
     assert site.db1.log() == []
     site.three.release_all()
     until(lambda: not banned(site, "vm-ap1"), "bans remain")

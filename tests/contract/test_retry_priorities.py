@@ -9,8 +9,8 @@ import pytest
 from lxml.builder import E
 
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker.agents.retry import SCRIPT
 from kvmha.pacemaker.cib import document as cib
+from kvmha.resources.agents.retry import SCRIPT
 from tests.contract.test_room import Site, vm
 
 STANDINS = {"logger": "#!/bin/sh\n", "attrd_updater": '#!/bin/sh\necho "$4"\n'}

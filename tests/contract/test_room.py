@@ -12,12 +12,13 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import desired, format_crm_simulate, system_room
+from kvmha.pacemaker import format_crm_simulate
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge, room, versions
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.system_simulation import simulate, with_down
 from kvmha.pillar import load
+from kvmha.resources import desired, system_room
+from kvmha.resources import system as resources
+from kvmha.resources.transition.system_simulation import simulate, with_down
 from tests.contract.cluster_of_three import HOSTS, _usr
 from tests.contract.simulated import Simulated
 

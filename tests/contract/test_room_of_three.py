@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.pacemaker import system_room
-from kvmha.pacemaker.schema_placement import Placement
+from kvmha.resources import system_room
+from kvmha.resources.schema_placement import Placement
 from tests.contract.cluster_of_three import HOSTS
 from tests.contract.commands_on_three import site, spec, three  # noqa: F401
 

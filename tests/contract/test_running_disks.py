@@ -12,10 +12,10 @@ from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
-from kvmha.pacemaker import desired as pacemaker
 from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pacemaker.cib.merge import edit
 from kvmha.pillar import load
+from kvmha.resources import desired as pacemaker
 from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_move as moves
 from kvmha.vms import system_running_disks as running_disks

@@ -13,12 +13,12 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.host import desired_runtime, platforms, system_runtime
 from kvmha.host.desired_runtime import LAUNCHER, LIBRARY
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.monitoring import desired as metrics
 from kvmha.monitoring import system as monitoring
 from kvmha.notifications import system as notifications

@@ -15,10 +15,10 @@ from kvmha.core.runner import Runner
 from kvmha.corosync import format_conf
 from kvmha.corosync.system import export_conf
 from kvmha.operations.vm_import import format_ovf, format_vmx
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import files_beside
 from kvmha.pillar.system import findings
+from kvmha.resources import system as resources
 from kvmha.vms.domain import desired_xml
 from kvmha.vms.domain import format as domain
 from tests.conftest import ROOT

@@ -13,10 +13,10 @@ from kvmha.core.wait import eventually
 from kvmha.disks.format_sbd import Timeouts
 from kvmha.fencing import system_fencer as fencers
 from kvmha.fencing import system_sbd as sbd
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.cluster_of_one import Inside, started
 
 pytestmark = pytest.mark.slow

@@ -7,10 +7,10 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
 from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired
+from kvmha.resources import system as resources
 from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading

@@ -10,8 +10,8 @@ import itertools
 import pytest
 
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents.storage_watch import SCRIPT
 from kvmha.pillar import load
+from kvmha.resources.agents.storage_watch import SCRIPT
 from tests.contract.cluster_of_three import HOSTS, VERSIONS, started, until
 from tests.contract.watching_hosts import STANDIN_CLOCK
 

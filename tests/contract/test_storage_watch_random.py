@@ -7,7 +7,7 @@ import random
 
 import pytest
 
-from kvmha.pacemaker.agents.storage_watch import SCRIPT
+from kvmha.resources.agents.storage_watch import SCRIPT
 from tests.contract.watching_hosts import Hosts, released
 
 STORAGE = {"fs-x": ["x1", "x2"], "fs-y": ["y"], "lun-z": ["z"]}

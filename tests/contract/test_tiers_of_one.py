@@ -8,14 +8,14 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources_system
-from kvmha.pacemaker.resources import tiers
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources_system
+from kvmha.resources import tiers
 from tests.contract.cluster_of_one import Inside, started
 
 ADDRESS = "192.168.56.200"

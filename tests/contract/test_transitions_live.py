@@ -9,17 +9,17 @@ import pytest
 from kvmha.core.errors import Refused, TimedOut, texts
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.health import problems_vms
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import combined
-from kvmha.health.system_explain import explained
 from kvmha.observing.facts import system_basic
 from kvmha.observing.facts.aspects import USUAL
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import vms as problems_vms
+from kvmha.observing.problems.status import combined
+from kvmha.observing.views.system_explain import explained
 from kvmha.operations.vm_restart import system_node as restart
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
 from tests.observed import look_at
 

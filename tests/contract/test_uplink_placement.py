@@ -10,14 +10,15 @@ from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
 from kvmha.deployment import outline
 from kvmha.deployment.cluster_plan import CLUSTER, Line
-from kvmha.pacemaker import format_crm_simulate, steering
-from kvmha.pacemaker.agents import switch
+from kvmha.pacemaker import format_crm_simulate
 from kvmha.pacemaker.cib import document, merge
-from kvmha.pacemaker.desired import build
-from kvmha.pacemaker.resources.uplink_watch import networks
-from kvmha.pacemaker.system_impact import with_impact
-from kvmha.pacemaker.system_simulation import played, simulate, with_down, with_up
 from kvmha.pillar import load
+from kvmha.resources.agents import switch
+from kvmha.resources.desired import build
+from kvmha.resources.transition import steering
+from kvmha.resources.transition.system_impact import with_impact
+from kvmha.resources.transition.system_simulation import played, simulate, with_down, with_up
+from kvmha.resources.uplink_watch import networks
 from tests.contract.uplink_hosts import HOSTS, A, B, C, Hosts
 
 LINKED = "kvmha-has-uplink-eth0"

@@ -7,14 +7,14 @@ import shutil
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.health.problems import status
 from kvmha.host import system_uplinks
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.notifications.system_uplinks import conditions
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.system import observe
+from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
 from tests.contract.uplink_hosts import A, B, C, Hosts
 from tests.observed import snapshot_from

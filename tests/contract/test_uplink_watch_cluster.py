@@ -7,9 +7,9 @@ import pytest
 from kvmha.core.xml_text import text_of
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document
-from kvmha.pacemaker.resources import uplink_watch
 from kvmha.pacemaker.schema import Cib
 from kvmha.pillar import load
+from kvmha.resources import uplink_watch
 from tests.contract.cluster_of_three import VERSIONS, cib_with, started, until
 from tests.contract.uplink_hosts import HOSTS, A, B, C
 

@@ -16,10 +16,10 @@ import pytest
 
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import format_agent
-from kvmha.pacemaker.agents import virtual_domain
-from kvmha.pacemaker.agents.system import install
-from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
+from kvmha.resources import vms
+from kvmha.resources.agents import virtual_domain
+from kvmha.resources.agents.system import install
 from kvmha.vm_backup.take import format_libvirt
 from kvmha.vms import desired_monitor
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path

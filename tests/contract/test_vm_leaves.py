@@ -11,10 +11,10 @@ from kvmha.core.runner import Runner
 from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.host import system as host
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import system_removal as removal
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
+from kvmha.resources import system_removal as removal
 from tests.contract.simulated import Simulated
 
 STRANGER = '<primitive id="web" class="ocf" provider="pacemaker" type="Dummy"/>'

@@ -7,18 +7,20 @@ import time
 import pytest
 from lxml.builder import E
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_move import system_node as move
-from kvmha.pacemaker import retries, steering, system_cib
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
+from kvmha.pacemaker import system_cib
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.desired import of_words
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
+from kvmha.resources import retries
+from kvmha.resources import system as resources
+from kvmha.resources.desired import of_words
+from kvmha.resources.transition import steering
+from kvmha.resources.transition import system_simulation as simulation
 from kvmha.vms.domain import format as domain
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.format_catalogue import REVERT, Begun, Catalogue

@@ -7,11 +7,11 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.wait import eventually
 from kvmha.operations.vm_restart import system_node as restart
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
+from kvmha.resources import retries
+from kvmha.resources import system as resources
 from tests.contract.cluster_of_one import Inside, started
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading

@@ -6,9 +6,9 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.deployment.system_waiting import staying
-from kvmha.pacemaker import desired as build
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pillar import load
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
 from tests.contract.simulated import Simulated
 from tests.contract.test_vm_leaves import Reading
 

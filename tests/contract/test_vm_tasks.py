@@ -13,11 +13,11 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.core import runner
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.jobs import system_node_calls as node_calls
 from kvmha.operations.vm_snapshot import system_node as vm_snapshot
 from kvmha.operations.vm_tasks import system_node as node
 from kvmha.pillar import load

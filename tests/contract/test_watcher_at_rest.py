@@ -9,8 +9,8 @@ import pytest
 from kvmha.core import files
 from kvmha.core.wait import eventually
 from kvmha.notifications.system_watcher import Observer
-from kvmha.pacemaker.agents.storage_watch import REPORT
 from kvmha.pacemaker.system import LOG
+from kvmha.resources.agents.storage_watch import REPORT
 from tests.contract.cluster_of_one import Inside, started
 
 

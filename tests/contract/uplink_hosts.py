@@ -7,7 +7,7 @@ asked. test_uplink_watch_cluster.py uses the real programs.
 from __future__ import annotations
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.agents.uplink_watch import LINKED_PREFIX, LOST_PREFIX, SCRIPT
+from kvmha.resources.agents.uplink_watch import LINKED_PREFIX, LOST_PREFIX, SCRIPT
 
 STANDINS = r"""
 timeout() { "${@:2}"; }

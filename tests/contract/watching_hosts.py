@@ -13,7 +13,7 @@ import os
 import subprocess
 
 from kvmha.core.wait import eventually
-from kvmha.pacemaker.agents import storage_watch, virtual_domain
+from kvmha.resources.agents import storage_watch, virtual_domain
 from tests.conftest import ROOT
 
 RELEASE = "1e032b12"  # its hosts ask for fencing without counting who is left

@@ -15,13 +15,13 @@ from lxml import etree
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import desired_xml as cib_codec
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
+from kvmha.resources import system as resources
+from kvmha.resources import system as resources_system
 from tests import round_trip
 
 ROOT = Path(__file__).parents[2]

@@ -14,10 +14,10 @@ import yaml
 from kvmha.corosync import desired as build_corosync
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.fencing import desired_sbd as sbd
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as build
 from kvmha.spec.part import is_part
 from kvmha.vms.domain import desired as domain
 

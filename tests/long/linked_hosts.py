@@ -17,12 +17,12 @@ import pytest
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.run_record import Move, Run
 from kvmha.migration import system_master as system_migration
 from kvmha.migration.system_host import Host as Programs
-from kvmha.pacemaker.resources import vms
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
+from kvmha.resources import vms
 from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.libvirt import desired as libvirt_host

@@ -15,8 +15,8 @@ import pytest
 
 from kvmha.core.wait import eventually
 from kvmha.migration import system_master as system_migration
-from kvmha.pacemaker.resources import vms
 from kvmha.pillar import load
+from kvmha.resources import vms
 from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.domain import desired

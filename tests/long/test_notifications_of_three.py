@@ -20,8 +20,8 @@ from kvmha.core.wait import eventually, pause
 from kvmha.notifications import desired, system_watcher
 from kvmha.notifications.look import Look
 from kvmha.notifications.schema import Mail, Notifications
-from kvmha.pacemaker.agents import storage_watch, virtual_domain
 from kvmha.pillar import load_part
+from kvmha.resources.agents import storage_watch, virtual_domain
 from tests import receivers
 from tests.conftest import ROOT
 from tests.contract.cluster_of_three import BRIDGE, HOSTS, Three, cib_with

@@ -14,8 +14,8 @@ from xml.etree import ElementTree
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.health import timeline
-from kvmha.health.timeline import Sample
+from kvmha.observing.facts import timeline
+from kvmha.observing.facts.timeline import Sample
 from lab.errors import LabError
 from lab.shell import PATIENCE
 from tests.cluster.story import RUNNING_VMS, Story

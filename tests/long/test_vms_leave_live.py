@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from kvmha.core.allowance import Allowance
-from kvmha.pacemaker import desired
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_removal as removal
-from kvmha.pacemaker.resources import system as resources_system
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired
+from kvmha.resources import system as resources_system
+from kvmha.resources import system_removal as removal
 from tests.contract.cluster_of_one import Inside, started
 
 # A stop ends only when both have begun, and the user was told so.

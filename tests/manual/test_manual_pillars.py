@@ -7,10 +7,10 @@ import re
 import yaml
 from markdown_it import MarkdownIt
 
-from kvmha.pacemaker import desired as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
+from kvmha.resources import desired as pacemaker
 from tests.check_all import check_all
 from tests.checkout.test_manuals import MANAGED
 from tests.manual.pages import PAGES

@@ -10,7 +10,7 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from benchmarks.vms_inside import document
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.pillar.document import digest
 from tests.salt.conftest import ROOT

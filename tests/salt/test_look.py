@@ -10,7 +10,7 @@ import shutil
 import pytest
 
 from kvmha.core.serialize import from_dict
-from kvmha.health.snapshot import ObservedNode
+from kvmha.observing.facts.snapshot import ObservedNode
 from tests.salt.conftest import ROOT
 
 CASE = ROOT / "tests/cases/explain/banned_by_an_operator/cib.xml"

@@ -12,13 +12,13 @@ from pathlib import Path
 import pytest
 import salt.loader
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.fingerprint import fingerprint
 from kvmha.core.plan import Plan
-from kvmha.deployment.system_node_plan import survey
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_packages
-from kvmha.jobs import system_node_calls as node_calls
+from kvmha.jobs.system_node_plan import survey
 from kvmha.pacemaker.cib.document import EMPTY
 from tests.salt.conftest import MASTER
 

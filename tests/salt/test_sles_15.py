@@ -8,7 +8,7 @@ from kvmha.core import runner
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.corosync import system as corosync
-from kvmha.deployment import system_node_plan
+from kvmha.jobs import system_node_plan
 from kvmha.pillar import load
 from tests.salt.conftest import GRAINS, ROOT
 

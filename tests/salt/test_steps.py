@@ -8,7 +8,7 @@ from typing import Any
 from kvmha.core.plan import Plan
 from kvmha.deployment.stages import RESTART, rows, steps
 from kvmha.deployment.steps import NodeSls
-from kvmha.health import system_host
+from kvmha.observing.facts import system_host
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED, digest
 from tests.check_all import check_all

@@ -10,11 +10,11 @@ from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.corosync import format_conf
-from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import format_crm_mon, format_crm_simulate
-from kvmha.pacemaker import system_simulation as system_simulate
 from kvmha.pacemaker.cib import document, history, merge, settings
 from kvmha.pacemaker.cib.history import KEEP
+from kvmha.resources import desired as resources_desired
+from kvmha.resources.transition import system_simulation as system_simulate
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 from tests.simulated import cib_tools
@@ -85,7 +85,7 @@ class Cluster:
     @classmethod
     def deployed(cls, spec: ClusterSpec, key: bytes) -> Cluster:
         """Return the cluster of ``spec``, with all of its VMs running."""
-        wanted = pacemaker_desired.build(spec, "external/sbd")
+        wanted = resources_desired.build(spec, "external/sbd")
         root = document.parse(merge.edit(document.EMPTY, wanted)[0])
         root.set("validate-with", "none")  # loading the schema takes longer than all the rest
         for node in spec.nodes:

@@ -30,10 +30,10 @@ from kvmha.corosync import system_node_key
 from kvmha.deployment import cluster_wide, restarts, survey
 from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
-from kvmha.health.leader import seen_by
-from kvmha.health.snapshot import ObservedNode
 from kvmha.migration.offers import Offer
 from kvmha.observing.facts.crm import reasons_in
+from kvmha.observing.facts.leader import seen_by
+from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.operations.node_removal.system_node import Departure
 from kvmha.operations.patch.system_node import Updated
@@ -157,7 +157,7 @@ class Node:
             )
         return seen
 
-    def deployment__survey(self, only: list[str] | None = None, **_: Any) -> survey.Answer:
+    def jobs__survey(self, only: list[str] | None = None, **_: Any) -> survey.Answer:
         answer = survey.answer_of(steps(self.spec), self.kvmha_observe__plan())
         plans = {step: it for step, it in answer.plans.items() if only is None or step in only}
         return replace(answer, plans=plans, is_recorded=self.has_storage)

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock
 from kvmha.migration.offers import Offer
 from kvmha.observing.facts.aspects import Tasks
+from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.vm_backup.system_node import Outcome
 from kvmha.vms.tasks.record import BACKUP, GIVING_WAY, Record
 from tests.simulated.cluster_model import Violation

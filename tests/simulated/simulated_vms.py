@@ -10,8 +10,8 @@ import yaml
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import node_steps
 from kvmha.jobs import system_lock
-from kvmha.pacemaker import retries
 from kvmha.pillar.document import PLANNED
+from kvmha.resources import retries
 from kvmha.vms.domain.desired import find
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import Violation, files_of, status_of

@@ -15,6 +15,7 @@ from unittest.mock import patch
 
 from salt.exceptions import CommandExecutionError
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
 from kvmha.core.errors import KvmhaError
@@ -22,12 +23,11 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
-from kvmha.deployment.system_node_plan import survey
-from kvmha.health.snapshot import ObservedNode
 from kvmha.jobs import system_lock as jobs_lock
-from kvmha.jobs import system_node_calls as node_calls
+from kvmha.jobs.system_node_plan import survey
 from kvmha.observing.facts import system as facts
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.operations.vm_list import system_node as vm_list
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import refuse_unconfirmed

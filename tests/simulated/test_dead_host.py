@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health.problems_cluster import membership
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.status import combined
 from kvmha.jobs.absence import dead
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.problems.cluster import membership
+from kvmha.observing.problems.status import combined
 from kvmha.pillar import load
 from tests.observed import observed
 

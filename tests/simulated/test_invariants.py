@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.jobs.system_node_calls import request
+from kvmha.calls.system_node_calls import request
 from kvmha.operations.maintenance.system_node import start
 from tests.simulated import scenario_player
 from tests.simulated.cluster_model import Violation

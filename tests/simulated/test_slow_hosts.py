@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.errors import KvmhaError
-from kvmha.health import system_explain
-from kvmha.health.explain import Explanation, Placement
-from kvmha.health.snapshot import ObservedNode
-from kvmha.jobs import system_node_calls as node_calls
+from kvmha.observing.facts.snapshot import ObservedNode
+from kvmha.observing.views import system_explain
+from kvmha.observing.views.explain import Explanation, Placement
 from tests.simulated.simulated_world import Killed, Minion
 
 NEVER = 10_000

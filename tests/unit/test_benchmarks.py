@@ -7,10 +7,10 @@ import pytest
 from benchmarks import bootstrap, lab, large, report, workload
 from benchmarks.cib import LIBRARY, PHASES, Measured, Options
 from benchmarks.figures import Cell, Target, exponent, extrapolated, ratio, table
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
 from tests import round_trip
 
 

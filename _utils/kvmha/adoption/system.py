@@ -6,6 +6,7 @@ import socket
 from typing import Any
 
 from kvmha.adoption.desired import Found
+from kvmha.calls.system_node_calls import Minion, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
@@ -15,7 +16,6 @@ from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync.desired import implied
 from kvmha.fencing import system_sbd as sbd
 from kvmha.host import format_sysconfig as sysconfig
-from kvmha.jobs.system_node_calls import Minion, looks
 from kvmha.pacemaker import desired_xml
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib

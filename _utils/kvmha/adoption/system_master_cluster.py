@@ -13,11 +13,11 @@ from kvmha.config_backup.system_master import fetch_key
 from kvmha.core import files, printable
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey
-from kvmha.health.pillar_warnings import warnings
 from kvmha.jobs.system_job import refuse
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.observing.problems.grouping import grouped
 from kvmha.pillar import load
+from kvmha.pillar.warnings import warnings
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
 from kvmha.salt_adapter.modules import own_path, refuse_unconfirmed

@@ -8,17 +8,17 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.core import files, secrets
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
-from kvmha.pacemaker import retries
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.domains import PAGE
-from kvmha.pacemaker.system_domains import adopted
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import files_beside, with_passwords
+from kvmha.resources import retries
+from kvmha.resources.domains import PAGE
+from kvmha.resources.system_domains import adopted
+from kvmha.resources.system_retries import status_and_limits
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import system as adopt_system
 from kvmha.vms.domain import desired as domain_desired
@@ -36,7 +36,7 @@ def observe(here: NodeContext, vm: str) -> adopt.Observed:
     for other in (key for key, name in adopted(host.cib()).items() if name == vm):
         raise KvmhaError(f"{vm} is already in the cluster as {other}", hint=f"see {PAGE}")
     observed, resource, placed = adopt_system.observe(here.runner, vm), "", {}
-    status = pacemaker.status_and_limits(here.runner)
+    status = status_and_limits(here.runner)
     for item in status.get("resources", ()):
         if item["id"] == f"vm-{vm}":
             resource = "managed" if item.get("managed", True) else "unmanaged"

@@ -8,8 +8,8 @@ from typing import Any
 
 from salt.exceptions import CommandExecutionError
 
+from kvmha.calls.system_node_calls import Minion, looks
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_node_calls import Minion, looks
 from kvmha.pillar import load
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import guard

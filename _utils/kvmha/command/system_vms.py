@@ -13,9 +13,9 @@ from kvmha.core.plan import Disruption
 from kvmha.core.printable import table
 from kvmha.core.runner import Runner
 from kvmha.jobs import system_vm_power as vm_power
-from kvmha.pacemaker import domains
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.resources import domains
 from kvmha.spec.rule_helpers import known
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_lock import vm_locks

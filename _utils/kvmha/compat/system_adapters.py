@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from types import ModuleType
 from typing import Any, TypeVar
 
+from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import Minion, NodeContext
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import disruptive, user_errors

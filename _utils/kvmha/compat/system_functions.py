@@ -14,12 +14,12 @@ from kvmha.drills import system_master as drills
 from kvmha.jobs import system_health as health
 from kvmha.jobs.system_preflight import pillar_problems
 from kvmha.migration import system_master as migration
+from kvmha.observing.views import system_master_status as status
+from kvmha.observing.views.watch.system_master import follow
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.salt_adapter.modules import guard
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
-from kvmha.status import system_master as status
-from kvmha.watch.system_master import follow
 
 _Globals = Mapping[str, Any]  # of a Salt module: ``__salt__``, ``__opts__``, ``__pillar__``
 _Adapter = Callable[..., Any]  # takes those, and the caller's arguments by name

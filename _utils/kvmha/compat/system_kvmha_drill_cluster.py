@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
+from kvmha.calls.system_node_calls import Minion
 from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts
 from kvmha.core.errors import KvmhaError
 from kvmha.deployment.system_failover_node import fence_and_measure
 from kvmha.drills import system
-from kvmha.health import failover_result
-from kvmha.jobs.system_node_calls import Minion
+from kvmha.observing.facts import failover_result
 from kvmha.storage import system_marks as marks
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts, minion_of
-from kvmha.health.system_incidents import incidents
+from kvmha.observing.facts.system_incidents import incidents
 from kvmha.operations.maintenance import system_node as maintenance
 from kvmha.operations.node_removal import system_node as removal
 from kvmha.operations.patch import system_node as patch

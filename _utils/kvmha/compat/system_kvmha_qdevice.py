@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import Minion
 from kvmha.compat.system_adapters import Answer, Salt, Spec, disrupts
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system_qdevice as qdevice
 from kvmha.deployment import system_qdevice_minion as minion
-from kvmha.jobs.system_node_calls import Minion
 from kvmha.pillar import load_own
 
 

@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.health import system_host
 from kvmha.host import platforms
 from kvmha.host import system as host
+from kvmha.observing.facts import system_host
 from kvmha.pillar import load_own
 from kvmha.storage import system_marks as marks
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.secrets import is_secret
 from kvmha.fencing import system_fencer as fencers
 from kvmha.fencing import system_sbd as sbd
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.observing.facts import system_settings as settings
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.system_cib import require_cib

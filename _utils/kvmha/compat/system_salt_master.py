@@ -12,14 +12,14 @@ from kvmha.core.converge import checked
 from kvmha.core.errors import Refused, texts
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
+from kvmha.deployment import preflight as deployment_preflight
 from kvmha.deployment import system_failover as failover
 from kvmha.deployment import system_plan
-from kvmha.health import failover_result, system_gather
-from kvmha.health import preflight as health_preflight
+from kvmha.jobs import system_gather, system_preflight
 from kvmha.jobs import system_health as health
-from kvmha.jobs import system_preflight
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes
+from kvmha.observing.facts import failover_result
 from kvmha.observing.facts.aspects import BASIC, LOCAL, USUAL, Aspect, Failovers
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -94,8 +94,8 @@ def preflight(master: Master) -> dict[str, list[str]]:
     pillar, cluster = master.cluster(None)
     seen = system_preflight.observe(master, cluster, pillar)
     seen = seen.without(seen.snapshot.out_of_service)
-    problems = health_preflight.check(cluster, seen.answers, window=seen.window)
-    notes = health_preflight.notes(cluster, seen.answers)
+    problems = deployment_preflight.check(cluster, seen.answers, window=seen.window)
+    notes = deployment_preflight.notes(cluster, seen.answers)
     return {"problems": texts([*seen.failures, *problems]), "notes": notes}
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import thresholds
 from kvmha.pacemaker.cib.document import KEEP
+from kvmha.resources.agents import switch
 
 _RULE = f"constraints/rsc_location[starts-with(@id, '{KEEP}')]"
 _LIMITS = "crm_config/*/nvpair[@name='migration-limit' or @name='shutdown-escalation']"

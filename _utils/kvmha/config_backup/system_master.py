@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.config_backup import objects as backup
 from kvmha.config_backup import system, system_node
 from kvmha.config_backup.system_seal import Keys
@@ -15,7 +16,6 @@ from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter.modules import own_path
 from kvmha.salt_adapter.system_salt_master import Master

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.config_backup import system_history, system_restore
 from kvmha.config_backup.system import NodeConfig, collect, read
 from kvmha.config_backup.system_seal import Keys
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
 from kvmha.corosync.system import AUTHKEY
-from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.pillar import inline_secrets
 from kvmha.pillar.document import secrets_of
 

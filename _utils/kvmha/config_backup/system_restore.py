@@ -30,16 +30,16 @@ from kvmha.corosync import system_started_with as started_with
 from kvmha.fencing import desired_sbd
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import steering
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import versions
-from kvmha.pacemaker.proposal import Proposal, no_worse_than
-from kvmha.pacemaker.resources import owners
-from kvmha.pacemaker.resources.vms import on_filesystem
-from kvmha.pacemaker.system_impact import with_impact
-from kvmha.pacemaker.system_transition import transition
+from kvmha.resources.shorthands import owners
+from kvmha.resources.transition import steering
+from kvmha.resources.transition import system_simulation as simulation
+from kvmha.resources.transition.proposal import Proposal, no_worse_than
+from kvmha.resources.transition.system import transition
+from kvmha.resources.transition.system_impact import with_impact
+from kvmha.resources.vms import on_filesystem
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_move as moves

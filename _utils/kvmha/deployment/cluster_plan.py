@@ -13,10 +13,10 @@ from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.deployment.node_steps import DOMAIN, PACEMAKER
 from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import Answers
-from kvmha.health.snapshot import ObservedNode
 from kvmha.host.desired_runtime import UPKEEP
 from kvmha.observing.facts.aspects import Aspect, known
-from kvmha.pacemaker import desired as pacemaker
+from kvmha.observing.facts.snapshot import ObservedNode
+from kvmha.resources import desired as resources_desired
 from kvmha.spec.cluster import ClusterSpec
 
 KEY = "corosync:authkey"
@@ -192,7 +192,7 @@ def in_order(
     ids = {step.arguments["part"]: step.id for step in steps if step.function == PACEMAKER}
     *_, last = ids.values()
     whole = ordered[last].plans.get(CLUSTER, Plan())
-    for part, changes in pacemaker.by_part(spec, whole.changes, tuple(ids)).items():
+    for part, changes in resources_desired.by_part(spec, whole.changes, tuple(ids)).items():
         plan = replace(whole, changes=changes) if ids[part] == last else Plan(changes)
         ordered[ids[part]] = replace(ordered[ids[part]], plans={CLUSTER: plan})
     return ordered

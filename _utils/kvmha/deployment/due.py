@@ -18,8 +18,8 @@ from kvmha.deployment.node_steps import (
 )
 from kvmha.deployment.stages import stages
 from kvmha.deployment.steps import MasterStep, NodeSls, Stage, Step
-from kvmha.health import gates
-from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import gates
 from kvmha.spec.cluster import ClusterSpec
 
 

@@ -11,7 +11,7 @@ from kvmha.core.typed_values import duration_of
 from kvmha.core.values import whole_seconds
 from kvmha.fencing.schema import SBD, FencingDevice
 from kvmha.pacemaker.cib import watchdog_wait
-from kvmha.pacemaker.resources.fencing import delays_of
+from kvmha.resources.fencing import delays_of
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 

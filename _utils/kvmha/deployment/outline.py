@@ -17,8 +17,8 @@ from kvmha.core.plan import Action, Change, Disruption
 from kvmha.deployment.cluster_plan import CLUSTER, Line, brief
 from kvmha.pacemaker.cib.document import UPLINK
 from kvmha.pacemaker.cib.thresholds import THRESHOLD
-from kvmha.pacemaker.resources.retry import RETRY
-from kvmha.pacemaker.resources.uplink_watch import WATCH
+from kvmha.resources.retry import RETRY
+from kvmha.resources.uplink_watch import WATCH
 
 _MOST_NAMES = 6
 _RETRIES = "retries: VMs, mounts and volumes that fail to start are tried again"

@@ -12,7 +12,7 @@ from kvmha.core.plan import Change, Disruption, Plan, at_next_start
 from kvmha.core.serialize import from_dict
 from kvmha.deployment import cluster_plan, outline, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.health.failover_result import FailoverResult
+from kvmha.observing.facts.failover_result import FailoverResult
 
 # States whose ID would read as the opposite of their failure.
 _PLANNING = ("kvmha.spec_valid", "kvmha.planned")

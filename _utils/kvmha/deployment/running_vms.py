@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from kvmha.core.address import LIVE
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.health.snapshot import Snapshot
 from kvmha.observing.facts.aspects import Restarts
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.vms.tasks.record import busy, is_blocking
 
 

@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.deployment import node_steps
 from kvmha.deployment.stages import stages
 from kvmha.deployment.steps import NodeSls, Step
-from kvmha.pacemaker.resources import migration_time
+from kvmha.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 
 High = dict[str, Any]  # ID -> state function -> arguments; also ``include`` and ``extend``

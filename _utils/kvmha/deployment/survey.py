@@ -10,8 +10,8 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import from_dict
 from kvmha.deployment.steps import Step
-from kvmha.health.facts import HostFacts
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.host_facts import HostFacts
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 
 
 @dataclass(frozen=True)

@@ -12,11 +12,11 @@ from kvmha.deployment import cluster_plan
 from kvmha.deployment import system_copies as copies
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.survey import Survey
-from kvmha.health import gates, sickness
 from kvmha.host.desired_runtime import RESET
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs.system_health import keep_as_latest
+from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.grouping import grouped
 from kvmha.salt_adapter.system_salt_master import Master
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext, lasts
 from kvmha.config_backup.system_master import around_change
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Plan
@@ -12,7 +13,6 @@ from kvmha.deployment.cluster_plan import Line
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import NodeContext, lasts
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms import system_running_disks as running_disks
 from kvmha.vms.libvirt.system_blocks import Blocks

@@ -11,13 +11,13 @@ from kvmha.core.runner import Runner
 from kvmha.deployment import system_waiting
 from kvmha.host import platforms
 from kvmha.host import system_kernel as kernel
-from kvmha.pacemaker import desired
 from kvmha.pacemaker.cib import masking
 from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.system_agent_types import Typed
 from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load_own, load_part
 from kvmha.pillar.document import own_document, secrets_of
+from kvmha.resources import desired
+from kvmha.resources.system_agent_types import Typed
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import is_part
 

@@ -11,13 +11,14 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.deployment.system_failover_node import fence_and_measure, keep_result
-from kvmha.health import failover_result, guests, sickness
-from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.system_health import earlier, latest, validate
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, is_permitted, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
+from kvmha.observing.facts import failover_result
 from kvmha.observing.facts.aspects import Aspect, Failovers
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import guests, sickness
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 

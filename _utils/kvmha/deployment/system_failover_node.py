@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext, acts
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system as corosync
 from kvmha.deployment import failover
 from kvmha.fencing import system_fencer as fencers
-from kvmha.health import failover_result
-from kvmha.jobs.system_node_calls import NodeContext, acts
-from kvmha.pacemaker import retries
+from kvmha.observing.facts import failover_result
 from kvmha.pacemaker import system as pacemaker
+from kvmha.resources import retries
 from kvmha.storage import system_marks as marks
 
 

@@ -9,9 +9,9 @@ from typing import Any
 from kvmha.compat import layout
 from kvmha.core.runner import Runner
 from kvmha.deployment import sls
-from kvmha.health import system_host
-from kvmha.health.leader import leader
 from kvmha.host import system_services
+from kvmha.observing.facts import system_host
+from kvmha.observing.facts.leader import leader
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar.document import PLANNED
 from kvmha.spec.cluster import ClusterSpec

@@ -11,6 +11,7 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_vms
+from kvmha.deployment import preflight as deployment_preflight
 from kvmha.deployment import system_failover as failover
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.deployment.cluster_plan import CLUSTER, Part
@@ -19,11 +20,6 @@ from kvmha.deployment.node_steps import DOMAIN, MEMORY
 from kvmha.deployment.stages import RESTART, rows, steps
 from kvmha.deployment.steps import NodeSls, Step
 from kvmha.deployment.survey import Answers, Survey
-from kvmha.health import gates
-from kvmha.health import preflight as health_preflight
-from kvmha.health.problems import problems
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import combined
 from kvmha.jobs import absence
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
@@ -36,7 +32,11 @@ from kvmha.migration import system_joining as joining
 from kvmha.migration import system_master as migration
 from kvmha.migration.moves import moves
 from kvmha.observing.facts.aspects import Configuration, Tasks
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import gates
+from kvmha.observing.problems.checks import problems
 from kvmha.observing.problems.grouping import by_node
+from kvmha.observing.problems.status import combined
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
 from kvmha.operations.node_removal import system_master as removal
@@ -74,7 +74,7 @@ def plan(
     dead = [name for name in absence.dead(snapshot) if name not in snapshot.out_of_service]
     out = master.run.out = (*snapshot.out_of_service, *(dead if skip_dead else ()))
     seen, names = seen.without(out), master.in_service(cluster)
-    unready = health_preflight.check(cluster, seen.answers, window=seen.window)
+    unready = deployment_preflight.check(cluster, seen.answers, window=seen.window)
     failures = [
         replace(it, hint=_way_on(it.place)) if it.place in dead else it for it in seen.failures
     ]
@@ -147,7 +147,7 @@ def plan(
         later=[*texts(later), *own.later],
         notes=[
             *map(str, doubtful(master.pillar, spec)),
-            *health_preflight.notes(cluster, planned, snapshot),
+            *deployment_preflight.notes(cluster, planned, snapshot),
             *(*awaited, *status.marks, *_waiting(snapshot.out_of_service), *own.notes),
             *(
                 f"{name} is down, and is not in this plan; {_way_on(name)}"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.core.errors import Refused
 from kvmha.corosync import system_qdevice as qdevice
 from kvmha.host import system_packages as packages
-from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.spec.cluster import Deadlines
 
 

@@ -16,7 +16,7 @@ from kvmha.core.runner import Runner
 from kvmha.deployment.running_vms import under_tasks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import DesiredCib, parse
-from kvmha.pacemaker.resources import system as resources
+from kvmha.resources import system as resources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import desired as domain

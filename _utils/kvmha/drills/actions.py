@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.corosync import quorum
 from kvmha.corosync.quorum import Before, Cut, Graph, Outcome, Rules
 from kvmha.drills.schema import ARRAY_HANG, Step, selector
-from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.spec.cluster import ClusterSpec
 
 CUTS, LOST, MAYBE, NOTHING = "cuts", "lost", "maybe lost", "nothing"

@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 from kvmha.core.errors import KvmhaError
 from kvmha.drills.record import Record
-from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.snapshot import Snapshot
 
 NO_ANSWER = "no response"  # reported for a node that is silent
 

@@ -26,8 +26,8 @@ from kvmha.drills.record import (
     StepRecord,
 )
 from kvmha.drills.schema import ARRAY_HANG, Step
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.timeline import Sample
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.facts.timeline import Sample
 
 _RESERVE = 60.0  # seconds beyond what is ahead, after which dead-man timers heal
 _REMINDER = 30.0  # seconds between two lines about what a step still waits for

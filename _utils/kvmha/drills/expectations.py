@@ -24,13 +24,13 @@ from kvmha.drills.outcome import (
 )
 from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED
 from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, Drill, Step
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.timeline import BOTH
 from kvmha.observing.facts.aspects import (
     Aspect,
     Host,
     Storage,
 )
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.facts.timeline import BOTH
 from kvmha.spec.cluster import ClusterSpec
 
 Verdict = tuple[str, tuple[str, ...]]

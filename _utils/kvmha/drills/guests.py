@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from kvmha.health.snapshot import Snapshot
 from kvmha.observing.facts.aspects import (
     Aspect,
     Crm,
     Hypervisor,
     Qemu,
 )
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.vms.schema import Vm
 
 

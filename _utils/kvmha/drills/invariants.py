@@ -15,14 +15,14 @@ from itertools import combinations
 from kvmha.corosync.quorum import Rules, rules_of
 from kvmha.drills import guests
 from kvmha.drills.record import Breach
-from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.aspects import (
     Aspect,
     Membership,
     Serial,
     known,
 )
-from kvmha.pacemaker.resources import migration_time
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.resources import migration_time
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm

@@ -7,11 +7,11 @@ from collections.abc import Collection, Iterator, Sequence
 from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills import guests
-from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.aspects import (
     Aspect,
     known,
 )
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 
 
 def matching(

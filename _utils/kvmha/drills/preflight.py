@@ -15,7 +15,6 @@ from kvmha.drills.actions import Action, Standing
 from kvmha.drills.expectations import Setting
 from kvmha.drills.outcome import outcome_text, partitions_text
 from kvmha.drills.schema import ARRAY_FAULTS, Step
-from kvmha.health.snapshot import Snapshot
 from kvmha.observing.facts.aspects import (
     Aspect,
     Comparison,
@@ -24,6 +23,7 @@ from kvmha.observing.facts.aspects import (
     SbdDisks,
     Settings,
 )
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.settings import unsafe
 from kvmha.spec.cluster import ClusterSpec
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from kvmha.corosync.quorum import Cut, Outcome
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.timeline import Sample
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.facts.timeline import Sample
 
 # Verdicts of a step.
 AS_PREDICTED, NOT_PREDICTED, BROKEN = "as predicted", "not predicted", "broken"

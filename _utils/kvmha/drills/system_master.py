@@ -20,13 +20,13 @@ from kvmha.drills.expectations import Setting
 from kvmha.drills.record import Record
 from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, Drill
 from kvmha.drills.system_salt import OverSalt, for_all
-from kvmha.health import system_gather
-from kvmha.health.snapshot import Snapshot
+from kvmha.jobs import system_gather
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import validate
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.jobs.system_runner import is_permitted
 from kvmha.observing.facts.aspects import LOCAL, Aspect
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.system import observe
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec import timeouts

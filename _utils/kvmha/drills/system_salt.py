@@ -6,14 +6,14 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.unknown import Unknown
 from kvmha.drills import system, system_node
 from kvmha.drills.backend import NO_ANSWER, NoAnswer
 from kvmha.drills.record import Record
 from kvmha.drills.schema import ARRAY_RETURN
-from kvmha.health.snapshot import Snapshot
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
+from kvmha.observing.facts.snapshot import Snapshot
 
 _JOINING = 180.0  # seconds from the end of faults until fencing: nodes have to have joined
 _MOVE = "migrate"  # done by Pacemaker, not by a fault on a node

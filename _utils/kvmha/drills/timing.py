@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from kvmha.drills.actions import CUTS, LOST, NOTHING, STORAGE_LOSS, Action
 from kvmha.drills.record import Absence
 from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, ARRAY_HANG, ARRAY_RETURN, Drill, Step
-from kvmha.health import timeline
-from kvmha.health.timeline import Sample
+from kvmha.observing.facts import timeline
+from kvmha.observing.facts.timeline import Sample
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm

@@ -14,10 +14,10 @@ from kvmha.core.wait import eventually
 from kvmha.fencing import system_fencer as fencers
 from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing.schema import LOST, SBD
-from kvmha.pacemaker import consequences
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
+from kvmha.resources.transition import consequences
+from kvmha.resources.transition import system_simulation as simulation
 from kvmha.spec.cluster import ClusterSpec
 
 

@@ -6,12 +6,12 @@ from pathlib import Path
 
 from kvmha.core.runner import Runner
 from kvmha.core.values import whole_seconds
-from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.watchdog_wait import NAME, seconds
-from kvmha.pacemaker.resources import system as resources
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
+from kvmha.resources import desired as resources_desired
+from kvmha.resources import system as resources
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 
@@ -38,7 +38,7 @@ def apply(runner: Runner, spec: ClusterSpec, root: Path) -> None:
     if 0 < current < needed:
         longer = Cib(properties=(NvSet(values={NAME: f"{needed}s"}),))
         resources.apply(
-            runner, pacemaker_desired.of_words(longer, unmanaged="keep"), cib_file=cib_file
+            runner, resources_desired.of_words(longer, unmanaged="keep"), cib_file=cib_file
         )
 
 

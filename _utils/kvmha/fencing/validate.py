@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import boolean, duration, whole_seconds
-from kvmha.pacemaker.objects import Objects, value_of
 from kvmha.pacemaker.schema_resources import Resource
+from kvmha.resources.rules.objects import Objects, value_of
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import repeated, sbd_devices

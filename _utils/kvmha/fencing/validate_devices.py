@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.fencing.schema import SBD
-from kvmha.pacemaker.overlay import flatten
+from kvmha.resources.overlay import flatten
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import repeated, repeated_in
 from kvmha.spec.rules import rule

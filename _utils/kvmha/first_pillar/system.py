@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import Minion, looks
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.corosync import system as corosync
@@ -19,7 +20,6 @@ from kvmha.first_pillar.inventory import BY_ID, SOFTDOG, Address, Disk, Host, st
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host.platforms import Platform
-from kvmha.jobs.system_node_calls import Minion, looks
 
 _READ_SECONDS = 60
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.health.snapshot import Snapshot
 from kvmha.observing.facts.aspects import Crm, Host
+from kvmha.observing.facts.snapshot import Snapshot
 
 
 def is_down(snapshot: Snapshot, name: str) -> bool:

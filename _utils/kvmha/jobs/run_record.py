@@ -13,7 +13,7 @@ if TYPE_CHECKING:  # every command loads this file, and few need these
     from kvmha.deployment.cluster_plan import ClusterPlan
     from kvmha.deployment.due import Due
     from kvmha.deployment.steps import Step
-    from kvmha.health.snapshot import Snapshot
+    from kvmha.observing.facts.snapshot import Snapshot
     from kvmha.spec.cluster import ClusterSpec
 
 PowerCuts = set[tuple[str, int]]  # VM and time

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.storage import system_marks as marks
 
 _VOTES = re.compile(r"corosync\.conf:(nodelist\.node\[[^]]+\](\.quorum_votes)?|quorum\..+)")

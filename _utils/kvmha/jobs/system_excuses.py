@@ -7,9 +7,9 @@ from dataclasses import replace
 
 from kvmha.core import files
 from kvmha.core.errors import texts
-from kvmha.health import sickness
-from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.run_record import Excused, Excuses
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import sickness
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 

@@ -6,12 +6,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Concatenate, ParamSpec
 
+from kvmha.calls import system_node_calls as node_calls
+from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core.errors import KvmhaError, of_system
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.jobs import system_node_calls as node_calls
-from kvmha.jobs.system_node_calls import NodeContext, looks
 from kvmha.observing.facts import system as facts
 from kvmha.observing.facts.aspects import Aspect, Crm
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.spec.cluster import ClusterSpec
 
 P = ParamSpec("P")

@@ -8,22 +8,18 @@ from typing import Any
 
 from kvmha.core.errors import Problem, texts
 from kvmha.core.unknown import Unknown
-from kvmha.health import (
-    gates,
-    guests,
-    problems_cluster,
-    problems_vms,
-    sickness,
-    system_gather,
-)
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import combined
 from kvmha.jobs import system_excuses as excuses
+from kvmha.jobs import system_gather
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_checks import write_test_files
 from kvmha.jobs.system_nodes import Nodes, is_silent
 from kvmha.observing.facts.aspects import USUAL, Aspect
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import cluster as problems_cluster
+from kvmha.observing.problems import gates, guests, sickness
+from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.grouping import grouped
+from kvmha.observing.problems.status import combined
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 

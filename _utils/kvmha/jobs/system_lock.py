@@ -16,7 +16,7 @@ from urllib.parse import quote
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.values import utc
-from kvmha.pacemaker.resources import migration_time
+from kvmha.resources import migration_time
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 

@@ -7,13 +7,13 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
+from kvmha.calls import system_node_calls as node_calls
+from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
-from kvmha.jobs import system_node_calls as node_calls
-from kvmha.jobs.system_node_calls import Minion, NodeContext
 from kvmha.salt_adapter import waiting
 from kvmha.salt_adapter.modules import AT_WORK
 from kvmha.salt_adapter.system_salt_master import Master

@@ -6,18 +6,18 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from kvmha.calls.system_node_calls import SYNC
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.unknown import Unknown
+from kvmha.deployment.preflight import other_version
 from kvmha.deployment.survey import Answer, Survey
-from kvmha.deployment.system_node_plan import survey
-from kvmha.health import system_gather
-from kvmha.health.preflight import other_version
-from kvmha.health.snapshot import Snapshot
+from kvmha.jobs import system_gather
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_lock import wait_until_idle
-from kvmha.jobs.system_node_calls import SYNC
+from kvmha.jobs.system_node_plan import survey
 from kvmha.jobs.system_nodes import SILENT, Nodes, Wait
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load_own
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master

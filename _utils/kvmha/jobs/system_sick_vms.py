@@ -6,10 +6,10 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kvmha.core.plan import Plan
-from kvmha.health import sickness
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, Work
+from kvmha.observing.problems import sickness
 
 
 def beside_sick_vms(name: str, plan: Callable[[Job], Work], *, test: bool) -> Callable[[Job], Work]:

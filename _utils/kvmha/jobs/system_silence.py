@@ -6,7 +6,7 @@ import shlex
 
 from kvmha.core.errors import Problem
 from kvmha.core.salt_commands import salt_call
-from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.salt_adapter import system_pki as pki
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec

@@ -8,9 +8,9 @@ from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.deployment import report
-from kvmha.health.leader import seen_by
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_nodes import Nodes
+from kvmha.observing.facts.leader import seen_by
 from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import node_states
 from kvmha.salt_adapter.system_salt_master import Master

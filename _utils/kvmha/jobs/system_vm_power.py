@@ -10,20 +10,21 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.in_parallel import at_once
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
-from kvmha.pacemaker import consequences, retries
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history, settings
-from kvmha.pacemaker.proposal import Proposal, allowing, no_worse_than
-from kvmha.pacemaker.system_transition import transition
+from kvmha.resources import retries
+from kvmha.resources.transition import consequences
+from kvmha.resources.transition import system_simulation as simulation
+from kvmha.resources.transition.proposal import Proposal, allowing, no_worse_than
+from kvmha.resources.transition.system import transition
 from kvmha.vms import stop_time
 from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import format as domain

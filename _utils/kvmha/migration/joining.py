@@ -7,7 +7,6 @@ from dataclasses import replace
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import canonical
-from kvmha.health.snapshot import Snapshot
 from kvmha.migration import shortages
 from kvmha.migration.offers import (
     Fit,
@@ -16,7 +15,8 @@ from kvmha.migration.offers import (
     Start,
     known,
 )
-from kvmha.pacemaker.objects import Objects
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.resources.rules.objects import Objects
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain.needs import Needs
 from kvmha.vms.libvirt.schema_networks import DIRECT, OWN_BRIDGE

@@ -11,7 +11,6 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.printable import table as aligned
 from kvmha.core.values import canonical
-from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.run_record import Move
 from kvmha.migration import shortages
 from kvmha.migration.offers import (
@@ -22,7 +21,8 @@ from kvmha.migration.offers import (
     Running,
     known,
 )
-from kvmha.pacemaker.objects import Objects
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.resources.rules.objects import Objects
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.firmware.desired import HOW_TO
 from kvmha.vms.schema import Vm

@@ -6,7 +6,6 @@ from collections.abc import Collection
 from typing import Any
 
 from kvmha.core.errors import Problem, texts
-from kvmha.health.snapshot import Snapshot
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.migration import joining, shortages, system_node
 from kvmha.migration.offers import (
@@ -14,6 +13,7 @@ from kvmha.migration.offers import (
     known,
 )
 from kvmha.migration.system_master import ask
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
 
 

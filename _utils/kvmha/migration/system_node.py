@@ -9,12 +9,12 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.host import system as host_system
 from kvmha.host import system_services as services
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.migration.offers import (
     ABSENT,
     Offer,

@@ -26,12 +26,13 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system_services as services
 from kvmha.host import system_timer as timer
 from kvmha.host.system_services import Unit
-from kvmha.monitoring import desired, format_prometheus, metrics
+from kvmha.monitoring import desired
 from kvmha.notifications.system_outbox import delays
+from kvmha.observing.views import format_prometheus, metrics
 from kvmha.operations.rolling_restart import system_node as restart
-from kvmha.pacemaker import desired as pacemaker_desired
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import merge as cib_merge
+from kvmha.resources import desired as resources_desired
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_health as storage
 from kvmha.storage import system_marks as marks
@@ -174,7 +175,7 @@ def _cib_drift(runner: Runner, spec: ClusterSpec, agent: str) -> int | None:
         return None
     devices = tuple(replace(device, secrets={}) for device in spec.fencing.devices)
     open_spec = replace(spec, unmanaged="keep", fencing=replace(spec.fencing, devices=devices))
-    return len(cib_merge.edit(base, pacemaker_desired.build(open_spec, agent))[1])
+    return len(cib_merge.edit(base, resources_desired.build(open_spec, agent))[1])
 
 
 def main(argv: list[str]) -> int:

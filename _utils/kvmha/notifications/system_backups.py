@@ -13,7 +13,6 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.health.problems_backups import of_vm
 from kvmha.host import system as host
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
@@ -21,6 +20,7 @@ from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, listed
 from kvmha.notifications.look import Look
+from kvmha.observing.problems.backups import of_vm
 from kvmha.pacemaker.format_crm_mon import ClusterState
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.desired import TIMER

@@ -13,10 +13,10 @@ from typing import Any
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.health.problems_storage import FILLING
 from kvmha.host import system as host
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
+from kvmha.observing.problems.storage import FILLING
 from kvmha.pacemaker import format_attrd as attrd
 from kvmha.storage.system_health import used_share
 from kvmha.vms import system_paused

@@ -28,9 +28,10 @@ from kvmha.notifications.state import BATTERY, State
 from kvmha.notifications.system_delivery import Courier
 from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_poweroff, system_room
-from kvmha.pacemaker.agents.storage_watch import REPORT
+from kvmha.pacemaker import system_poweroff
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
+from kvmha.resources import system_room
+from kvmha.resources.agents.storage_watch import REPORT
 
 log = logging.getLogger(__name__)
 

@@ -1,1 +1,1 @@
-"""Pacemaker: resources, constraints and the cluster's state."""
+"""Pacemaker's library: the CIB, the cluster's state, and its programs."""

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any
 
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pacemaker import retries, system_cib
-from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker import system_cib
 from kvmha.pacemaker.system_cib import NOT_CONNECTED as NOT_CONNECTED  # noqa: PLC0414
 from kvmha.pacemaker.system_cib import NOT_RUNNING_HERE as NOT_RUNNING_HERE  # noqa: PLC0414
 from kvmha.pacemaker.system_cib import query as query  # noqa: PLC0414
@@ -67,21 +65,6 @@ def status(
     if done is None or done.returncode in NOT_CONNECTED:
         return crm_mon.NOT_RUNNING.copy()
     return crm_mon.parse(done.stdout)
-
-
-def status_and_limits(
-    runner: Runner, cib_file: str | None = None, *, timeout: float = 60.0
-) -> dict[str, Any]:
-    """Return the same with ``limits`` of what was given up, which cost a second program.
-
-    See ``retries.limits``; ``retried`` lists those that the agent Retry looks after.
-    """
-    answer = status(runner, cib_file, timeout=timeout)
-    text = query(runner, cib_file) if answer["given_up"] else None
-    if not text:
-        return {**answer, "limits": {}}
-    limits = retries.limits(root := cib.parse(text), answer["given_up"])
-    return {**answer, "limits": limits, "retried": sorted(retries.retried(root) & limits.keys())}
 
 
 def verify(runner: Runner, cib_file: str | None = None) -> list[str]:

@@ -12,12 +12,12 @@ import yaml
 
 from kvmha.core import files, limits, saved_text
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
-from kvmha.health.pillar_warnings import warnings
 from kvmha.host import desired_packages, platforms
 from kvmha.pillar import doubts, inline_secrets, load, load_part
 from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar.format_file import Finding
 from kvmha.pillar.numbers import reread
+from kvmha.pillar.warnings import warnings
 from kvmha.schema import extent
 from kvmha.schema.fields import fields_of
 from kvmha.spec.cluster import ClusterSpec

@@ -14,15 +14,15 @@ import kvmha.fencing.validate
 import kvmha.fencing.validate_devices
 import kvmha.monitoring.validate
 import kvmha.notifications.validate
-import kvmha.pacemaker.validate_colocations
-import kvmha.pacemaker.validate_ids
-import kvmha.pacemaker.validate_orders
-import kvmha.pacemaker.validate_placement
-import kvmha.pacemaker.validate_references
-import kvmha.pacemaker.validate_shapes
-import kvmha.pacemaker.validate_storage
-import kvmha.pacemaker.validate_tiers
 import kvmha.pillar.validate_places
+import kvmha.resources.rules.validate_colocations
+import kvmha.resources.rules.validate_ids
+import kvmha.resources.rules.validate_orders
+import kvmha.resources.rules.validate_placement
+import kvmha.resources.rules.validate_references
+import kvmha.resources.rules.validate_shapes
+import kvmha.resources.rules.validate_storage
+import kvmha.resources.rules.validate_tiers
 import kvmha.storage.lvm.validate
 import kvmha.storage.validate
 import kvmha.storage.validate_san
@@ -34,7 +34,7 @@ import kvmha.vms.validate
 import kvmha.vms.validate_disks
 import kvmha.vms.validate_monitor
 from kvmha.core.errors import Problem
-from kvmha.pacemaker.objects import Objects
+from kvmha.resources.rules.objects import Objects
 from kvmha.spec import rules
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.validate_alone import check_storage

@@ -8,10 +8,10 @@ from typing import Any
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import canonical, canonical_name
-from kvmha.pacemaker.objects import Objects, walked
-from kvmha.pacemaker.overlay import level_target
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
+from kvmha.resources.overlay import level_target
+from kvmha.resources.rules.objects import Objects, walked
 from kvmha.schema.fields import class_of, default_of, fields_of
 from kvmha.schema.written import written
 from kvmha.schema.xml_fields import scalar_text

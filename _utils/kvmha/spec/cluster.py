@@ -15,8 +15,8 @@ from kvmha.fencing.schema import Fencing
 from kvmha.monitoring.schema import Monitoring
 from kvmha.notifications.schema import Notifications
 from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_placement import Capacity, Placement
-from kvmha.pacemaker.schema_tiers import Tier
+from kvmha.resources.schema_placement import Capacity, Placement
+from kvmha.resources.schema_tiers import Tier
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import field, part, parts, permission, section
 from kvmha.spec.part import agents, unmanaged

@@ -10,7 +10,7 @@ from kvmha.core.errors import Problem
 from kvmha.spec.cluster import ClusterSpec
 
 Check = Callable[[ClusterSpec], Iterable[Problem]]
-ObjectsCheck = Callable[[Any], Iterable[Problem]]  # takes kvmha.pacemaker.objects.Objects
+ObjectsCheck = Callable[[Any], Iterable[Problem]]  # takes kvmha.resources.rules.objects.Objects
 
 
 @dataclass(frozen=True)

@@ -8,8 +8,8 @@ from typing import Any
 
 from kvmha.core import files, records, serialize
 from kvmha.core.errors import KvmhaError
-from kvmha.health.failover_result import FailoverResult
 from kvmha.host import system as host
+from kvmha.observing.facts.failover_result import FailoverResult
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.system_answers import FOLDER

@@ -7,10 +7,10 @@ from collections.abc import Collection
 from dataclasses import replace
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
-from kvmha.health.leader import leader
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.observing.facts.crm import of_crm_mon
+from kvmha.observing.facts.leader import leader
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, Attempts, History

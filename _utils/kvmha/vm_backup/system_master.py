@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import vms_named
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
@@ -14,7 +15,6 @@ from kvmha.core.unknown import Unknown
 from kvmha.core.values import age, rounded_size
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_nodes import Nodes, Wait, required
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.observing.facts.aspects import BASIC

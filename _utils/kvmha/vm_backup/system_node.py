@@ -9,13 +9,13 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
+from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import is_file_name, rounded_size
-from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.agents.virtual_domain import STOCK
+from kvmha.resources.agents.virtual_domain import STOCK
 from kvmha.storage import system_answers as answers
 from kvmha.vm_backup.format_records import Identity
 from kvmha.vm_backup.store import system as store

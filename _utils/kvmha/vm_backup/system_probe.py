@@ -6,10 +6,10 @@ import errno
 from contextlib import suppress
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
 from kvmha.vm_backup.store.system_directory import mounted_folder
 from kvmha.vms.tasks.system_child import in_child

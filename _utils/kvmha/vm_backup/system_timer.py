@@ -14,6 +14,7 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
@@ -21,7 +22,6 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup import desired
 from kvmha.vm_backup import system_due as due
 from kvmha.vm_backup.desired import TICK_SECONDS, TIMER

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 from kvmha.core.plan import Change
 from kvmha.core.values import duration, whole_seconds
-from kvmha.pacemaker.resources.vm_monitor import path
+from kvmha.resources.vm_monitor import path
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_monitor import Monitor, place_of

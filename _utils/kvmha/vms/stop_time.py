@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.pacemaker.resources import migration_time
+from kvmha.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 

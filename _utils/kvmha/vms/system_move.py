@@ -22,11 +22,11 @@ from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.host import system_room as room
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.desired import of_words
-from kvmha.pacemaker.resources import system as resources
-from kvmha.pacemaker.resources.vms import on_filesystem
 from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.system_transition import plain, transition
+from kvmha.resources import system as resources
+from kvmha.resources.desired import of_words
+from kvmha.resources.transition.system import plain, transition
+from kvmha.resources.vms import on_filesystem
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images

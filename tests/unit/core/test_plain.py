@@ -7,9 +7,9 @@ import json
 from kvmha.core import serialize
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills.record import Breach, Record, StepRecord
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.timeline import Sample
 from kvmha.observing.facts.aspects import Link
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.timeline import Sample
 from tests.observed import observed
 
 SEEN = observed(

@@ -18,12 +18,12 @@ from kvmha.core.secrets import (
     without_secrets,
     without_values,
 )
-from kvmha.pacemaker import desired as pacemaker
 from kvmha.pacemaker import format_agent as agent_metadata
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge
 from kvmha.pillar import inline_secrets, load
 from kvmha.pillar.document import secrets_of, with_passwords
+from kvmha.resources import desired as pacemaker
 from kvmha.schema.fields import Meta, class_of, fields_of
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import desired as iscsi

@@ -31,8 +31,6 @@ from kvmha.drills import system_records as drill_records
 from kvmha.drills.faults import system as faults
 from kvmha.drills.faults.healing import Piece
 from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
-from kvmha.health import system_fencing_history as ledger
-from kvmha.health.snapshot import Snapshot
 from kvmha.host import system as host
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
@@ -42,6 +40,9 @@ from kvmha.monitoring.desired import MetricsSettings
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.system_state import STATE, read_state
 from kvmha.notifications.system_watcher import Memory
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.views import system_drift as drift
+from kvmha.observing.views import system_fencing_history as ledger
 from kvmha.operations.cluster_wide import system_master as cluster_wide
 from kvmha.operations.node_removal.system_master import retired_ids
 from kvmha.operations.shutdown.system_master import ABSENT, Absent
@@ -50,7 +51,6 @@ from kvmha.operations.vm_import import system_node as imports
 from kvmha.pillar.loader import load
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.status import system_drift as drift
 from kvmha.storage import system_marks as marks
 from kvmha.vm_backup.restore.system_survey import read_record
 from kvmha.vm_backup.store import system as vm_backups
@@ -372,7 +372,11 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
     assert readers <= {
         "core/records.py",
         "_pillar/kvmha_pillar.py",  # runs without the library
-        *("config_backup/objects.py", "config_backup/system_seal.py", "status/system_deleted.py"),
+        *(
+            "config_backup/objects.py",
+            "config_backup/system_seal.py",
+            "observing/views/system_deleted.py",
+        ),
         *("disks/system_blockdev.py", "first_pillar/system.py", "storage/lvm/format_report.py"),
         *("vm_backup/take/system_images.py", "vms/system_images.py", "vms/system_leftovers.py"),
         *("migration/system_running.py", "vms/snapshots/system_layers.py"),

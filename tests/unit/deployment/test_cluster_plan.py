@@ -17,7 +17,7 @@ from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import StepPlan
-from kvmha.health.leader import seen_by
+from kvmha.observing.facts.leader import seen_by
 from kvmha.pillar import load
 from tests.observed import observed
 

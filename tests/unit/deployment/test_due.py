@@ -7,7 +7,7 @@ from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.due import due
 from kvmha.deployment.stages import rows
 from kvmha.deployment.steps import MasterStep
-from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
 from tests.observed import observed
 

@@ -14,7 +14,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.deployment.failover import measure
 from kvmha.deployment.report import of_run, text
-from kvmha.health.failover_result import (
+from kvmha.observing.facts.failover_result import (
     FailoverResult,
     doubts,
     fingerprint,

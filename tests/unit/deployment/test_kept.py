@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from kvmha.deployment import kept, report
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
+from kvmha.resources import desired as build
 
 FOREIGN = """\
 <group id="web">

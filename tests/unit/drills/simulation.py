@@ -10,8 +10,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from kvmha.drills.backend import NoAnswer
-from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts import aspects
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 
 DETECT, FENCE, BOOT, START, LATE = 6.0, 20.0, 40.0, 15.0, 70.0
 STORAGE_LOSS, UNEVEN = 30.0, 180.0

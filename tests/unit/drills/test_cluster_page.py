@@ -7,13 +7,13 @@ from dataclasses import replace
 import lxml.html
 import pytest
 
-from kvmha.health.problems import status
-from kvmha.health.snapshot import Snapshot
 from kvmha.notifications.format_message import Message
+from kvmha.observing.facts.figures import Figures, Space
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems.checks import status
 from kvmha.observing.views.page import wording
 from kvmha.observing.views.page.html import of_cluster
 from kvmha.observing.views.page.overview import Overview
-from kvmha.status.figures import Figures, Space
 from kvmha.vm_backup.format_records import Attempt, Attempts, History
 from tests.observed import changed as with_facts
 from tests.unit.health.test_status import CASES, SPEC, found_in

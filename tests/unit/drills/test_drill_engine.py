@@ -14,7 +14,7 @@ from kvmha.drills.expectations import Expectations, Setting
 from kvmha.drills.outcome import down_in
 from kvmha.drills.record import Record
 from kvmha.drills.schema import Drill, Step
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.pillar import load
 from tests.observed import changed as with_facts
 from tests.observed import observed as observed_node

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from kvmha.drills import invariants
 from kvmha.drills.invariants import NAMES, Terms, breaches
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.pillar import load
 from tests.observed import observed as observed_node
 

@@ -8,6 +8,7 @@ import signal
 
 import pytest
 
+from kvmha.calls.system_node_calls import Minion, answer
 from kvmha.core import signals
 from kvmha.core.serialize import from_dict
 from kvmha.drills import system_node
@@ -16,7 +17,6 @@ from kvmha.drills.backend import Backend
 from kvmha.drills.record import Record
 from kvmha.drills.system_salt import OverSalt
 from kvmha.jobs import system_nodes
-from kvmha.jobs.system_node_calls import Minion, answer
 from kvmha.salt_adapter.system_salt_master import Master
 
 NAMES = ("n1", "n2", "n3")

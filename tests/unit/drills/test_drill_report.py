@@ -20,8 +20,8 @@ from kvmha.drills import report, system_records
 from kvmha.drills.record import Breach, Record, StepRecord
 from kvmha.drills.report import facts, junit, lanes, page
 from kvmha.drills.report import text as words
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.timeline import Sample
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.facts.timeline import Sample
 from kvmha.observing.views.page import geometry, palette, shapes, wording
 from tests.conftest import ROOT
 from tests.drill_records import H1, H2, H3, RECORDS, THREE, look

@@ -7,10 +7,10 @@ import yaml
 
 from kvmha.core.errors import KvmhaError
 from kvmha.drills.preflight import hazards
-from kvmha.health.problems import status
-from kvmha.health.snapshot import Snapshot
 from kvmha.observing.facts.aspects import CorosyncSettings
 from kvmha.observing.facts.cib_settings import of_cib
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
 from tests import observed
 from tests.planted import CASES, refusals

@@ -8,9 +8,10 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.fencing import format_log as fencing_log
-from kvmha.health import fencing_history, system_fencing_history
-from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts import fencing_history
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.system_services import fenced
+from kvmha.observing.views import system_fencing_history
 from kvmha.pillar import load
 from tests.observed import observed
 

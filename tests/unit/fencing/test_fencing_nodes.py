@@ -7,10 +7,10 @@ import pytest
 from kvmha.core.plan import Disruption
 from kvmha.fencing import desired_sbd as sbd
 from kvmha.host.format_sysconfig import parse
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
+from kvmha.resources import desired as build
 
 CONFIG = "/etc/sysconfig/sbd"
 THIRD = {"name": "kvm-c", "id": 3, "links": ["192.168.10.13", "10.10.10.13"]}

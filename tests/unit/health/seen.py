@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kvmha.core.errors import texts
 from kvmha.core.serialize import from_dict
-from kvmha.health import gates
-from kvmha.health.facts import HostFacts
+from kvmha.observing.facts.host_facts import HostFacts
+from kvmha.observing.problems import gates
 from tests.observed import snapshot_from
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]

@@ -6,10 +6,10 @@ import pytest
 
 from kvmha.core.errors import texts
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.health import capacity
-from kvmha.health.facts import HostFacts
-from kvmha.health.problems import status
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.host_facts import HostFacts
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.problems import capacity
+from kvmha.observing.problems.checks import status
 from kvmha.pacemaker.cib.room import Room
 from kvmha.pillar import load
 from kvmha.vms.schema import Vm

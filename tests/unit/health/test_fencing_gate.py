@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import texts
-from kvmha.health import preflight
-from kvmha.health.problems import status
+from kvmha.deployment import preflight
+from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
 from tests.observed import snapshot_from
 from tests.unit.health.seen import NAMES, STORE, hosts, lines

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import problems_storage
-from kvmha.health.status import combined
+from kvmha.observing.problems import storage as problems_storage
+from kvmha.observing.problems.status import combined
 from kvmha.pillar import load
 from tests.observed import snapshot_from
 

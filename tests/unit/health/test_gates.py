@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.health import gates, guests
+from kvmha.observing.problems import gates, guests
 from tests.observed import snapshot_from
 from tests.unit.health.seen import SBD, STORE, change, lines, problems
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import gates, problems_vms
-from kvmha.health.status import combined
+from kvmha.observing.problems import gates
+from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.grouping import grouped
+from kvmha.observing.problems.status import combined
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
 from tests.observed import flat_crm, snapshot_from
 from tests.unit.health.seen import NAMES, problems

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.health import gates
-from kvmha.health.problems import status
 from kvmha.host import system as host
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.problems import gates
+from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
 from tests.observed import look_at, snapshot_from
 

@@ -6,7 +6,7 @@ import pytest
 
 from kvmha import __version__
 from kvmha.core.errors import Problem, texts
-from kvmha.health import preflight
+from kvmha.deployment import preflight
 from kvmha.observing.problems.grouping import grouped
 from kvmha.pillar import load
 from tests.unit.health.seen import NAMES, SBD, STORE, change, hosts

@@ -14,10 +14,10 @@ import yaml
 
 from kvmha.core import serialize
 from kvmha.core.values import timestamp
-from kvmha.health import fencing_history
-from kvmha.health.problems import status
-from kvmha.health.status import Status
-from kvmha.health.text import WIDTH, text
+from kvmha.observing.facts import fencing_history
+from kvmha.observing.problems.checks import status
+from kvmha.observing.problems.status import Status
+from kvmha.observing.views.text import WIDTH, text
 from kvmha.pillar import load
 from tests.conftest import ROOT
 from tests.observed import snapshot_from

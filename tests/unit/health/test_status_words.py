@@ -9,9 +9,9 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
-from kvmha.health import guests
-from kvmha.health.problems import status
-from kvmha.status import system_deleted
+from kvmha.observing.problems import guests
+from kvmha.observing.problems.checks import status
+from kvmha.observing.views import system_deleted
 from tests.observed import snapshot_from
 from tests.unit.health.test_status import SPEC, read
 

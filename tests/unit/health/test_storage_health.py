@@ -11,11 +11,12 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.fencing import system_sbd as sbd
-from kvmha.health import gates, system_incidents
-from kvmha.health.problems import status
 from kvmha.monitoring import system as monitoring
 from kvmha.monitoring.desired import MetricsSettings
+from kvmha.observing.facts import system_incidents
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.problems import gates
+from kvmha.observing.problems.checks import status
 from kvmha.storage import system_answers, system_health
 from kvmha.storage.format_health import Paths
 from tests.observed import look_at, snapshot_from

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 import yaml
 
-from kvmha.health import timeline
-from kvmha.health.timeline import Gap, Sample
+from kvmha.observing.facts import timeline
+from kvmha.observing.facts.timeline import Gap, Sample
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/timeline").iterdir())

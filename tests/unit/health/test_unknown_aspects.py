@@ -10,14 +10,14 @@ import pytest
 from rich.console import Console
 
 from kvmha.core.unknown import Unknown
-from kvmha.health import gates, guests
-from kvmha.health.problems import status
-from kvmha.health.snapshot import ObservedNode
-from kvmha.health.text import text
 from kvmha.observing.facts.aspects import NOT_ASKED, Aspect
-from kvmha.watch import changes
-from kvmha.watch.frame import Frame
-from kvmha.watch.watch import Watch
+from kvmha.observing.facts.snapshot import ObservedNode
+from kvmha.observing.problems import gates, guests
+from kvmha.observing.problems.checks import status
+from kvmha.observing.views.text import text
+from kvmha.observing.views.watch import changes
+from kvmha.observing.views.watch.frame import Frame
+from kvmha.observing.views.watch.watch import Watch
 from tests.unit.health.seen import NAMES
 from tests.unit.health.test_status import SPEC, found_in
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import request
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
-from kvmha.jobs.system_node_calls import request
 from kvmha.observing.facts.system import observe
 
 _OBSERVE = request(observe, frozenset())[1]["name"]

@@ -10,8 +10,8 @@ from kvmha.core.errors import InvalidInput
 from kvmha.corosync import system_authkey
 from kvmha.jobs import system_preflight as preflight
 from kvmha.operations.cluster_key import system_master as authkey
-from kvmha.pacemaker import desired as cib
 from kvmha.pillar import load, load_own
+from kvmha.resources import desired as cib
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.conftest import ROOT

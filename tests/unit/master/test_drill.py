@@ -15,7 +15,7 @@ from kvmha.drills import preflight
 from kvmha.drills import system as orders
 from kvmha.drills import system_master as drill_runs
 from kvmha.drills.record import Record
-from kvmha.health.snapshot import Snapshot
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.salt_adapter.waiting import WORKING
 from tests.unit.drills.simulation import Cluster
 

@@ -8,12 +8,12 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import system_node_calls as node_calls
 from kvmha.jobs.system_vm_power import stop
 from kvmha.operations.vm_console.system_node import consoles
 from kvmha.operations.vm_snapshot.system_node import listed

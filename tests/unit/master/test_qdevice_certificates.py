@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
+from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.corosync import system_qdevice as certutil
 from kvmha.deployment import system_qdevice as qdevice
-from kvmha.jobs import system_node_calls as node_calls
 from kvmha.salt_adapter.modules import refuse_options
 from kvmha.salt_adapter.system_salt_master import Master
 

@@ -6,15 +6,15 @@ import subprocess
 
 import pytest
 
+from kvmha.calls.system_node_calls import SYNC
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.deployment import preview, system_plan
 from kvmha.deployment.node_steps import LIVE
-from kvmha.health.snapshot import Snapshot
 from kvmha.jobs import system_silence
-from kvmha.jobs.system_node_calls import SYNC
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.observed import observed
 from tests.unit.master.planning_nodes import PlanningNodes

@@ -11,10 +11,10 @@ from kvmha.core.unknown import Unknown
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
 from kvmha.monitoring import desired as monitoring
-from kvmha.monitoring import format_prometheus as prometheus
-from kvmha.monitoring import metrics
 from kvmha.monitoring import system as tool
-from kvmha.monitoring.format_prometheus import Metric, Sample
+from kvmha.observing.views import format_prometheus as prometheus
+from kvmha.observing.views import metrics
+from kvmha.observing.views.format_prometheus import Metric, Sample
 from kvmha.pillar import load
 
 PROM = "/var/lib/prometheus/node-exporter/kvmha.prom"

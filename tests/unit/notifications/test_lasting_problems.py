@@ -14,8 +14,6 @@ import pytest
 from kvmha.core import files, records
 from kvmha.core.runner import Runner
 from kvmha.core.values import timestamp, utc
-from kvmha.health import fencing_history
-from kvmha.health.snapshot import Snapshot
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications import system_watcher as watcher
 from kvmha.notifications.condition import Condition
@@ -23,6 +21,8 @@ from kvmha.notifications.desired import SETTINGS, Settings
 from kvmha.notifications.history import merged
 from kvmha.notifications.schema import Notifications
 from kvmha.notifications.system_state import STATE, for_status
+from kvmha.observing.facts import fencing_history
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar.loader import load
 from tests.conftest import ROOT

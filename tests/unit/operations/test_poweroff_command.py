@@ -13,9 +13,9 @@ from kvmha.command.system_cluster import obstacle
 from kvmha.command.system_main import main
 from kvmha.notifications.desired import WATCHER
 from kvmha.pacemaker import system_poweroff as poweroff
-from kvmha.pacemaker.agents import retry
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
+from kvmha.resources.agents import retry
 from kvmha.vms.tasks import system as tasks
 from tests.standin_power import StandinHost
 

@@ -12,13 +12,13 @@ from lxml import etree
 
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.core.plan import Action
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.pillar import load
+from kvmha.resources import desired as build
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/cib").iterdir())

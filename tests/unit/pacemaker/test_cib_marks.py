@@ -10,12 +10,12 @@ import pytest
 import yaml
 from lxml import etree
 
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker import system_archive as cib_archive
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import marks as cib_marks
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/cib_marks").iterdir())

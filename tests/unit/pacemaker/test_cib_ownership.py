@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 from lxml import etree
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
+from kvmha.resources import desired as build
 from tests import round_trip, taken_out
 from tests.conftest import ROOT
 from tests.strategies import cib_words

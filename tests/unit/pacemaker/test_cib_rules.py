@@ -13,9 +13,9 @@ from hypothesis import strategies as st
 
 from kvmha.core import graph
 from kvmha.core.errors import InvalidInput
-from kvmha.pacemaker import desired as cib_build
-from kvmha.pacemaker.objects import Objects, score
 from kvmha.pillar import load, load_part
+from kvmha.resources import desired as cib_build
+from kvmha.resources.rules.objects import Objects, score
 from tests.check_all import check_all
 from tests.conftest import ROOT
 from tests.junk import spoil

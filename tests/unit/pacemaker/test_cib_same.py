@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load_part
+from kvmha.resources import desired as build
 
 DUMMY = '<primitive id="d" class="ocf" provider="heartbeat" type="Dummy"/>'
 MEMBERS = [{"id": "d", "agent": "ocf:heartbeat:Dummy"}]

@@ -11,8 +11,8 @@ from lxml import etree
 from benchmarks.vms_inside import document
 from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pacemaker.cib.merge import merge
-from kvmha.pacemaker.desired import build
 from kvmha.pillar import load
+from kvmha.resources.desired import build
 
 
 def xpath_work(vms: int) -> list[int]:

@@ -9,11 +9,11 @@ from kvmha.config_backup import older_cib
 from kvmha.core.xml_text import text_of
 from kvmha.deployment import outline
 from kvmha.deployment.cluster_plan import CLUSTER, Line
-from kvmha.pacemaker import desired, retries
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge, settings, versions
 from kvmha.pacemaker.cib.read import Reading
 from kvmha.pillar import load
+from kvmha.resources import desired, retries
 
 NAME = "migration-threshold"
 

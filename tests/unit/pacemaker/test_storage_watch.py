@@ -6,11 +6,11 @@ import pytest
 from lxml.builder import E
 
 from kvmha.config_backup import older_cib
-from kvmha.pacemaker.agents import switch
 from kvmha.pacemaker.cib import document, merge, versions
-from kvmha.pacemaker.desired import build
-from kvmha.pacemaker.resources.storage_watch import Watched, needed_by, watched
 from kvmha.pillar import load
+from kvmha.resources.agents import switch
+from kvmha.resources.desired import build
+from kvmha.resources.storage_watch import Watched, needed_by, watched
 from kvmha.spec import timeouts
 from tests.conftest import ROOT
 from tests.pieces.pillars import DISK, DISK_OF, on_storage, xfs_on_a_volume

@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.pacemaker import desired as build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pacemaker.cib import watchdog_wait
 from kvmha.pillar import load
+from kvmha.resources import desired as build
 
 NAMES = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.jobs.system_node_calls import Minion
+from kvmha.calls.system_node_calls import Minion
 from kvmha.pillar import load
 from kvmha.pillar.document import PillarDiffers, digest, own_document
 from kvmha.salt_adapter.master_pillar import own_pillar

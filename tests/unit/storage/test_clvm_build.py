@@ -11,12 +11,12 @@ from kvmha.core.errors import InvalidInput, KvmhaError, Refused
 from kvmha.core.plan import Action, Disruption
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
-from kvmha.pacemaker import desired as cib_build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.resources.lvm import resources
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pillar import load
+from kvmha.resources import desired as cib_build
+from kvmha.resources.lvm import resources
 from kvmha.spec.volumes import volumes
 from kvmha.storage.lvm import desired as clvm
 from kvmha.storage.lvm.format_report import Group, Volume

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.health import preflight
-from kvmha.health.system_host import facts as host_facts
+from kvmha.deployment import preflight
+from kvmha.observing.facts.system_host import facts as host_facts
 from kvmha.pillar import load
 from tests.unit.health.seen import hosts
 

@@ -8,8 +8,8 @@ import pytest
 
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.host import format_fstab as fstab
-from kvmha.pacemaker.resources import shorthand
 from kvmha.pillar import load, load_storage
+from kvmha.resources.shorthands import shorthand
 from kvmha.storage.ocfs2 import desired_o2cb as o2cb
 from kvmha.storage.ocfs2 import format_o2cb as o2cb_conf
 from kvmha.storage.ocfs2 import system_mounts as mounts

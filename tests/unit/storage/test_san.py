@@ -13,11 +13,12 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError, Refused, texts
-from kvmha.health import disks, preflight
-from kvmha.health.pillar_warnings import warnings
+from kvmha.deployment import preflight
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
+from kvmha.observing.problems import disks
 from kvmha.pillar import load
+from kvmha.pillar.warnings import warnings
 from kvmha.spec.devices import devices
 from kvmha.storage.iscsi import desired as iscsi
 from kvmha.storage.iscsi import format as iscsi_record

@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from types import SimpleNamespace
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup import schedule, system_due, system_slots, system_timer
 from kvmha.vm_backup.desired import TICK_SECONDS
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest

@@ -13,18 +13,18 @@ from unittest.mock import Mock
 
 import pytest
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
-from kvmha.health import problems_backups, text
-from kvmha.health.problems import problems
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import combined
 from kvmha.host import system as host
-from kvmha.jobs.system_node_calls import NodeContext
-from kvmha.monitoring import metrics
 from kvmha.monitoring import system as monitoring
 from kvmha.observing.facts.aspects import Crm
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import backups as problems_backups
+from kvmha.observing.problems.checks import problems
+from kvmha.observing.problems.status import combined
+from kvmha.observing.views import metrics, text
 from kvmha.pillar import load
 from kvmha.storage import system_answers
 from kvmha.vm_backup import schedule, system_due, system_probe, system_timer

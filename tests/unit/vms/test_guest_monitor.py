@@ -8,10 +8,10 @@ import pytest
 import yaml
 
 from kvmha.core.plan import Action
-from kvmha.pacemaker import desired as cib_build
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
+from kvmha.resources import desired as cib_build
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms.domain import desired as domain
 from tests.conftest import ROOT

@@ -6,12 +6,11 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.typed_values import duration_of
-from kvmha.health import gates
-from kvmha.pacemaker import desired
+from kvmha.observing.problems import gates
 from kvmha.pacemaker.cib import merge
 from kvmha.pacemaker.cib.document import EMPTY, parse
-from kvmha.pacemaker.resources import migration_time
 from kvmha.pillar import load
+from kvmha.resources import desired, migration_time
 from kvmha.vms.libvirt import desired_shutdown
 
 GFS2 = {"storage.filesystems[0].type": "gfs2"}

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvmha.core import serialize
-from kvmha.health import problems_vms
-from kvmha.health.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.problems import vms as problems_vms
 from kvmha.operations.vm_snapshot.system_master import text
 from kvmha.vms.snapshots import listing
 from kvmha.vms.snapshots.format_catalogue import DELETE, Begun, Catalogue, Saved, Usage

@@ -11,7 +11,7 @@ from tests.conftest import ROOT
 from tests.terminal import Terminal
 
 PROGRAM = """
-from kvmha.watch import watch
+from kvmha.observing.views.watch import watch
 from kvmha.core.wait import pause
 from tests.unit.watch.test_watch import VIPS, cut, whole
 from tests.conftest import ROOT

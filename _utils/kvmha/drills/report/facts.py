@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from kvmha.corosync.quorum import Outcome, Partition
 from kvmha.drills.outcome import has_partitions
 from kvmha.drills.record import WRONG, Absence, Record, StepRecord
-from kvmha.health import timeline
+from kvmha.observing.facts import timeline
 from kvmha.observing.facts.aspects import (
     Crm,
     Host,

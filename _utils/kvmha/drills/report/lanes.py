@@ -15,7 +15,7 @@ import drawsvg as draw
 from kvmha.corosync.quorum import Cut
 from kvmha.drills.record import Record
 from kvmha.drills.report import facts
-from kvmha.health import timeline
+from kvmha.observing.facts import timeline
 from kvmha.observing.views.page import palette
 from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, shortened, text
 

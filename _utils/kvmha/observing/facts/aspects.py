@@ -56,7 +56,7 @@ class Crm:
 
     ``flags`` of nodes are standby, maintenance, pending and unclean; ``troubles`` of resources are
     failed, blocked, unmanaged and orphaned. Each line of ``failures`` has its resource in
-    ``failed``, and a code of ``pacemaker.retries`` in ``outlook``.
+    ``failed``, and a code of ``resources.retries`` in ``outlook``.
     """
 
     running: bool = False

@@ -11,9 +11,9 @@ from kvmha.observing.facts.aspects import (
     CibSettings,
 )
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.overlay import merge
-from kvmha.pacemaker.resources import shorthand
 from kvmha.pacemaker.schema import Constraint
+from kvmha.resources.overlay import merge
+from kvmha.resources.shorthands import shorthand
 from kvmha.spec.cluster import ClusterSpec
 
 _HOLDERS = ("group", "clone", "master", "bundle")

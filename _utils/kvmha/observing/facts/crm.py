@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.observing.facts.aspects import Crm
-from kvmha.pacemaker import retries, transitions
+from kvmha.pacemaker import transitions
 from kvmha.pacemaker.cib import marks as cib_marks
 from kvmha.pacemaker.cib.marks import REASONS
+from kvmha.resources import retries
 
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
 

@@ -8,13 +8,13 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
+from kvmha.calls.system_node_calls import Minion, NodeContext, looks
 from kvmha.core.in_parallel import at_once
 from kvmha.core.memo import one_look
 from kvmha.core.unknown import Unknown
-from kvmha.health.snapshot import ObservedNode
-from kvmha.jobs.system_node_calls import Minion, NodeContext, looks
 from kvmha.observing.facts import system_basic as basic
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.facts.system_look import IF_LATE, Look
 from kvmha.pillar.document import PillarDiffers
 

@@ -13,16 +13,17 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import format_tools as corosync_tools
-from kvmha.health.system_incidents import failed_migrations, power_cuts
 from kvmha.host import system as host_system
 from kvmha.host import system_boot as boot
 from kvmha.host import system_services
 from kvmha.observing.facts.aspects import Crm, Host, Hypervisor, Membership, MinionState
 from kvmha.observing.facts.crm import of_crm_mon, reasons_in
+from kvmha.observing.facts.system_incidents import failed_migrations, power_cuts
 from kvmha.observing.facts.system_look import Look
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.system_cib import query
+from kvmha.resources.system_retries import status_and_limits
 from kvmha.salt_adapter.modules import at_work
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -54,7 +55,7 @@ def node_names(spec: ClusterSpec) -> dict[str, str]:
 
 def crm(look: Look) -> Crm:
     """Ask Pacemaker; also for its CIB while a node may be out of service."""
-    status = pacemaker.status_and_limits(look.runner, timeout=look.seconds)
+    status = status_and_limits(look.runner, timeout=look.seconds)
     view = of_crm_mon(status)
     is_complete = len(view.online) == len(status["nodes"]) and not view.flags
     text = None if is_complete else query(look.runner)

@@ -10,14 +10,14 @@ from kvmha.core.unknown import Unknown
 from kvmha.host import system as host
 from kvmha.observing.facts.aspects import Configuration, Crm, Overrides, Schedule
 from kvmha.observing.facts.system_look import IF_LATE, Look
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import marks as cib_marks
 from kvmha.pacemaker.cib.marks import STOPPED
-from kvmha.pacemaker.resources import vm_monitor
 from kvmha.pacemaker.system_cib import require_cib
-from kvmha.pacemaker.system_room import counted, ordinary_memory
 from kvmha.pacemaker.transitions import Transition, of_simulation
+from kvmha.resources import vm_monitor
+from kvmha.resources.system_room import counted, ordinary_memory
+from kvmha.resources.transition import system_simulation as simulation
 
 
 def configuration(look: Look) -> Configuration:

@@ -14,10 +14,10 @@ from kvmha.core.values import canonical
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.fencing import system_fencer as fencer
-from kvmha.health.leader import leader
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.host import system as host
 from kvmha.observing.facts.aspects import Crm, Examination
+from kvmha.observing.facts.leader import leader
 from kvmha.observing.facts.system_look import Look
 from kvmha.pacemaker import system as pacemaker
 from kvmha.storage import system_marks as marks

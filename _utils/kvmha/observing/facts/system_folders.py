@@ -7,7 +7,7 @@ from functools import partial
 from kvmha.host import system as host
 from kvmha.observing.facts.aspects import Adoption, Failovers, Filesystems, Tasks, VmBackups
 from kvmha.observing.facts.system_look import Look
-from kvmha.pacemaker.system_domains import adopted
+from kvmha.resources.system_domains import adopted
 from kvmha.storage import system_health as storage_health
 from kvmha.storage import system_marks as marks
 from kvmha.vms import system_backup_state as backups

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.in_parallel import Tasks, at_once
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.spec.cluster import ClusterSpec
 
 IF_LATE = "; if the host is only busy, raise deadlines.check in the pillar"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
@@ -9,7 +10,6 @@ from kvmha.corosync import format_cmap as corosync_cmap
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.host import format_sysconfig as sysconfig
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.observing.facts.aspects import (
     CorosyncSettings,
     Crm,

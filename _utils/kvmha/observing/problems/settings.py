@@ -10,13 +10,13 @@ from kvmha.core.values import duration, milliseconds
 from kvmha.corosync import desired as corosync_desired
 from kvmha.corosync.quorum import rules_of
 from kvmha.fencing.desired_sbd import header
-from kvmha.health.snapshot import Snapshot
 from kvmha.observing.facts.aspects import (
     CibSettings,
     CorosyncSettings,
     SbdDisks,
     Settings,
 )
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 

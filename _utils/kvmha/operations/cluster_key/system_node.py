@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.corosync import system_authkey as authkey
 from kvmha.corosync.system import AUTHKEY
-from kvmha.jobs.system_node_calls import NodeContext, looks
 
 
 @looks

@@ -13,13 +13,13 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.restarts import STOP
-from kvmha.health import sickness
-from kvmha.health.sickness import blocking_tasks
-from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import perform
 from kvmha.jobs.system_states import require_states
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, Membership, SbdDisks
+from kvmha.observing.problems import sickness
+from kvmha.observing.problems.sickness import blocking_tasks
+from kvmha.observing.problems.stopping import resets
 from kvmha.operations.cluster_wide import system_node
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.shutdown import system_master as shutdown

@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import consent, files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
@@ -28,11 +29,10 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import settings
-from kvmha.pacemaker.system_transition import plain, transition
+from kvmha.resources.transition.system import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_lockspaces
 from kvmha.storage.gfs2 import desired as gfs2_desired

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_node_key as node_key
 from kvmha.corosync import system_running as running
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 
 
 @looks

@@ -16,11 +16,6 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
 from kvmha.deployment.stages import before_start, steps
-from kvmha.health import gates, sickness
-from kvmha.health.problems import problems as problems_of
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.status import combined
-from kvmha.health.stopping import resets
 from kvmha.host.desired_runtime import UPKEEP
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_preflight as preflight
@@ -31,6 +26,11 @@ from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.system_states import require_states
 from kvmha.migration.system_master import failing_moves
 from kvmha.observing.facts.aspects import Aspect, Host, known
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import gates, sickness
+from kvmha.observing.problems.checks import problems as problems_of
+from kvmha.observing.problems.status import combined
+from kvmha.observing.problems.stopping import resets
 from kvmha.operations.maintenance import system_node
 from kvmha.operations.vm_tasks.system_node import make_way, vacate
 from kvmha.salt_adapter.system_salt_master import Master

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
 from kvmha.fencing.system_start_delay import start_delay
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import system_room
+from kvmha.resources import system_room
 
 
 @looks

@@ -11,16 +11,16 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import consequences
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import settings
 from kvmha.pacemaker.cib.marks import REASONS
-from kvmha.pacemaker.outcome import MigrationFailed
-from kvmha.pacemaker.proposal import Proposal, allowing
-from kvmha.pacemaker.system_migrations import ahead_of
-from kvmha.pacemaker.system_transition import transition
+from kvmha.resources.transition import consequences
+from kvmha.resources.transition import system_simulation as simulation
+from kvmha.resources.transition.outcome import MigrationFailed
+from kvmha.resources.transition.proposal import Proposal, allowing
+from kvmha.resources.transition.system import transition
+from kvmha.resources.transition.system_migrations import ahead_of
 
 
 @dataclass(frozen=True)

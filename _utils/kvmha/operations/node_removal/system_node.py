@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
@@ -19,20 +20,19 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing.system_watchdog import nowayout
-from kvmha.health.snapshot import HALTED
-from kvmha.health.system_incidents import power_cuts
 from kvmha.host import system_boot as boot
 from kvmha.host import system_runtime as runtime
 from kvmha.host import system_services as services
 from kvmha.host import system_timer
-from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.monitoring.desired import METRICS
 from kvmha.notifications import system as notifications
+from kvmha.observing.facts.snapshot import HALTED
+from kvmha.observing.facts.system_incidents import power_cuts
 from kvmha.operations.maintenance import system_services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.system_transition import plain, transition
+from kvmha.resources.transition.system import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.desired import DIRECTORY_ERROR
 from kvmha.vm_backup.desired import TIMER as BACKUPS

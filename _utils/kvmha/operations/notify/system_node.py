@@ -5,11 +5,11 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext, acts
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY
 from kvmha.core.wait import eventually
 from kvmha.host import system_services as services
-from kvmha.jobs.system_node_calls import NodeContext, acts
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.desired import UNIT, Settings
 from kvmha.notifications.system_delivery import TIMEOUT

@@ -12,13 +12,13 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import texts
 from kvmha.core.plan import Action, Change, Placement, Plan
 from kvmha.core.values import age
-from kvmha.health import sickness
-from kvmha.health.stopping import resets
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_nodes import is_silent
 from kvmha.jobs.system_runner import Step, Work, in_sequence, perform, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.window import next_time
+from kvmha.observing.problems import sickness
+from kvmha.observing.problems.stopping import resets
 from kvmha.operations.maintenance import system_master as maintenance
 from kvmha.operations.maintenance.system_node import plan_turns
 from kvmha.operations.patch.system_node import REBOOT, boot_id, plan_updates, reboot, update

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
@@ -14,7 +15,6 @@ from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.host import system_packages as packages
 from kvmha.host import system_services as services
-from kvmha.jobs.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.vms.libvirt.system_client import Libvirt
 
 REBOOT = "host:reboot"

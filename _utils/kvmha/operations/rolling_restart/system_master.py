@@ -11,8 +11,6 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
 from kvmha.deployment import restarts
-from kvmha.health import gates, sickness
-from kvmha.health.stopping import resets
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.run_record import Move
@@ -23,6 +21,8 @@ from kvmha.jobs.system_runner import Step, perform
 from kvmha.jobs.system_states import leader_of_run
 from kvmha.migration.moves import moves
 from kvmha.migration.system_master import check_moves
+from kvmha.observing.problems import gates, sickness
+from kvmha.observing.problems.stopping import resets
 from kvmha.operations.maintenance.system_node import plan_standby
 from kvmha.operations.rolling_restart import system_node
 from kvmha.salt_adapter.modules import allowance

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
@@ -16,11 +17,10 @@ from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import restarts
 from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing.desired_sbd import WATCHDOG
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.operations.maintenance.system_services import refuse_reset, wait_online
 from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import migration_time
+from kvmha.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import stop_time
 from kvmha.vms.libvirt.system_client import Libvirt

@@ -18,14 +18,14 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import restarts
-from kvmha.health import guests, sickness
-from kvmha.health.stopping import resets
-from kvmha.health.waiting import waits_for_all
 from kvmha.jobs.absence import dead, is_down, needs_start_delay
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, known
+from kvmha.observing.problems import guests, sickness
+from kvmha.observing.problems.stopping import resets
+from kvmha.observing.problems.waiting import waits_for_all
 from kvmha.operations.maintenance import system_node as maintenance_node
 from kvmha.operations.maintenance.system_master import busy_vms, end_command, is_held
 from kvmha.operations.shutdown.system_node import plan_stop_all, stop_all, stop_waiting

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.operations.maintenance import system_standby as standby
 
 

@@ -10,11 +10,11 @@ import shlex
 from collections.abc import Mapping
 from typing import Any
 
+from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_node_calls import vm_named
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.vm_console.format_screenshot import as_png
 from kvmha.operations.vm_console.system_node import Consoles, consoles

@@ -9,9 +9,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.jobs.system_node_calls import NodeContext, looks
 from kvmha.operations.vm_console.format_screenshot import as_png
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_virsh import Virsh

@@ -9,10 +9,10 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.health import gates
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.problems import gates
 from kvmha.operations.vm_deletion.system_node import delete_files, plan_deletion
 from kvmha.salt_adapter.system_salt_master import Master
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.vms import system_leftovers as leftovers
 
 

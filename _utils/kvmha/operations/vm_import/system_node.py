@@ -7,11 +7,11 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.host import system as host
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.operations.vm_import import desired, system_reader, system_v2v
 from kvmha.operations.vm_import.desired import Abilities, Drivers, Request, Survey
 from kvmha.operations.vm_import.machine import Machine

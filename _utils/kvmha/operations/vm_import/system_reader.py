@@ -9,8 +9,8 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import StalePlan
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.operations.vm_import import system_package, system_source
 from kvmha.operations.vm_import.system_source import Findings, Source
 from kvmha.vm_backup.transfer import system_nbd as nbd

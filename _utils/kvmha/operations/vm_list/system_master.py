@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from kvmha.calls.system_node_calls import vms_named
 from kvmha.core import printable, values
 from kvmha.core.printable import table
 from kvmha.core.unknown import Unknown
-from kvmha.health.snapshot import Snapshot
-from kvmha.health.system_gather import snapshot_of
-from kvmha.jobs.system_node_calls import vms_named
+from kvmha.jobs.system_gather import snapshot_of
 from kvmha.jobs.system_nodes import Nodes, Wait
 from kvmha.observing.facts.aspects import Aspect, Crm, known
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.vm_list.system_node import Details, Overview, is_at_rest, overview
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.schema import Vm

@@ -9,12 +9,12 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core.in_parallel import at_once
 from kvmha.disks.sources import path_of
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.jobs.system_node_calls import NodeContext, looks
 from kvmha.observing.facts import system as facts
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.vms.libvirt import format_virsh
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.schema import Vm

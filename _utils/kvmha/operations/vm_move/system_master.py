@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.migration.offers import Question
 from kvmha.migration.system_master import failing_moves

@@ -6,20 +6,21 @@ import time
 from dataclasses import replace
 from functools import partial
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
 from kvmha.jobs.system_vm_power import folders_in
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import retries, steering, system_migrations
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_simulation as simulation
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.proposal import Proposal, no_worse_than
-from kvmha.pacemaker.system_transition import transition
+from kvmha.resources import retries
+from kvmha.resources.transition import steering, system_migrations
+from kvmha.resources.transition import system_simulation as simulation
+from kvmha.resources.transition.proposal import Proposal, no_worse_than
+from kvmha.resources.transition.system import transition
 from kvmha.vms.system_lock import refuse_busy, vm_locks
 
 

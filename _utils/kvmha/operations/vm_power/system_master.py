@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs import system_vm_power as power
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.migration.system_master import failing_moves
 from kvmha.observing.facts.aspects import BASIC, Aspect

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import pause
-from kvmha.health.system_incidents import RECORDS
-from kvmha.jobs.system_node_calls import NodeContext, acts, looks
+from kvmha.observing.facts.system_incidents import RECORDS
 from kvmha.vms import system_move as moves
 from kvmha.vms import system_stalls as stalls
 from kvmha.vms.snapshots import system_catalogue as catalogues

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import vms_named
 from kvmha.jobs.system_runner import Step, Work, preview, run
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm_restart.system_node import longest, plan_restart, restart

@@ -7,13 +7,13 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import printable, values
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.core.printable import table
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm_snapshot import system_node as snapshot_node

@@ -6,12 +6,12 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
+from kvmha.calls.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
 from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.spec.rule_helpers import known
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_freeze as freezes

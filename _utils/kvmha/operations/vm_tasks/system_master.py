@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
+from kvmha.calls.system_node_calls import vm_named, vms_named
 from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
@@ -12,7 +13,6 @@ from kvmha.core.printable import table
 from kvmha.core.values import age
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import vm_named, vms_named
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_tasks import system_node

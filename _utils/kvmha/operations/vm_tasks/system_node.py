@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.values import is_file_name
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.storage import system_answers as answers
 from kvmha.vm_backup.system_node import clean_up
 from kvmha.vms import system_lock as lock

@@ -9,19 +9,14 @@ from __future__ import annotations
 
 import hashlib
 import secrets
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from kvmha.core import xml_text
-from kvmha.core.plan import Change
 from kvmha.core.secrets import is_secret, sets_secret
 from kvmha.pacemaker.cib import document as cib
-
-if TYPE_CHECKING:  # every job imports this file
-    from kvmha.pacemaker.consequences import Consequence
 
 _KEY = secrets.token_bytes(32)
 # The parameters that the pillar takes from ``kvmha_secrets``; None while nothing is masked.
@@ -70,25 +65,9 @@ def of_cib(text: str) -> str:
     return xml_text.text_of(root) + "\n"
 
 
-def caused(
-    consequences: tuple[Consequence, ...], changes: Iterable[Change]
-) -> tuple[Consequence, ...]:
-    """Return ``consequences`` of ``changes`` without the restarts that masking alone foretells.
-
-    To the scheduler a resource without a digest has changed, with the change and without it.
-    """
-    if _NAMES.get() is None:
-        return consequences
-    changed = {change.address.split("/")[1] for change in changes if "/param/" in change.address}
-    return tuple(
-        replace(
-            consequence, anyway=consequence.anyway and consequence.action.resource not in changed
-        )
-        for consequence in consequences
-        if not consequence.anyway
-        or not consequence.action.is_redefinition
-        or consequence.action.resource in changed
-    )
+def is_on() -> bool:
+    """Return True while secrets are masked."""
+    return _NAMES.get() is not None
 
 
 def _ids(element: Any) -> set[str]:

@@ -17,10 +17,10 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_owners as disk_owners
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_removal as removal
-from kvmha.pacemaker.desired import without
-from kvmha.pacemaker.resources import system as resources_system
-from kvmha.pacemaker.resources.lvm import identity, resources
+from kvmha.resources import system as resources_system
+from kvmha.resources import system_removal as removal
+from kvmha.resources.desired import without
+from kvmha.resources.lvm import identity, resources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import path, volumes
 from kvmha.storage.lvm import desired as lvm_desired

@@ -10,12 +10,12 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import printable, values
 from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.values import MIB
 from kvmha.host import system as host
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.vm_backup.format_records import PROOF, Attempt
 from kvmha.vm_backup.proof import system_boot
 from kvmha.vm_backup.proof.system_boot import Boot, Silent, Unbootable, agent_answers

@@ -16,10 +16,10 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup.proof.domain import isolate
 from kvmha.vm_backup.restore import domain as restore_domain
 from kvmha.vm_backup.store.system_source import Backup

@@ -5,12 +5,12 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_node_calls import vm_named
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.salt_adapter.system_salt_master import Master

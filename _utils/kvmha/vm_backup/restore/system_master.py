@@ -12,7 +12,7 @@ from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.pacemaker.resources import lvm
+from kvmha.resources import lvm
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup.restore import system_node
 from kvmha.vm_backup.restore.domain import entry_note

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
@@ -17,7 +18,6 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system_room as room
 from kvmha.jobs import system_vm_power as vm_power
-from kvmha.jobs.system_node_calls import NodeContext, lasts, looks
 from kvmha.jobs.system_runner import command_line
 from kvmha.storage.lvm import system as lvm
 from kvmha.vm_backup.restore import system_stop as stop

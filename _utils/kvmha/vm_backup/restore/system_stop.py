@@ -11,13 +11,13 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import CommandFailed, Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually, pause
 from kvmha.jobs import system_vm_power as vm_power
-from kvmha.jobs.system_node_calls import NodeContext
-from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
+from kvmha.resources import retries
 from kvmha.vm_backup.restore import system_volumes as volumes
 from kvmha.vm_backup.restore.system_survey import Restore
 from kvmha.vms.system_processes import guests

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files, records, values
 from kvmha.core.errors import InvalidInput, Refused
 from kvmha.core.plan import DEPLOY
@@ -14,7 +15,6 @@ from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system as host
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.jobs.system_runner import command_line
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.reader import read_part

@@ -9,13 +9,13 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.values import MIB
 from kvmha.host import system_processes as processes
-from kvmha.jobs.system_node_calls import NodeContext
-from kvmha.pacemaker import steering
-from kvmha.pacemaker.resources import lvm
-from kvmha.pacemaker.system_transition import plain, transition
+from kvmha.resources import lvm
+from kvmha.resources.transition import steering
+from kvmha.resources.transition.system import plain, transition
 from kvmha.vm_backup.restore.system_survey import Restore
 
 _STAY_SECONDS = 7200.0

@@ -11,12 +11,12 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age, rounded_size
 from kvmha.host import system_room as room
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, Attempt, Manifest, SavedDisk
 from kvmha.vm_backup.store import system as store

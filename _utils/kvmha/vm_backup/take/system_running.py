@@ -11,10 +11,10 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.vm_backup.format_records import SCRATCH, Manifest
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.take import format_libvirt

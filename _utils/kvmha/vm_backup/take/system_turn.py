@@ -7,9 +7,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import Refused
 from kvmha.core.wait import pause
-from kvmha.jobs.system_node_calls import NodeContext
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup.format_records import BACKUP
 from kvmha.vm_backup.system_slots import Slots

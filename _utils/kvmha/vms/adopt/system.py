@@ -13,7 +13,7 @@ from kvmha.core.wait import eventually
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
 from kvmha.pacemaker.cib import settings
-from kvmha.pacemaker.system_transition import plain, transition
+from kvmha.resources.transition.system import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms import system_images as images

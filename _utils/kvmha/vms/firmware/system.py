@@ -14,7 +14,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
-from kvmha.pacemaker.agents.virtual_domain import SCRIPT
+from kvmha.resources.agents.virtual_domain import SCRIPT
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvmha.core.typed_values import duration_of
-from kvmha.pacemaker.resources import migration_time
+from kvmha.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 
 # libvirt orders each QEMU's scope before this target, which counts only while it is active.

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.pacemaker.overlay import flatten
+from kvmha.resources.overlay import flatten
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import lookup
 from kvmha.vms.domain.desired_xml import encode

@@ -14,7 +14,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system_services as services
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.resources import migration_time
+from kvmha.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt import desired as libvirt_desired
 from kvmha.vms.libvirt import desired_shutdown, format_conf

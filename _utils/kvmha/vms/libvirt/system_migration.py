@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
-from kvmha.pacemaker.objects import Objects
+from kvmha.resources.rules.objects import Objects
 from kvmha.spec.cluster import ClusterSpec, Node
 from kvmha.vms.libvirt.system_client import SYSTEM
 

@@ -9,9 +9,9 @@ from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import retries
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
+from kvmha.resources import retries
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays

@@ -6,9 +6,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from kvmha.core.values import age, rounded_size, timestamp, utc
-from kvmha.health import guests
-from kvmha.health.problems_vms import is_hidden
-from kvmha.health.status import Place, Status
 from kvmha.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
 from kvmha.notifications.history import merged
 from kvmha.observing.facts.aspects import (
@@ -18,9 +15,12 @@ from kvmha.observing.facts.aspects import (
     VmBackups,
     known,
 )
+from kvmha.observing.facts.figures import Figures
+from kvmha.observing.problems import guests
+from kvmha.observing.problems.status import Place, Status
+from kvmha.observing.problems.vms import is_hidden
 from kvmha.observing.views.page import wording
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.status.figures import Figures
 from kvmha.vm_backup.format_records import Attempts, History
 
 BAD, ODD = "bad", "odd"

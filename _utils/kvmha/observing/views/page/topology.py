@@ -10,7 +10,6 @@ import drawsvg as draw
 
 from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Cut, Outcome, Partition
-from kvmha.health.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.aspects import (
     Aspect,
     Hypervisor,
@@ -18,6 +17,7 @@ from kvmha.observing.facts.aspects import (
     Network,
     known,
 )
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.views.page import palette, wording
 from kvmha.observing.views.page.geometry import CARD, WIDTH, Box, Point, bend, half, ring
 from kvmha.observing.views.page.shapes import (

@@ -6,14 +6,14 @@ from collections.abc import Iterable
 
 from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Outcome, Partition
-from kvmha.health.snapshot import ObservedNode, Snapshot
-from kvmha.health.status import Status
 from kvmha.observing.facts.aspects import (
     Crm,
     Hypervisor,
     Membership,
     known,
 )
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.problems.status import Status
 
 _OFF = "shut off"  # libvirt's word
 

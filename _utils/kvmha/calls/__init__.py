@@ -1,0 +1,1 @@
+"""The functions that the master calls on a node."""

@@ -1,0 +1,187 @@
+"""Before anything is touched: are these the hosts, disks and clocks that the pillar means?"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+import kvmha
+from kvmha.core.errors import Problem, texts
+from kvmha.core.salt_commands import is_managed_server
+from kvmha.core.values import duration
+from kvmha.corosync import validate_version as corosync_version
+from kvmha.observing.facts.host_facts import HostFacts
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import capacity
+from kvmha.observing.problems.disks import check_disks, check_initiators, missing, spared
+from kvmha.observing.problems.grouping import grouped
+from kvmha.pillar.warnings import warnings
+from kvmha.resources.desired import initial
+from kvmha.spec.cluster import ClusterSpec, Node
+
+Hosts = Mapping[str, HostFacts]
+
+
+def check(spec: ClusterSpec, hosts: Hosts, *, window: float) -> list[Problem]:
+    """Return everything about ``hosts`` that speaks against starting.
+
+    ``window`` are the seconds within which all answered: clocks that differ by less than that
+    cannot be told apart.
+    """
+    nodes = (node for node in spec.nodes if node.name in hosts)
+    return [
+        *(problem for node in nodes for problem in _of_host(spec, node, hosts[node.name])),
+        *_corosync(spec, hosts),
+        *_sctp(spec, hosts),
+        *_clocks(spec, hosts, window),
+        *_tcp(spec, hosts),
+        *check_disks(spec, hosts, without=spared(spec, hosts)),
+        *check_initiators(spec, hosts),
+        *(capacity.check(spec, _memory(hosts)) or capacity.of_new_cluster(spec, hosts)),
+    ]
+
+
+def notes(spec: ClusterSpec, hosts: Hosts, snapshot: Snapshot | None = None) -> list[str]:
+    """Return what is worth knowing before starting, and does not speak against it."""
+    gone = [
+        f"{node}: has no {path}; SBD keeps working without it" for node, path in spared(spec, hosts)
+    ]
+    of_paths = (Problem(node, note) for node, host in hosts.items() for note in host.path_notes)
+    return [
+        *(str(warning) for warning in warnings(spec)),
+        *sorted(gone),
+        *(note for host in hosts.values() for note in host.notes),
+        *grouped(of_paths, hosts),
+        *_pending_disks(spec, hosts),
+        *texts(capacity.notes(spec, capacity.of_hosts(hosts), snapshot)),
+    ]
+
+
+def other_version(node: str, minion: str, text: str) -> Problem:
+    """Return the problem of a node that a sync has left with another version of kvmha."""
+    hint = "run salt-run saltutil.sync_all, and upgrade any copy installed with pip"
+    if is_managed_server():
+        hint = f"salt {minion} saltutil.sync_all, then restart its minion"
+    return Problem(node, text, hint, "VERSION_DIFFERS")
+
+
+def _memory(hosts: Hosts) -> dict[str, int]:
+    return {node: host.memory for node, host in hosts.items() if host.memory}
+
+
+def _of_host(spec: ClusterSpec, node: Node, host: HostFacts) -> Iterator[Problem]:
+    name = node.name
+    if host.version != kvmha.__version__:
+        text = f"has kvmha {host.version}, but the master has {kvmha.__version__}"
+        yield other_version(name, node.minion_id, text)
+    if host.hostname != name:
+        hint = "set nodes[].name to the output of `uname -n`, which Pacemaker uses as the node name"
+        yield Problem(name, f"the host name is {host.hostname}", hint, "HOSTNAME_DIFFERS")
+    for number, address in enumerate(node.links):
+        if address not in host.addresses:
+            text = f"has no address {address} for link {number}"
+            yield Problem(name, text, "see `ip address`", "LINK_ADDRESS_MISSING")
+    yield from (Problem(name, *why, code="WATCHDOG_UNUSABLE") for why in _watchdog(spec, host))
+    if not host.kvm and (vms := ", ".join(vm.name for vm in spec.vms if vm.type == "kvm")):
+        hint = "enable virtualisation in the firmware, or set vms[].type: qemu for slow emulation"
+        yield Problem(name, f"has no /dev/kvm, required by {vms}", hint, "KVM_MISSING")
+    for mount, real in host.linked.items():  # the kernel lists a mount by its real path
+        text = f"the mount point {mount} resolves to another path"
+        yield Problem(name, text, f"set mount: {real}", "MOUNT_POINT_UNUSABLE")
+    for mount, path in host.hidden.items():
+        text = f"mounting {mount} would hide local files, such as {path}"
+        hint = "move them away, or choose another mount point"
+        yield Problem(name, text, hint, "MOUNT_POINT_UNUSABLE")
+    if spec.as_found and not host.in_use:
+        text = f"is a new node and would not be configured with: {', '.join(spec.as_found)}"
+        yield Problem(name, text, "empty as_found first", "NEW_NODE_AS_FOUND")
+    yield from (Problem(name, text, code="HOST_UNFIT") for text in host.refused)
+    yield from (Problem(name, text, code="SINGLE_PATH") for text in host.path_problems)
+
+
+def _watchdog(spec: ClusterSpec, host: HostFacts) -> Iterator[tuple[str, str]]:
+    """Yield each reason why SBD could not use the watchdog, with its hint."""
+    if not spec.fencing.sbd:
+        return
+    device, module = host.watchdog_device, spec.fencing.sbd.watchdog_module
+    if host.watchdog_users:
+        hint = (
+            "SBD needs exclusive access; disable that program's watchdog (corosync: resources."
+            "watchdog_device, systemd: RuntimeWatchdogSec), or change fencing.sbd.watchdog_device"
+        )
+        yield f"{device} is in use by {', '.join(host.watchdog_users)}", hint
+    if host.watchdog_denied:
+        hint = "remove that entry, or change fencing.sbd.watchdog_module"
+        yield f"{module} would not be loaded at boot: {host.watchdog_denied} blocks it", hint
+    if not host.watchdog and not module:
+        hint = "load the driver of its hardware watchdog, or set fencing.sbd.watchdog_module"
+        yield f"has no {device}", f"{hint}: softdog"
+    elif not host.watchdog and not host.watchdog_module:
+        hint = "install the package that provides the module, or change fencing.sbd.watchdog_module"
+        yield f"has no {device} and no kernel module {module}", hint
+
+
+def _corosync(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
+    """Nodes of one cluster speak one version, and it can do what the pillar says."""
+    versions = {host.corosync for host in hosts.values()}
+    if len(versions) > 1:
+        listed = ", ".join(f"{node} has {host.corosync}" for node, host in hosts.items())
+        text = f"corosync 2 and 3 cannot form one cluster: {listed}"
+        return [Problem("", text, "stop the cluster and upgrade all nodes", "VERSION_DIFFERS")]
+    return [
+        Problem("", str(problem), code=problem.code)
+        for version in versions
+        for problem in corosync_version.problems(spec, version)
+    ]
+
+
+def _dlm(spec: ClusterSpec, hosts: Hosts) -> tuple[set[str], bool | None]:
+    """Return the protocols that DLM uses now, and whether the first node has SCTP, if known."""
+    first = hosts.get(spec.nodes[0].name)
+    return {host.locks_over for host in hosts.values()} - {""}, first.sctp if first else None
+
+
+def _sctp(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
+    """Every node can speak what DLM speaks; a new cluster gets what its first node can."""
+    running, has_sctp = _dlm(spec, hosts)
+    if "sctp" not in running and (running or not has_sctp or not initial(spec)):
+        return []
+    hint = "run `modprobe sctp` there: the module is not installed, or /etc/modprobe.d blocks it"
+    text = "the kernel has no SCTP, which DLM needs to use several links"
+    lacking = (node for node, host in hosts.items() if host.sctp is False)
+    return [Problem(node, text, hint, "DLM_PROTOCOL_MISSING") for node in lacking]
+
+
+def _tcp(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
+    """Return the nodes on which DLM would use TCP and then refuse to start.
+
+    ``auto`` keeps the protocol of a running cluster, and means TCP if the first node has no SCTP.
+    """
+    protocol, (running, has_sctp) = spec.storage.dlm_protocol, _dlm(spec, hosts)
+    falls_back = "tcp" in running if running else has_sctp is False
+    if protocol != "tcp" and not (protocol == "auto" and falls_back):
+        return []
+    text = "DLM over TCP with several links needs Linux 6.15 or a backport, which was not found"
+    hint = "set storage.dlm_protocol: sctp, or update the kernel and its DLM module"
+    if has_sctp is False:
+        hint = f"make `modprobe sctp` work on all nodes and {hint}"
+    lacking = (node for node, host in hosts.items() if not host.tcp_over_links)
+    return [Problem(node, text, hint, "DLM_PROTOCOL_MISSING") for node in lacking]
+
+
+def _clocks(spec: ClusterSpec, hosts: Hosts, window: float) -> list[Problem]:
+    if len(hosts) < 2:
+        return []
+    slow, *_, fast = sorted(hosts, key=lambda node: hosts[node].time)
+    apart = hosts[fast].time - hosts[slow].time - window
+    if apart * 1000 <= spec.time.max_skew:
+        return []
+    allowed = duration(spec.time.max_skew)
+    text = f"{slow} is at least {apart:.0f} s behind {fast}; the limit is {allowed}"
+    return [Problem("clocks", text, "set time.servers, or correct the clock", "CLOCKS_DIFFER")]
+
+
+def _pending_disks(spec: ClusterSpec, hosts: Hosts) -> Iterator[str]:
+    for node, host in hosts.items():
+        if host.pending and (paths := ", ".join(missing(spec, host))):
+            waits = ", ".join(host.pending)
+            yield f"{node}: {paths}: not found yet; checked again after configuring {waits}"

@@ -1,0 +1,52 @@
+"""What a host says of itself before a deployment; ``system_host`` collects most of it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from kvmha.observing.facts.aspects import Disk
+
+
+@dataclass(frozen=True)
+class HostDisks:
+    """The pillar's disks by path. ``pending`` are logins and multipath names that are to come."""
+
+    devices: Mapping[str, Disk]
+    initiator: str | None = None
+    pending: tuple[str, ...] = ()
+    sbd_runs: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class HostFacts(HostDisks):
+    """A fact has a default only if a host may omit it, or if that permits nothing dangerous."""
+
+    version: str
+    hostname: str
+    time: float
+    kvm: bool
+    corosync: int
+    addresses: tuple[str, ...]
+    in_use: tuple[str, ...]  # sentences
+    was_node: bool
+    key: str = ""  # the fingerprint of the corosync key that it uses in this cluster
+    leases: bool = False
+    memory: int = 0
+    huge_pages: int = 0  # bytes of that memory
+    linked: Mapping[str, str] = field(default_factory=dict)  # mount point -> its real path
+    hidden: Mapping[str, str] = field(default_factory=dict)  # mount point -> a local file in it
+    refused: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+    path_problems: tuple[str, ...] = ()
+    path_notes: tuple[str, ...] = ()
+    # Only with SBD:
+    watchdog: bool = False
+    watchdog_device: str = ""
+    watchdog_module: bool = True
+    watchdog_users: tuple[str, ...] = ()
+    watchdog_denied: str = ""
+    # Only for DLM over several links:
+    sctp: bool | None = None
+    locks_over: str = ""
+    tcp_over_links: bool = True

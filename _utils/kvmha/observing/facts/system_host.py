@@ -1,0 +1,109 @@
+"""What a deployment wants to know of this host before it begins, read without a program."""
+
+from __future__ import annotations
+
+import os
+import time
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.corosync.system_node_key import key_in_use
+from kvmha.disks import system_identity as identity
+from kvmha.fencing import system_watchdog as watchdog
+from kvmha.host import system as host
+from kvmha.host import system_kernel as kernel
+from kvmha.spec import devices
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.iscsi import system as iscsi
+from kvmha.storage.multipath.system_paths import single_paths
+from kvmha.storage.system_lockspaces import locks_over
+from kvmha.vms import system_processes as vm_processes
+from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
+
+_DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain while it runs
+
+
+def facts(spec: ClusterSpec) -> dict[str, Any]:
+    """Return what a preflight wants to know of this host, see ``kvmha.deployment.preflight``."""
+    sbd = spec.fencing.sbd
+    over_links = spec.storage.uses_dlm and len(spec.nodes[0].links) > 1
+    links = [address for node in spec.nodes for address in node.links]
+    return {
+        "hostname": os.uname().nodename,
+        "time": time.time(),
+        "kvm": Path("/dev/kvm").exists(),
+        "memory": host.memory(),
+        "huge_pages": host.memory("Hugetlb"),
+        "in_use": in_use(),
+        "was_node": host.was_node(),
+        "key": key_in_use(spec),
+        "leases": _has_leases(),
+        **_mount_points(spec),
+        **disks(spec),
+        "addresses": [address for address in links if host.has_address(address)],
+        **(watchdog.facts(sbd) if sbd else {}),
+        **({"sctp": kernel.speaks_sctp(), "locks_over": locks_over()} if over_links else {}),
+    }
+
+
+def _has_leases() -> bool:
+    try:
+        return uses_virtlockd(files.read(QEMU_CONF) or "")
+    except (KvmhaError, OSError):  # libvirt's own plan reports why
+        return False
+
+
+def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:
+    """Return what is wrong with the mount points that are not in use.
+
+    ``linked`` has the real path of each that is behind a symlink. ``hidden`` has a local file below
+    each that is new to this host.
+    """
+    linked, hidden = {}, {}
+    for mount in {item.mount for item in spec.storage.filesystems} - set(host.mounts()):
+        if (real := os.path.realpath(mount)) != mount:
+            linked[mount] = real
+        elif f'"{mount}"' not in (host.cib() or ""):
+            paths = (f"{folder}/{names[0]}" for folder, _, names in os.walk(mount) if names)
+            hidden[mount] = next(paths, "")
+    return {"linked": linked, "hidden": {mount: path for mount, path in hidden.items() if path}}
+
+
+def in_use() -> list[str]:
+    """Return what shows that this host was in use before, as sentences; empty for a new one."""
+    signs = ["Pacemaker has run there before"] if host.was_node() else []
+    signs += [f"{path.stem} runs there" for path in sorted(Path(_DOMAINS).glob("*.xml"))]
+    return signs + [
+        f"a virtual machine runs there, {guest}" for guest in vm_processes.without_libvirt()
+    ]
+
+
+def disks(spec: ClusterSpec) -> dict[str, Any]:
+    """Return ``devices`` of ``spec`` as seen here, what is ``pending``, and our ``initiator``."""
+    return {
+        "devices": {path: identity.device(path) for path in devices.paths(spec)},
+        "pending": [*iscsi.pending(spec), *_unnamed(spec)],
+        "initiator": iscsi.initiator_name() if spec.storage.iscsi.targets else None,
+    }
+
+
+def disks_missing(spec: ClusterSpec) -> list[str]:
+    """Return why disks of ``spec`` cannot be used on this host yet; nothing when all are there."""
+    kinds = {path: identity.device(path)["kind"] for path in devices.paths(spec)}
+    absent = [f"{path}: {kind}" for path, kind in kinds.items() if kind != "block"]
+    return [*absent, *map(str, single_paths(spec))]
+
+
+def disks_awaited(spec: ClusterSpec) -> list[str]:
+    """Return the disks that are missing while a login, or a name of multipath, is to come."""
+    if not (iscsi.pending(spec) or _unnamed(spec)):
+        return []
+    return [path for path in devices.paths(spec) if identity.device(path)["kind"] == "missing"]
+
+
+def _unnamed(spec: ClusterSpec) -> list[str]:
+    """Return the names that multipath has not given to their disks."""
+    names = (f"/dev/mapper/{alias.name}" for alias in spec.storage.multipath.aliases if alias.name)
+    return [f"multipath:{name}" for name in names if identity.device(name)["kind"] == "missing"]

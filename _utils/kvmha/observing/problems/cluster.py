@@ -1,0 +1,327 @@
+"""The problems of the nodes: membership, links, fencing and services."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from kvmha.core.errors import Problem
+from kvmha.core.plan import DEPLOY
+from kvmha.core.printable import short
+from kvmha.core.values import age
+from kvmha.corosync.quorum import Partition
+from kvmha.fencing.schema import LOST
+from kvmha.host.desired_boot import HINT as WAITING_HINT
+from kvmha.observing.facts.aspects import (
+    Authkey,
+    Crm,
+    Events,
+    Examination,
+    Host,
+    Membership,
+    Network,
+    Services,
+    known,
+)
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.problems import waiting
+from kvmha.observing.problems.status import Status
+from kvmha.spec.cluster import ClusterSpec
+
+_LATE = 900  # seconds that a message may wait
+
+
+def silent(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the nodes that do not answer."""
+    names = [node.name for node in status.snapshot.nodes if not node.answered]
+    if names:
+        yield Problem(", ".join(names), "no response over Salt", code="NODE_SILENT")
+
+
+def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield why not all nodes are members that have quorum."""
+    yield from _without_corosync(status)
+    if len(status.partitions) > 1:
+        yield _partitioned(status.snapshot, status.partitions)
+    else:
+        members = {name for part in status.partitions for name in part.members}
+        away = [node.name for node in spec.nodes if node.name not in members]
+        away = [name for name in away if not status.snapshot.reason_of(name)]
+        if away and members:
+            text = f"not a member of the cluster{_fate_of_vms(status, away)}"
+            yield Problem(", ".join(away), text, code="NODE_AWAY")
+    for name, own in status.snapshot.each(Membership).items():
+        if own.running and not own.quorate:
+            absent = [other.name for other in spec.nodes if other.name not in own.members]
+            if absent and waiting.waits_for_all(own.quorum_flags, own.votes, own.needed):
+                yield waiting.problem(name, absent)
+            else:
+                yield Problem(name, status.quorum[name], code="NO_QUORUM")
+        has_all = len(own.members) == len(spec.nodes)
+        if spec.corosync.quorum.device.model and has_all and own.votes < own.expected_votes:
+            hint = (
+                "run corosync-qdevice-tool -s on the node; check that TCP port 5403 of the qnetd "
+                "server is open and that tls matches"
+            )
+            yield Problem(name, "gets no vote from the qdevice", hint, "QDEVICE_SILENT")
+
+
+def _without_corosync(status: Status) -> Iterator[Problem]:
+    for name, own in status.snapshot.each(Membership).items():
+        host = known(status.snapshot.node(name).host)
+        if own.running or (host and host.held):
+            continue
+        text, hint = "corosync is not running", "run journalctl -b -u corosync -u sbd on the node"
+        if host and host.boot_wait:
+            text, hint = f"the cluster services {host.boot_wait}", WAITING_HINT
+        yield Problem(name, text, hint, "COROSYNC_STOPPED")
+
+
+def _fate_of_vms(status: Status, away: list[str]) -> str:
+    """Return what the absence of these nodes means for the VMs, if the others know that."""
+    snapshot = status.snapshot
+    vms = [vm for vm in status.vms if not snapshot.is_stopped(vm.resource)]
+    if not (snapshot.quorate_view and vms):
+        return ""
+    if any(map(snapshot.is_unclean, away)):
+        return "; nothing is recovered until fencing succeeds"
+    are_safe = all(
+        len(vm.nodes) == 1
+        and vm.nodes == vm.believed
+        and vm.nodes[0] not in (*away, *snapshot.paused(vm.name))
+        and not snapshot.transition(vm.resource)
+        for vm in vms
+    )
+    return "; the VMs are safe: they run on the other nodes" if are_safe else ""
+
+
+def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the members that the pillar does not have: they may run VMs, and have old votes."""
+    members = {name for it in status.snapshot.each(Membership).values() for name in it.members}
+    for name in sorted(members - {it.name for it in spec.nodes}):
+        text = "is still a cluster member, but no longer listed in nodes"
+        yield Problem(name, text, "salt-run kvmha.plan shows its removal", "NODE_UNLISTED")
+
+
+def held(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the nodes that ``kvmha.stop`` has stopped."""
+    if names := [name for name, host in status.snapshot.each(Host).items() if host.held]:
+        hint = f"salt-run kvmha.start confirm={spec.cluster.name}"
+        out = (name for name in names if status.snapshot.reason_of(name, needs_quorum=False))
+        if node := next(out, ""):  # the others lost quorum
+            hint = f"salt-run kvmha.maintenance {node} end=True confirm={node}"
+        yield Problem(", ".join(names), "the cluster services are masked", hint, "CLUSTER_STOPPED")
+
+
+def switching(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the nodes whose corosync would start with another key than the one in use."""
+    if names := [node for node, key in status.snapshot.each(Authkey).items() if key.switching]:
+        text = "the key rotation is unfinished: a node that restarts now cannot rejoin"
+        hint = f"salt-run kvmha.rotate_key live=True confirm={spec.cluster.name}"
+        yield Problem(", ".join(names), text, hint, "KEY_ROTATION_UNFINISHED")
+
+
+def erased(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield that Pacemaker has nothing but orphans: new fencing devices would reset their hosts."""
+    for view in status.snapshot.views.values():
+        orphans = {name for name, states in view.troubles.items() if "orphaned" in states}
+        if orphans and orphans == set(view.resources):
+            text = "the CIB has no resources and may have been erased: Pacemaker stops all of them"
+            yield Problem("", text, "docs/how-to/backup.md#the-cib-was-erased", "CIB_ERASED")
+
+
+def _partitioned(snapshot: Snapshot, partitions: tuple[Partition, ...]) -> Problem:
+    listed = " | ".join(_partition_text(snapshot, part) for part in partitions)
+    names = [name for part in partitions for name in part.members]
+    if len(names) != len(set(names)):
+        text = f"{len(partitions)} memberships overlap while corosync forms a new one: {listed}"
+        return Problem("", text, code="MEMBERSHIP_FORMING")
+    # A node that is cut off elects itself DC. One without a DC has only just started.
+    new = [part.members[0] for part in partitions if len(part.members) == 1 and not part.dc]
+    if len(new) >= len(partitions) - 1:
+        return Problem(", ".join(new), "has not joined the other nodes yet", code="PARTITIONED")
+    hint = "check that the links pass UDP port 5405 both ways and that the authkeys match"
+    return Problem("", f"{len(partitions)} partitions: {listed}", hint, "PARTITIONED")
+
+
+def _partition_text(snapshot: Snapshot, part: Partition) -> str:
+    """Return a partition in words: ``ha-host1, ha-host2 (quorate, DC ha-host1)``."""
+    details = ["quorate" if part.quorate else "no quorum"]
+    if snapshot.knows_dc(part):
+        details.append(f"DC {part.dc}" if part.dc else "no DC")
+    return f"{', '.join(part.members)} ({', '.join(details)})"
+
+
+def pacemaker(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield where Pacemaker does not run, or not with all members."""
+    snapshot = status.snapshot
+    crms = {
+        name: it for name, it in snapshot.each(Crm).items() if snapshot.node(name).runs_corosync
+    }
+    for name, crm in crms.items():
+        if not crm.running:
+            yield Problem(name, "Pacemaker is not running", code="PACEMAKER_STOPPED")
+        elif not crm.dc:
+            yield Problem(name, "Pacemaker has no DC", code="NO_DC")
+    for part in status.partitions:
+        dcs = dict.fromkeys(crm.dc for name, crm in crms.items() if name in part.members and crm.dc)
+        if len(dcs) > 1:
+            text = f"{', '.join(part.members)} do not agree on the DC: {', '.join(dcs)}"
+            yield Problem("", text, code="DC_DISPUTED")
+    for observer, view in snapshot.views.items():
+        yield from _flagged(observer, view, "pending", "NODE_PENDING")
+        own = known(snapshot.node(observer).membership)
+        if own and (away := [name for name in own.members if _is_offline(status, view, name)]):
+            text = f"{', '.join(away)} offline in Pacemaker, reported by {observer}"
+            yield Problem("", text, code="NODE_OFFLINE")
+
+
+def _is_offline(status: Status, view: Crm, name: str) -> bool:
+    """Tell whether the member ``name`` is offline in ``view``, and has not said so itself."""
+    own = known(status.snapshot.node(name).crm)
+    return name not in view.online and (own is None or own.running)
+
+
+def _flagged(observer: str, view: Crm, flag: str, code: str) -> Iterator[Problem]:
+    if names := [name for name, flags in view.flags.items() if flag in flags]:
+        yield Problem("", f"{', '.join(names)} {flag}, reported by {observer}", code=code)
+
+
+def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the links that are down within a partition: between two, that is what made them."""
+    for link in status.links:
+        if not link.broken:
+            continue
+        first, second = link.nodes
+        if not second:
+            yield Problem("", f"ring {link.number} has a fault on {first}", code="LINK_DOWN")
+        elif any({first, second} <= set(part.members) for part in status.partitions):
+            says = ", ".join(link.broken)
+            text = f"link {link.number} between {first} and {second} is down, reported by {says}"
+            yield Problem("", text, code="LINK_DOWN")
+
+
+def fencing(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield why a node could not be fenced, and who has to be."""
+    for observer, view in status.snapshot.views.items():
+        names = ("stonith_enabled", "fencing_enabled")  # until, and since Pacemaker 3.0.2
+        if any(view.options.get(name) is False for name in names):
+            yield Problem("", "fencing is disabled", "stonith-enabled", "FENCING_OFF")
+        yield from _flagged(observer, view, "unclean", "NODE_UNCLEAN")
+    if any(node.runs_pacemaker for node in status.snapshot.nodes):
+        for device in status.devices:
+            if not device.nodes:
+                text = f"fencing device {device.resource} is not active on any node"
+                yield Problem("", text, code="FENCING_DEVICE_DOWN")
+    for node in status.snapshot.nodes:
+        if node.runs_corosync and (watchdog := known(node.watchdog)) and watchdog.sbd is False:
+            hint = "run journalctl -b -u sbd on the node"
+            yield Problem(node.name, "sbd is not running", hint, "SBD_STOPPED")
+        if _is_lost(spec, node):
+            yield from _unreadable(spec, node)
+            text = f"{node.name} cannot fence with SBD: too few SBD disks are readable"
+            yield Problem("", text, code="SBD_DISKS_LOST")
+        yield from _slots(node, {other.name for other in status.snapshot.nodes})
+
+
+def fencing_failed(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the nodes whose last fencing failed: that stays so until one succeeds."""
+    for proof in status.ledger:
+        if proof.failed:
+            yield Problem("", f"the last fencing of {proof.node} failed", code="FENCING_FAILED")
+
+
+def disks_spared(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the SBD disks that a node cannot read, while it can still fence with the others."""
+    for node in status.snapshot.nodes:
+        if not _is_lost(spec, node):
+            hint = "check the SAN paths: fencing fails if another disk is lost"
+            yield from (replace(problem, hint=hint) for problem in _unreadable(spec, node))
+
+
+def _lost_disks(spec: ClusterSpec, node: ObservedNode) -> dict[str, str]:
+    reasons = read.unreadable if (read := known(node.sbd_disks)) else {}
+    return {disk: reasons[disk] for disk in spec.fencing.disks if disk in reasons}
+
+
+def _is_lost(spec: ClusterSpec, node: ObservedNode) -> bool:
+    lost = len(_lost_disks(spec, node))
+    return lost > 0 and spec.fencing.level(len(spec.fencing.disks) - lost) == LOST
+
+
+def _unreadable(spec: ClusterSpec, node: ObservedNode) -> Iterator[Problem]:
+    for disk, reason in _lost_disks(spec, node).items():
+        yield Problem(node.name, f"SBD disk {disk}: {reason}", code="SBD_DISK_UNREADABLE")
+
+
+def _slots(node: ObservedNode, judged: set[str]) -> Iterator[Problem]:
+    """A fenced host that was removed, or is out of service, keeps its message: that is no fault."""
+    for disk, slots in read.slots.items() if (read := known(node.sbd_disks)) else ():
+        if node.name not in slots:
+            text = f"{node.name} has no slot on SBD disk {disk}"
+            yield Problem("", text, code="SBD_SLOT_MISSING")
+        for name, message in slots.items():
+            if message != "clear" and name in judged:
+                text = f"SBD slot of {name} on {disk} holds the message {message}"
+                yield Problem("", text, code="SBD_MESSAGE")
+
+
+def files(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the files that all nodes have to have, and that differ."""
+    digests: dict[str, dict[str, str]] = {}
+    for node, found in status.snapshot.each(Examination).items():
+        for path, digest in found.files.items():
+            digests.setdefault(path, {})[node] = digest
+    for path, by_node in digests.items():
+        missing = [name for name, digest in by_node.items() if not digest]
+        if missing:
+            yield Problem(", ".join(missing), f"has no {path}", "run a highstate", "CONFIG_DIFFERS")
+        elif len(set(by_node.values())) > 1:
+            listed = ", ".join(f"{name} {digest[:12]}" for name, digest in by_node.items())
+            text = f"{path} differs between nodes: {listed}"
+            yield Problem("", text, "run a highstate", "CONFIG_DIFFERS")
+
+
+def faults(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the faults that the cluster's own programs find."""
+    for node, found in status.snapshot.each(Examination).items():
+        for program, lines in found.faults.items():
+            for line in lines:
+                yield Problem(node, f"{program}: {line}", code="FAULT")
+
+
+def drift(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the parts of nodes that are not as the pillar says, where they were compared."""
+    for where in status.drift:
+        yield Problem("", f"{where} differs from the pillar", code="DRIFT")
+
+
+def uplinks(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the uplinks and the bond members that a host has lost."""
+    hint = "check cable and switch port, and run ip link on the node"
+    for node, network in status.snapshot.each(Network).items():
+        for fault in network.link_faults:
+            text = f"{fault.link} is down, or was within the last minute"
+            if fault.member:
+                yield Problem(node, text, hint, "BOND_MEMBER_DOWN")
+            else:
+                yield Problem(node, text, hint, "UPLINK_DOWN")
+
+
+def units(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield a dead watcher, each stopped timer, and each service whose last run has failed."""
+    for node, services in status.snapshot.each(Services).items():
+        for unit, fault in services.failed_units.items():
+            hint = f"{DEPLOY}; for the cause, on the node: journalctl -u {short(unit, 50)}"
+            yield Problem(node, short(f"{unit} {fault}", 200), hint, "SERVICE_FAILED")
+
+
+def undelivered(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the recipients for whom a node has an old message."""
+    for node, events in status.snapshot.each(Events).items():
+        for to, delay in events.undelivered.items():
+            if delay.seconds >= _LATE:
+                reason = delay.error or "the service kvmha-notifications has not tried it"
+                text = f"a message to {to} has waited for {age(delay.seconds)}: {reason}"
+                hint = "fix the cause, then salt-run kvmha.notify"
+                yield Problem(node, text, hint, "NOTIFY_UNDELIVERED")

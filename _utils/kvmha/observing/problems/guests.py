@@ -1,0 +1,144 @@
+"""The guest inside a VM: whether it answered, and whether it lost its power.
+
+A guest has answered when it wrote to its serial line between two looks, or when Pacemaker's checks
+of its ``monitor`` pass. QEMU's CPU time proves nothing: it also grows with a blank disk.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from kvmha.core.errors import Problem
+from kvmha.core.plan import Change
+from kvmha.core.unknown import Unknown
+from kvmha.core.values import utc
+from kvmha.observing.facts.aspects import (
+    BASIC,
+    Aspect,
+    Configuration,
+    Crm,
+    Hypervisor,
+    Restarts,
+    Storage,
+)
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.spec.cluster import ClusterSpec
+
+ANSWERS, UNCHECKED = "guest answers", "guest not checked"
+# The aspects for a verdict.
+NEEDS = BASIC | {Aspect.CONFIGURATION, Aspect.STORAGE, Aspect.RESTARTS, Aspect.SERIAL}
+
+
+def with_serial(spec: ClusterSpec) -> list[str]:
+    """Return the VMs whose heartbeat is their serial output."""
+    return [vm.name for vm in spec.vms if vm.heartbeat == "serial"]
+
+
+def passes_monitor(snapshot: Snapshot, vm: str) -> bool:
+    """Return True if Pacemaker checks the guest of ``vm``, and the last check passed.
+
+    A start ends only when the checks pass. Maintenance suspends them, and shows as unmanaged. A
+    monitor also passes while storage stalls, or the device for its check comes at the next start.
+    """
+    resource = snapshot.resource_of(vm)
+    pending = (line for it in snapshot.each(Restarts).values() for line in it.pending.get(vm, ()))
+    return (
+        any(_is_monitored(snapshot.node(host), vm) for host in snapshot.active_on(resource))
+        and not snapshot.transition(resource)
+        and not any(resource in crm.troubles for crm in snapshot.each(Crm).values())
+        and not any(storage.unreachable for storage in snapshot.each(Storage).values())
+        and not any(Change.from_text(line).at.element in ("channel", "serial") for line in pending)
+    )
+
+
+def _is_monitored(host: ObservedNode, vm: str) -> bool:
+    doubts = filter(host.was_asked, (Aspect.STORAGE, Aspect.RESTARTS))
+    return (
+        not host.unknown(Aspect.CONFIGURATION, Aspect.HYPERVISOR, *doubts)
+        and vm in host.require(Configuration).monitored
+        and host.require(Hypervisor).domains.get(vm) == "running"
+    )
+
+
+def _has_written(before: Snapshot, now: Snapshot, vm: str) -> bool:
+    last, beat = before.heartbeat(vm), now.heartbeat(vm)
+    return last is not None and beat is not None and beat > last
+
+
+def verdict(spec: ClusterSpec, before: Snapshot, now: Snapshot, vm: str) -> str:
+    """Return ANSWERS or UNCHECKED, by two looks."""
+    wrote = vm in with_serial(spec) and _has_written(before, now, vm)
+    return ANSWERS if wrote or passes_monitor(now, vm) else UNCHECKED
+
+
+def summary(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> list[str]:
+    """Return a sentence for each VM: where it runs and if its guest answered, or that it is off."""
+    places = now.places
+    return [
+        transition.text(vm)
+        if (transition := now.transition(now.resource_of(vm)))
+        else f"{vm} runs on {', '.join(places[vm])}, {verdict(spec, before, now, vm)}"
+        if vm in places
+        else f"{vm} is {_off(now, vm)}"
+        for vm in sorted({*places, *(vm.name for vm in spec.vms)})
+    ]
+
+
+def _off(snapshot: Snapshot, vm: str) -> str:
+    if hosts := snapshot.unconfirmed(resource := snapshot.resource_of(vm)):
+        return f"on {', '.join(hosts)}, by Pacemaker"
+    if not snapshot.views and (reasons := snapshot.unknown(Aspect.HYPERVISOR)):
+        return f"in an unknown state ({reasons[0]})"
+    return "stopped on purpose" if snapshot.is_stopped(resource) else "not running"
+
+
+def state(snapshot: Snapshot, vm: str, serial: str) -> str:
+    """Return the state of ``vm`` for a table; ``serial`` describes its serial output, if any."""
+    if transition := snapshot.transition(snapshot.resource_of(vm)):
+        return transition.brief(snapshot.time)
+    hosts = snapshot.hosts(vm)
+    if not hosts and (unseen := snapshot.unconfirmed(resource := snapshot.resource_of(vm))):
+        if any(map(snapshot.is_unclean, unseen)):
+            return "unknown: its host awaits fencing"
+        has_failed = any(
+            "failed" in it.troubles.get(resource, ()) for it in snapshot.views.values()
+        )
+        return f"{'failed' if has_failed else 'running'}, by Pacemaker"
+    if not hosts or hosts == snapshot.paused(vm):
+        return "paused" if hosts else ""
+    return f"running, {ANSWERS if passes_monitor(snapshot, vm) else serial or UNCHECKED}"
+
+
+def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield one note for the running VMs whose guest nothing checks."""
+    blind = (vm.name for vm in spec.vms if vm.heartbeat != "serial" and not vm.monitor)
+    if names := [name for name in blind if snapshot.hosts(name)]:
+        hint = "set monitor or heartbeat: serial, see docs/how-to/guest-monitoring.md"
+        yield Problem("", f"{UNCHECKED}: {', '.join(names)}", hint, "GUEST_UNCHECKED")
+
+
+def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Problem]:
+    """Yield the guests with ``heartbeat: serial`` that wrote nothing between two looks."""
+    for vm in with_serial(spec):
+        is_expected = not now.is_stopped(f"vm-{vm}") and not now.is_excused(f"vm-{vm}")
+        if is_expected and not _has_written(before, now, vm):
+            beat, hosts = now.heartbeat(vm), now.hosts(vm) or now.unconfirmed(f"vm-{vm}")
+            text = (
+                f"the heartbeat is not advancing (last value: {'none' if beat is None else beat})"
+            )
+            unread = _unread(before, hosts) if before.heartbeat(vm) is None else ""
+            yield Problem(vm, _unread(now, hosts) or unread or text, code="NO_HEARTBEAT")
+
+
+def _unread(snapshot: Snapshot, hosts: Iterable[str]) -> str:
+    """Return why one of ``hosts`` could not read heartbeats; nothing if all could."""
+    for node in map(snapshot.node, hosts):
+        if isinstance(node.serial, Unknown):
+            reason = node.serial.reason if node.answered else "no response"
+            return f"the heartbeat cannot be read on {node.name}: {reason}"
+    return ""
+
+
+def power_cut(host: str, time: int) -> str:
+    """Return the words after the name of a VM that ``host`` has forced off."""
+    return f"did not shut down: its power was cut on {host} at {utc(time)}"

@@ -1,0 +1,77 @@
+"""A job stops for a sick VM only if it has made the VM sick, or would make it worse. See ADR 63.
+
+The address of a tier is treated like a VM: it may be down because its VM is.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+from kvmha.core.errors import Problem
+from kvmha.observing.facts.aspects import Host, known
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.problems.checks import needs_of, problems
+from kvmha.observing.problems.status import combined
+from kvmha.resources.retries import GIVEN_UP
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.tasks.record import busy, is_blocking
+
+_CHECKS = ("vms", "resources")
+NEEDS = needs_of(_CHECKS)
+_LASTING = ("VM_PAUSED", "DISK_MOVING", GIVEN_UP)  # these do not pass while a job waits
+
+
+def of_vms(spec: ClusterSpec, snapshot: Snapshot) -> list[Problem]:
+    """Return the problems of single VMs; their states come before their failed actions."""
+    listed = problems(spec, combined(spec, snapshot), _CHECKS)
+    return [problem for problem in listed if problem.resource]
+
+
+def is_visible(snapshot: Snapshot) -> bool:
+    """Tell whether the cluster lets VMs run. Otherwise the sick look like the healthy."""
+    view = snapshot.quorate_view
+    return view is not None and not view.options.get("stop_all_resources")
+
+
+def sick(spec: ClusterSpec, snapshot: Snapshot) -> set[str]:
+    """Return the resources with problems, except the VMs that wait for a shared filesystem."""
+    mounts = {mount for host in snapshot.each(Host).values() for mount in host.mounts}
+    stores = ((f"vm-{vm.name}", spec.filesystem_of(vm)) for vm in spec.vms)
+    waiting = {name for name, it in stores if it and it.is_shared and it.mount not in mounts}
+    return {problem.resource for problem in of_vms(spec, snapshot)} - waiting
+
+
+def recovered(spec: ClusterSpec, snapshot: Snapshot) -> set[str]:
+    """Return the excused resources that are seen to run well."""
+    hosts = {name: snapshot.active_on(name) for name in snapshot.excused}
+    seen = {it for it, on in hosts.items() if on and not snapshot.cannot_tell(on, is_address=False)}
+    return seen - sick(spec, snapshot) if seen else seen
+
+
+def harmed(
+    spec: ClusterSpec, snapshot: Snapshot, nodes: Collection[str], *, later: bool = False
+) -> list[Problem]:
+    """Return the problems of the VMs that would have to leave ``nodes``, now or ``later``."""
+
+    def hosts(resource: str) -> set[str]:
+        return {*snapshot.active_on(resource), *snapshot.hosts(snapshot.vm_of(resource))}
+
+    there = (it for it in of_vms(spec, snapshot) if not hosts(it.resource).isdisjoint(nodes))
+    lasting = [problem for problem in there if not later or problem.code in _LASTING]
+    return [*blocking_tasks(map(snapshot.node, nodes)), *lasting]
+
+
+def blocking_tasks(nodes: Iterable[ObservedNode]) -> list[Problem]:
+    """Return the tasks whose hours of work would be lost if ``nodes`` left the shared storage.
+
+    A node that cannot read its tasks is not held back: it must be able to leave storage that hangs.
+    """
+    read = filter(None, (known(node.tasks) for node in nodes))
+    errors = (busy(vm, job) for tasks in read for vm, job in tasks.jobs.items() if is_blocking(job))
+    return [Problem("", error.message, error.hint, "VM_BUSY") for error in errors]
+
+
+def notes(spec: ClusterSpec, snapshot: Snapshot) -> list[str]:
+    """Return one line for each excused resource that is still sick."""
+    first = {problem.resource: problem for problem in reversed(of_vms(spec, snapshot))}
+    return [f"not caused by this job: {first[it].text()}" for it in snapshot.excused if it in first]

@@ -1,0 +1,32 @@
+"""Why the cluster services of a host cannot be stopped."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from kvmha.core.unknown import Unknown
+from kvmha.observing.facts.snapshot import Snapshot
+
+
+def resets(snapshot: Snapshot, names: Collection[str]) -> list[str]:
+    """Return a sentence for each of the hosts ``names`` that might reset once SBD has stopped."""
+    reasons = []
+    for node in (node for node in snapshot.nodes if node.name in names):
+        if isinstance(node.watchdog, Unknown):
+            if node.answered and not node.failure:
+                reasons.append(
+                    f"{node.name}: cannot check whether its watchdog can be stopped: "
+                    f"{node.watchdog.reason} (hint: salt-run kvmha.status)"
+                )
+        elif node.watchdog.nowayout:
+            reasons.append(reset(node.name, node.watchdog.nowayout))
+    return reasons
+
+
+def reset(name: str, driver: str) -> str:
+    """Return that sentence for a host whose watchdog has this ``driver``, or only a device."""
+    option = f"{'DRIVER' if driver.startswith('/') else driver}.nowayout=0"
+    return (
+        f"{name} would be reset when SBD stops, because its watchdog ({driver}) is set to nowayout "
+        f"(hint: boot it with {option}: docs/how-to/fencing.md#turn-off-nowayout)"
+    )

@@ -1,0 +1,208 @@
+"""The problems of disks, volumes and filesystems."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator
+
+from kvmha.core.errors import Problem
+from kvmha.core.plan import DEPLOY
+from kvmha.core.printable import short
+from kvmha.core.values import age
+from kvmha.observing.facts.aspects import (
+    Aspect,
+    Devices,
+    Examination,
+    Filesystems,
+    Labels,
+    Redundancy,
+    Storage,
+    Watchdog,
+)
+from kvmha.observing.facts.host_facts import HostDisks
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems.disks import check_disks, check_initiators
+from kvmha.observing.problems.status import Status
+from kvmha.resources.lvm import base
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.devices import paths
+from kvmha.spec.volumes import used_by_a_vm, volumes
+from kvmha.storage.multipath.paths import data_disks, not_queueing
+
+FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
+
+
+def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the disks that a node lacks, and those that are not the same one everywhere.
+
+    Of a disk of SBD's that is gone, fencing tells as soon as sbd runs.
+    """
+    wanted = set(paths(spec))  # a node whose pillar is another one may have looked at others
+    facts = {
+        node: HostDisks(it.disks, it.initiator)
+        for node, it in status.snapshot.each(Devices).items()
+        if wanted <= it.disks.keys()
+    }
+    watched = [node for node, it in status.snapshot.each(Watchdog).items() if it.sbd]
+    told = set(itertools.product(watched, spec.fencing.disks))
+    yield from check_disks(spec, facts, without=told)
+    yield from check_initiators(spec, facts)
+
+
+def unreachable(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the storage that storage-watch cannot read on a host."""
+    for node, state in status.snapshot.each(Storage).items():
+        for name, loss in state.unreachable.items():
+            text = f"storage {name} is unreachable for {age(loss.seconds)} ({loss.state})"
+            hint = "check the SAN paths, and run dmesg on the node"
+            yield Problem(node, text, hint, "STORAGE_UNREACHABLE")
+
+
+def failed_paths(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the multipath maps that have a failed path, or no path at all."""
+    for node, maps in status.snapshot.each(Redundancy).items():
+        for item in maps.paths.values():
+            if item.failed or not item.active:
+                total = item.active + item.failed
+                text = f"multipath map {item.name} has {item.active} of {total} paths up"
+                yield Problem(node, text, "run multipath -ll on the node", "PATH_DOWN")
+
+
+def fewer_paths(status: Status) -> Iterator[Problem]:
+    """Yield the maps with fewer paths than on another host: a dead path leaves its map in time."""
+    nodes = status.snapshot.each(Redundancy)
+    for node, maps in nodes.items():
+        for wwid, item in maps.paths.items():
+            most = max(other.paths[wwid].active for other in nodes.values() if wwid in other.paths)
+            if item.active and not item.failed and item.active < most:
+                count = f"{item.active} path{'s' * (item.active != 1)}"
+                text = f"multipath map {item.name} has {count}, but {most} on another host"
+                yield Problem(node, text, "run multipath -ll on the node", "PATHS_FEWER")
+
+
+def not_queued(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield the data disks whose map does not queue. One without paths may have stopped by now."""
+    maps = snapshot.each(Redundancy)
+    for path in data_disks(spec):
+        wwids = {
+            node: disk.wwid
+            for node, devices in snapshot.each(Devices).items()
+            if node in maps and (disk := devices.disks.get(path))
+            if (found := maps[node].paths.get(disk.wwid)) and found.active and not found.queues
+        }
+        if wwids:
+            message, hint = not_queueing(spec, path, min(wwids.values()))
+            yield Problem(", ".join(wwids), message, hint, "DISK_NOT_QUEUEING")
+
+
+def labels(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the SELinux labels that keep libvirt from its files."""
+    for node, found in status.snapshot.each(Labels).items():
+        for text in found.mislabelled.values():
+            hint = f"{DEPLOY} corrects it while the VMs run"
+            yield Problem(node, f"wrong SELinux label: {text}", hint, "LABEL_WRONG")
+
+
+def full(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the filesystems that have next to no free space."""
+    for mount, share in _used(status).items():
+        if share >= _FULL:
+            yield _space(mount, share, "FILESYSTEM_FULL")
+
+
+def filling(status: Status) -> Iterator[Problem]:
+    """Yield the filesystems that are running full."""
+    for mount, share in _used(status).items():
+        if FILLING <= share < _FULL:
+            yield _space(mount, share, "FILESYSTEM_FILLING")
+
+
+def _used(status: Status) -> dict[str, float]:
+    return {
+        mount: share
+        for it in status.snapshot.each(Filesystems).values()
+        for mount, share in it.used.items()
+    }
+
+
+def _space(mount: str, share: float, code: str) -> Problem:
+    hint = "free some space or grow it: a VM pauses when its disk image cannot grow"
+    return Problem("", f"filesystem {mount} is {share:.0%} full", hint, code)
+
+
+def storage(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield where a filesystem does not answer, and where one or its locks are missing.
+
+    The latter not while the node is in standby: then everything was stopped there on purpose.
+    """
+    for node in status.snapshot.nodes:
+        for mount, reason in node.failing_mounts.items():
+            text = f"filesystem {mount}: {short(reason, 200)}"
+            yield Problem(node.name, text, "run dmesg and dlm_tool ls on the node", "STORAGE_DOWN")
+    up = {
+        node.name
+        for node in status.snapshot.nodes
+        if node.runs_pacemaker and node.is_quorate and not status.snapshot.is_parked(node.name)
+    }
+    for store in status.stores:
+        away = ", ".join(sorted(up - {*store.nodes, *store.unknown})) if store.shared else ""
+        if away and store.is_lock:
+            text = f"{store.name} ({store.kind}) is not joined on {away}"
+            yield Problem("", text, code="LOCKS_MISSING")
+        elif away:
+            text = f"{store.name} ({store.kind}) is not mounted on {away}"
+            yield Problem("", text, code="NOT_MOUNTED")
+    yield from _single(spec, status)
+    yield from _volumes(spec, status.snapshot, up)
+
+
+def _single(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the filesystems that are not on one node, no more and no less, as they have to be."""
+    kinds = {filesystem.mount: filesystem for filesystem in spec.storage.filesystems}
+    is_seen = not status.snapshot.unknown(Aspect.HOST)
+    for store in status.stores:
+        if store.is_lock or store.shared:
+            continue
+        resource = f"fs-{kinds[store.name].name}"
+        label, hint = f"{store.name} ({store.kind})", f"see crm_mon -1r for {resource}"
+        if len(store.nodes) > 1:
+            text = f"{label} IS MOUNTED ON {' AND '.join(store.nodes)}: risk of data corruption"
+            yield Problem("", text, "immediately unmount it on all nodes but one", "MOUNTED_TWICE")
+        elif not store.nodes and is_seen and not status.snapshot.is_stopped(resource):
+            yield Problem("", f"{label} is not mounted on any node", hint, "NOT_MOUNTED")
+
+
+def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Problem]:
+    """Yield which volumes are not active: a shared one on each node of ``up``, others on one.
+
+    Those that belong to a VM come with the VM, so they are not asked for here.
+    """
+    for volume in volumes(spec):
+        if not (up and volume.present) or (not volume.shared and used_by_a_vm(spec, volume.name)):
+            continue
+        resource = (base(spec, volume.name) or "").removesuffix("-clone")
+        active = snapshot.active_on(resource)
+        away = ", ".join(sorted(up - set(active)))
+        if volume.shared and away:
+            text = f"volume {volume.name} is not active on {away}"
+        elif not volume.shared and len(active) != 1:
+            where = f"on {', '.join(active)}" if active else "nowhere"
+            text = f"volume {volume.name} is active {where}; expected exactly one node"
+        else:
+            continue
+        yield Problem("", text, f"see crm_mon -1r for {resource}", "VOLUME_INACTIVE")
+
+
+def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield where a node reads another file on a shared filesystem than the node that wrote it."""
+    shared = {filesystem.name for filesystem in spec.storage.filesystems if filesystem.is_shared}
+    nodes = {node: it.test_files for node, it in status.snapshot.each(Examination).items()}
+    for reader, writer in itertools.permutations(nodes, 2):
+        for name in sorted(shared & nodes[reader].keys() & nodes[writer].keys()):
+            read = nodes[reader][name].get(writer)
+            if read != nodes[writer][name].get(writer):
+                text = f"{name} lacks the file that {writer} wrote"
+                if read:
+                    text = f"the test file on {name} differs from what {writer} wrote"
+                hint = f"check dmesg on both nodes for dlm and {name}"
+                yield Problem(reader, text, hint, "STORAGE_INCOHERENT")

@@ -1,0 +1,129 @@
+"""The views of a cluster that the master collects: status, explanations, support data."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from kvmha.core import serialize
+from kvmha.core.errors import KvmhaError
+from kvmha.core.unknown import Unknown
+from kvmha.jobs import system_gather
+from kvmha.jobs import system_silence as silence
+from kvmha.jobs.system_nodes import SILENT, Nodes, Wait, is_silent
+from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
+from kvmha.observing.facts.figures import Figures
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.facts.system_figures import figures
+from kvmha.observing.problems.checks import status as status_of
+from kvmha.observing.views import explain_text, system_explain, system_fencing_history
+from kvmha.observing.views import support as views_support
+from kvmha.observing.views.explain import Placement
+from kvmha.observing.views.system_deleted import deleted_vms
+from kvmha.salt_adapter.master_pillar import doubtful
+from kvmha.salt_adapter.system_salt_master import Master
+
+
+def observe(
+    master: Master,
+    spec: dict[str, Any] | None = None,
+    silent: float = 0,
+    light: bool = False,
+    drift: bool | str = False,
+) -> dict[str, Any]:
+    """Return the cluster as its nodes see it now: see ``kvmha_master.observe``."""
+    return dict(serialize.to_dict(_observe(master, spec, silent, LOCAL if light else USUAL, drift)))
+
+
+def status(
+    master: Master,
+    spec: dict[str, Any] | None = None,
+    silent: float = 0,
+    drift: bool | str = True,
+) -> dict[str, Any]:
+    """Return the cluster as plain data of ``Status``, and keep the history of fencing."""
+    cluster = master.cluster(spec)[1]
+    path = system_fencing_history.path_of(master.opts["cachedir"], cluster.cluster.name)
+    troubles: list[str] = []
+    try:
+        known = system_fencing_history.read(path)
+    except KvmhaError as error:
+        known = {}
+        troubles.append(str(error))
+    snapshot = _observe(master, spec, silent, USUAL, drift)
+    cluster_status = status_of(cluster, snapshot, known, deleted_vms(master, cluster, snapshot))
+    try:
+        if not troubles:
+            system_fencing_history.write(path, {it.node: it for it in cluster_status.ledger})
+    except KvmhaError as error:
+        troubles.append(str(error))
+    data: dict[str, Any] = serialize.to_dict(cluster_status)
+    notes = [*silence.causes(master, cluster, snapshot), *doubtful(master.pillar, spec)]
+    return data | {
+        "problems": [*data["problems"], *troubles],
+        "problem_codes": [*data["problem_codes"], *["LEDGER_UNUSABLE"] * len(troubles)],
+        "notes": [*data["notes"], *map(str, notes)],
+        "note_codes": [*data["note_codes"], *(note.code for note in notes)],
+    }
+
+
+def explain(
+    master: Master,
+    vm: str,
+    spec: dict[str, Any] | None = None,
+    silent: float = 0,
+) -> dict[str, Any]:
+    """Return why VM ``vm`` runs where it does, or does not run: ``text`` and its parts.
+
+    The DC is asked; where partitions have one each, all of them, the quorate one first.
+    """
+    nodes = Nodes.of(master, *master.cluster(spec), silent)
+
+    def waits(answers: Mapping[str, Placement | Unknown]) -> dict[str, Wait]:
+        dcs = {it.dc for it in answers.values() if isinstance(it, Placement) and it.dc}
+        return dict.fromkeys(nodes.minions.keys() - dcs, Wait.BRIEFLY) if dcs else {}
+
+    answers = nodes.try_until(waits, nodes.minions, system_explain.placement, str(vm))
+    if not any(isinstance(it, Placement) and it.explanation for it in answers.values()):
+        alive = [node for node, it in answers.items() if not is_silent(it)]
+        answers |= nodes.try_each(alive, system_explain.own_placement, str(vm))
+    return explain_text.joined(vm, answers, [node for node, it in answers.items() if is_silent(it)])
+
+
+def support(
+    master: Master, spec: dict[str, Any] | None = None, silent: float = 0
+) -> dict[str, Any]:
+    """Return the support report's facts beside plan and status: see ``support``."""
+    pillar, cluster = master.cluster(spec)
+    nodes = Nodes.of(master, pillar, cluster, silent)
+
+    def parse(_node: str, response: Any) -> Mapping[str, Any] | Unknown:
+        return response if isinstance(response, Mapping) else Unknown("invalid response")
+
+    # By its released name: the versions matter most where a node has another one.
+    answers = nodes.salt(nodes.minions, "kvmha_observe.versions", {}, parse)
+    versions: dict[str, Mapping[str, Any] | None] = {
+        node: {"error": it.reason} if isinstance(it, Unknown) else it
+        for node, it in answers.items()
+    }
+    versions |= {node: None for node, it in answers.items() if it == SILENT}
+    return views_support.facts(cluster, master.document(spec), versions)
+
+
+def host_figures(master: Master) -> dict[str, Figures]:
+    """Return the figures of the nodes that respond; the status reports those that do not."""
+    nodes = Nodes.of(master, *master.cluster(None))
+    answers = nodes.try_each(nodes.minions, figures)
+    return {node: it for node, it in answers.items() if isinstance(it, Figures)}
+
+
+def _observe(
+    master: Master,
+    spec: dict[str, Any] | None,
+    silent: float,
+    aspects: frozenset[Aspect],
+    drift: bool | str,
+) -> Snapshot:
+    nodes = Nodes.of(master, *master.cluster(spec), silent)
+    aspects = aspects | {Aspect.COMPARISON, Aspect.SETTINGS} if drift else aspects
+    return system_gather.observe_cluster(nodes, aspects, all_drift=drift == "all")

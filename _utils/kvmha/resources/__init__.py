@@ -1,0 +1,1 @@
+"""VMs, storage and fencing as Pacemaker's resources, and their agents."""

@@ -1,0 +1,234 @@
+"""CIB edits that change the agent or the parameters of VMs and mounts without a restart.
+
+Pacemaker restarts a resource whose definition changes, unless it is unmanaged until it has been
+probed with the new one. The holds that keep resources unmanaged expire by themselves.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from lxml.builder import E
+
+from kvmha.core import xml_text
+from kvmha.core.plan import Action, Change, Disruption
+from kvmha.core.values import utc
+from kvmha.pacemaker.cib import merge
+from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, parse
+from kvmha.pacemaker.cib.marks import HOLD
+from kvmha.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
+
+OURS, STOCK = "kvmha", "heartbeat"
+PREFIX = "kvmha-switch-"  # of the ids of all that is in the CIB only during a switch
+_CHECK = f"{PREFIX}check-"
+# The agents that wrap a stock agent of the same name, and the gain of each.
+_GAINS = {
+    "VirtualDomain": "a VM never runs twice, and leaves a host that loses its storage",
+    "Filesystem": "a disk that is renamed, or gone on one host, stops no healthy VM",
+    "lvmlockd": "a volume that a job has left active fences no host",
+}
+_HELD = "change the {} without a restart; Pacemaker manages no resource for some seconds"
+_MEMBERS = "/cib/status/node_state[@join='member']"
+_SWITCHED = "kvmha-switched"  # in the hold of each resource that must be probed again
+_NOT_RUNNING, _NOT_INSTALLED = "7", "5"
+
+
+@dataclass(frozen=True)
+class Edited:
+    """A CIB with what is desired in it; ``simulated`` is the one that shows what that costs.
+
+    The resources in ``switched`` must get their part of it by a switch, not by a plain patch.
+    """
+
+    text: str
+    simulated: str
+    changes: tuple[Change, ...]
+    notes: tuple[str, ...]
+    switched: tuple[str, ...] = ()
+
+
+def edit(text: str, desired: DesiredCib) -> Edited:
+    """Merge ``desired`` into the CIB ``text``, allowing for a switch that is due or unfinished."""
+    ours, unfinished, base = _wrapped(desired.tree, OURS), [], text
+    if ours and PREFIX in text and leftovers(root := parse(text)):
+        unfinished = root.xpath("//primitive[*/nvpair[@name=$name]]/@id", name=_SWITCHED)
+        clear(root)
+        base = xml_text.text_of(root)
+    new, changes, notes = merge.edit(base, desired)
+    if base != text:
+        step = "finish the interrupted change of running VMs"
+        changes = (Change(Action.RUN, "cib:switch", None, step, Disruption.RELOAD), *changes)
+    if not (ours and changes):
+        return Edited(new, new, changes, notes)
+    simulated = parse(new)
+    before, after = _primitives(parse(base)), _primitives(simulated)
+    due = [name for name in ours if name in before and _is_live(before[name], after[name])]
+    for name in due:
+        _define(after[name], before[name])
+    for name in unfinished:  # its history may be that of another definition
+        after[name].append(_values("meta_attributes", f"{HOLD}{name}", {"is-managed": "false"}))
+    if gains := "; ".join(_GAINS[kind] for kind in _stock_types(before[name] for name in due)):
+        changes = (*changes, Change(Action.RUN, "cib:agent", None, f"use kvmha's agent: {gains}"))
+    if due and not unfinished:
+        has_vms = any(before[name].get("type") == "VirtualDomain" for name in due)
+        step = _HELD.format("VMs" if has_vms else "storage")
+        changes = (*changes, Change(Action.RUN, "cib:switch", None, step))
+    switched = tuple(dict.fromkeys(map(str, (*due, *unfinished))))
+    return Edited(new, xml_text.text_of(simulated), changes, notes, switched)
+
+
+def _is_live(old: Any, new: Any) -> bool:
+    """Return True if the definitions differ, but only in what a running VM does not depend on."""
+
+    def params(primitive: Any) -> set[tuple[str, str]]:
+        pairs = primitive.iterfind("instance_attributes/nvpair")
+        return {(pair.get("name"), pair.get("value")) for pair in pairs}
+
+    changed = {name for name, _ in params(old) ^ params(new)}
+    differs = changed or old.get("provider") != new.get("provider")
+    return bool(differs) and changed <= set(LIVE_PARAMS) and old.get("type") == new.get("type")
+
+
+def _define(primitive: Any, model: Any) -> None:
+    """Give ``primitive`` the agent and the parameters of ``model``."""
+    primitive.set("provider", model.get("provider"))
+    others = [child for child in primitive if child.tag != "instance_attributes"]
+    primitive[:] = [*map(copy.deepcopy, model.iterfind("instance_attributes")), *others]
+
+
+def leftovers(root: Any) -> list[Any]:
+    """Return what a switch has put into the CIB, and has not taken out yet."""
+    path = "configuration/resources//*[self::primitive or self::meta_attributes]"
+    found = root.xpath(f"{path}[starts-with(@id, $prefix)]", prefix=PREFIX)
+    return [element for element in found if element.getparent() not in found]
+
+
+def clear(root: Any) -> None:
+    """Remove the ``leftovers``."""
+    for element in leftovers(root):
+        element.getparent().remove(element)
+
+
+def add_check(root: Any, kind: str, now: float) -> None:
+    """Add a resource that never starts: its probes show which nodes have the agent ``kind``."""
+    name = f"{_CHECK}{kind}-{now:.0f}"
+    mount = {"device": f"/dev/{name}", "directory": f"/{name}"}
+    params = mount if kind == "Filesystem" else {"config": f"/{name}.xml"}
+    root.find("configuration/resources").append(
+        E.primitive(
+            _values("instance_attributes", f"{name}-params", params),
+            _values("meta_attributes", f"{name}-meta", {"target-role": "Stopped"}),
+            {"id": name, "class": "ocf", "provider": OURS, "type": kind},
+        )
+    )
+
+
+def remove_checks(root: Any) -> None:
+    """Remove what ``add_check`` has added."""
+    for element in leftovers(root):
+        if element.tag == "primitive":
+            element.getparent().remove(element)
+
+
+def has_agent(root: Any, kind: str, now: float) -> dict[str, bool | None]:
+    """Return the answer of each member to ``add_check``; None where it has not come yet."""
+    path = "lrm//lrm_resource[@id=$id]/lrm_rsc_op[@op-status != '-1']/@rc-code"
+    answers = {
+        node.get("uname"): set(node.xpath(path, id=f"{_CHECK}{kind}-{now:.0f}"))
+        for node in root.xpath(_MEMBERS)
+    }
+    return {node: codes == {_NOT_RUNNING} if codes else None for node, codes in answers.items()}
+
+
+def not_installed(root: Any, node: str) -> list[str]:
+    """Return the resources whose probe on ``node`` found no agent of kvmha."""
+    probe = f"lrm_rsc_op[@operation='monitor'][@interval='0'][@rc-code='{_NOT_INSTALLED}']"
+    path = f"{_MEMBERS}[@uname=$node]//lrm_resource[@provider='{OURS}'][{probe}]/@id"
+    return list(map(str, root.xpath(path, node=node)))
+
+
+def new_agents(root: Any, edited: Edited) -> list[str]:
+    """Return the agents of kvmha that the switch gives to a resource for the first time."""
+    return _stock_types(item for name, item in _primitives(root).items() if name in edited.switched)
+
+
+def _stock_types(primitives: Iterable[Any]) -> list[str]:
+    types = {item.get("type") for item in primitives if item.get("provider") == STOCK}
+    return [kind for kind in _GAINS if kind in types]
+
+
+def begin(root: Any, edited: Edited, until: float) -> None:
+    """Give the switched resources their new definitions, and hold all resources ``until`` then.
+
+    All are held: while a VM is probed, Pacemaker would move or stop what depends on it. Maintenance
+    mode cancels the monitor of a switched one. Pacemaker would otherwise replace it, may lose the
+    result of the new one, and then restarts the VM for that timeout.
+    """
+    clear(root)
+    models, end = _primitives(parse(edited.text)), utc(until, "%Y-%m-%d %H:%M:%SZ")
+    for identity, primitive in _primitives(root).items():
+        values, name = {"is-managed": "false"}, f"{HOLD}{identity}"
+        if identity in edited.switched:
+            _define(primitive, models[identity])
+            values |= {_SWITCHED: "true", "maintenance": "true"}
+        if primitive.get("class") != "stonith":
+            hold = _values("meta_attributes", name, values)
+            date = E.date_expression(id=f"{name}-end", operation="lt", end=end)
+            hold.insert(0, E.rule(date, id=f"{name}-rule", score="0"))
+            hold.set("score", "INFINITY")
+            primitive.append(hold)
+
+
+def history(root: Any, resource: str) -> str:
+    """Return an XPath that matches as long as the present history of ``resource`` is in the CIB."""
+    operations = f"{_MEMBERS}//lrm_resource[@id='{resource}']/lrm_rsc_op"
+    keys = " ".join(root.xpath(f"{operations}/@transition-key"))
+    return f"{operations}[contains('{keys}', @transition-key)]"
+
+
+def upgrade(saved: Any, current: Any) -> None:
+    """Add kvmha's agents in ``current``, and the settings they rely on, to an older backup."""
+    ours = _wrapped(current, OURS)
+    for name, primitive in _wrapped(saved, STOCK).items():
+        if name in ours:
+            primitive.set("provider", OURS)
+            if primitive.get("type") == "VirtualDomain":
+                _upgrade_vm(primitive, ours[name])
+    rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
+    watch = "resources/clone[primitive/@type=$kind]"
+    if not saved.xpath(watch, kind="UplinkWatch"):
+        rules += f" | constraints/rsc_location[starts-with(@id, '{UPLINK}')]"
+    for kind in ("StorageWatch", "UplinkWatch"):
+        if not saved.xpath(watch, kind=kind):
+            saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch, kind=kind)))
+    known = set(saved.xpath(".//@id"))
+    for location in current.xpath(rules):
+        if location.get("id") not in known and known.issuperset(location.xpath("@rsc")):
+            saved.find("constraints").append(copy.deepcopy(location))
+
+
+def _upgrade_vm(primitive: Any, model: Any) -> None:
+    pairs = model.iterfind("instance_attributes/nvpair")
+    own = (copy.deepcopy(pair) for pair in pairs if pair.get("name") in OWN_PARAMS)
+    primitive.find("instance_attributes").extend(own)
+    for timeout in model.xpath("operations/op[@name='stop']/@timeout"):
+        for stop in primitive.iterfind("operations/op[@name='stop']"):
+            stop.set("timeout", timeout)
+
+
+def _wrapped(configuration: Any, provider: str) -> dict[str, Any]:
+    """Return the VMs and the storage whose agent is from ``provider``."""
+    found = configuration.xpath("resources//primitive[@provider=$provider]", provider=provider)
+    return {item.get("id"): item for item in found if item.get("type") in _GAINS}
+
+
+def _primitives(root: Any) -> dict[str, Any]:
+    return {item.get("id"): item for item in root.iterfind("configuration/resources//primitive")}
+
+
+def _values(tag: str, name: str, values: dict[str, str]) -> Any:
+    pairs = (E.nvpair(id=f"{name}-{key}", name=key, value=value) for key, value in values.items())
+    return E(tag, *pairs, id=name)

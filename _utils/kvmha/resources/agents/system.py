@@ -1,0 +1,61 @@
+"""Installing kvmha's resource agents on this node."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.plan import Change, Plan
+from kvmha.core.runner import Runner
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.resources.agents import (
+    filesystem,
+    lvmlockd,
+    retry,
+    storage_watch,
+    switch,
+    uplink_watch,
+    virtual_domain,
+)
+from kvmha.resources.storage_watch import watched
+from kvmha.spec.cluster import ClusterSpec
+
+FOLDER = Path("/usr/lib/ocf/resource.d/kvmha")
+_SCRIPTS = {
+    "Retry": retry.SCRIPT,
+    "VirtualDomain": virtual_domain.SCRIPT,
+    "StorageWatch": storage_watch.SCRIPT,
+    "Filesystem": filesystem.SCRIPT,
+    "lvmlockd": lvmlockd.SCRIPT,
+    "UplinkWatch": uplink_watch.SCRIPT,
+}
+
+
+def plan(spec: ClusterSpec) -> Plan:
+    """Return the agents that are missing or differ; a cluster without storage needs none."""
+    if not watched(spec):
+        return Plan()
+    found = {name: files.read(FOLDER / name) for name in _SCRIPTS}
+    return Plan(
+        tuple(
+            Change.between(f"file:{FOLDER / name}", text and "another version", "resource agent")
+            for name, text in found.items()
+            if text != _SCRIPTS[name]
+        )
+    )
+
+
+def install(folder: Path) -> None:
+    """Write the agents into ``folder``. Operations that are running keep their old file."""
+    files.make_folder(folder)
+    for name, script in _SCRIPTS.items():
+        files.write(folder / name, script, mode=0o755)
+
+
+def apply(runner: Runner, node: str) -> None:
+    """Install the agents, and lift the bans that ``node`` got for not having them."""
+    install(FOLDER)
+    text = pacemaker.query(runner)
+    for resource in switch.not_installed(cib.parse(text), node) if text else ():
+        runner.run(["crm_resource", "--refresh", "--resource", resource, "--node", node])

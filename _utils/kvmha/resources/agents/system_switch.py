@@ -1,0 +1,101 @@
+"""Changing the agent or the parameters of running VMs and mounts, without a restart."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+
+from kvmha.core import xml_text
+from kvmha.core.errors import KvmhaError
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import patch as cib_patch
+from kvmha.pacemaker.cib.document import DesiredCib
+from kvmha.pacemaker.cib.marks import HOLD
+from kvmha.pacemaker.system_cib import TOO_OLD
+from kvmha.resources.agents import switch
+from kvmha.resources.transition.system import BUSY_SECONDS, TRIES, plain, transition
+
+_HOLD_SECONDS, _HOLD_SECONDS_PER_VM = 180, 3
+_CHECK_SECONDS = 120.0
+
+# In a session of its own, so that it runs to its end when the job is killed. Only if this host dies
+# meanwhile do the holds stay, until they expire. Arguments: the XPath of the holds, then each
+# resource with the XPath of its history. The first wait is for the monitors to be cancelled.
+_SWITCH = """
+trap '' PIPE
+holds=$1
+shift
+cibadmin --patch --xml-pipe || exit
+crm_resource --wait --timeout=30s > /dev/null 2>&1
+while [ $# -gt 0 ]; do
+    crm_resource --refresh --resource "$1" > /dev/null || exit
+    while cibadmin --query --xpath "$2" > /dev/null 2>&1; do sleep 0.2; done
+    shift 2
+done
+crm_resource --wait > /dev/null || exit
+cibadmin --delete-all --force --xpath "$holds"
+"""
+
+
+def apply(runner: Runner, desired: DesiredCib, on_progress: Callable[[str], None]) -> None:
+    """Make those changes of ``desired`` that would restart VMs for no reason.
+
+    Also finishes a switch that was interrupted. Raises KvmhaError, and changes no agent, unless
+    every node has kvmha's.
+    """
+    for _ in range(TRIES):
+        pacemaker.settle(runner, BUSY_SECONDS, on_progress)
+        text = pacemaker.require_cib(runner)
+        edited = switch.edit(text, desired)
+        if not edited.switched:
+            return
+        for kind in switch.new_agents(cib.parse(text), edited):
+            _require_agent(runner, kind)
+            pacemaker.settle(runner, BUSY_SECONDS, on_progress)
+        on_progress(f"changing {', '.join(edited.switched)} without a restart")
+        run(runner, desired)
+    raise KvmhaError(f"the CIB was changed by other clients {TRIES} times")
+
+
+def _require_agent(runner: Runner, kind: str) -> None:
+    """A node without the agent would report its resources as stopped: they would start twice."""
+    now = time.time()
+    answers: dict[str, bool | None] = {}
+
+    def silent() -> str:
+        answers.update(switch.has_agent(cib.parse(pacemaker.require_cib(runner)), kind, now))
+        nodes = ", ".join(node for node, answer in answers.items() if answer is None)
+        return nodes and f"Pacemaker has not probed kvmha's resource agent on {nodes}"
+
+    transition(runner, plain(runner, "probe", lambda root: switch.add_check(root, kind, now)))
+    try:
+        eventually(silent, timeout=_CHECK_SECONDS, interval=0.5)
+    finally:
+        transition(runner, plain(runner, "end the probe", switch.remove_checks))
+    if missing := [node for node, answer in answers.items() if not answer]:
+        raise KvmhaError(
+            f"kvmha's {kind} agent is missing on {', '.join(missing)}: nothing was switched to it",
+            hint="salt-run kvmha.deploy installs it on all nodes first",
+        )
+
+
+def run(runner: Runner, desired: DesiredCib) -> None:
+    """Hold, change, probe and release; do nothing if the CIB changes before that begins."""
+    base = pacemaker.require_cib(runner)
+    root, edited = cib.parse(base), switch.edit(base, desired)
+    seconds = _HOLD_SECONDS + _HOLD_SECONDS_PER_VM * len(edited.switched)
+    switch.begin(root, edited, time.time() + seconds)
+    arguments = [f"//meta_attributes[starts-with(@id, '{HOLD}')]"]
+    for resource in edited.switched:
+        arguments += [resource, switch.history(root, resource)]
+    detached = ["setsid", "--fork", "--wait", "timeout", str(seconds), "sh", "-c", _SWITCH, "sh"]
+    runner.run(
+        [*detached, *arguments],
+        stdin=cib_patch.between(base, xml_text.text_of(root)),
+        ok=(0, TOO_OLD),
+        timeout=seconds + 10,
+        hint="salt-run kvmha.deploy continues the change",
+    )

@@ -1,0 +1,158 @@
+"""The CIB objects that a ClusterSpec wants, part by part.
+
+The parts are cumulative, since each stands on the one before: ``fencing``, ``locking``,
+``filesystems``, ``vms``. What they are made of is said in ``kvmha.resources.shorthands``.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from kvmha.core.errors import InvalidInput, KvmhaError, Problem
+from kvmha.core.plan import Change
+from kvmha.pacemaker.cib.address import address
+from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, Former
+from kvmha.pacemaker.cib.ids import repeated
+from kvmha.pacemaker.cib.nodes import with_ids
+from kvmha.pacemaker.cib.types import Exact, Types
+from kvmha.pacemaker.desired_xml import encode
+from kvmha.pacemaker.schema import Cib
+from kvmha.resources import fencing, placement, retry, tiers, uplink_watch, vm_monitor, vms
+from kvmha.resources.overlay import flatten, merge
+from kvmha.resources.shorthands import PARTS, former, owners, shorthand
+from kvmha.spec.cluster import ClusterSpec
+
+
+def build(
+    spec: ClusterSpec,
+    fencing_agent: str,
+    part: str = "vms",
+    secrets: Mapping[str, str] | None = None,
+    types: Types | None = None,
+    *,
+    sctp: bool = True,
+) -> DesiredCib:
+    """Return what is to be in the CIB for ``part`` and all parts before it.
+
+    ``fencing_agent`` is the platform's ``stonith`` type for SBD; ``secrets`` are the values
+    that ``secrets`` in the spec name; ``sctp`` tells whether DLM can speak that. Raises KvmhaError
+    for an unknown ``part``.
+    """
+    if part not in PARTS:
+        raise KvmhaError(f"part: {part!r} is not a part of the CIB", hint=", ".join(PARTS))
+    whole = part == PARTS[-1]
+    own = shorthand(spec, fencing_agent, PARTS[: PARTS.index(part) + 1], sctp=sctp)
+    explicit = with_ids(spec.cib, {node.name: str(node.id) for node in spec.nodes})
+    desired = of_words(
+        merge(own, explicit, whole=whole),
+        former=(*_former_fencing(spec), *(_former_params(spec) if whole else ())),
+        families=_families(spec) if whole else (),
+        unmanaged=spec.unmanaged if whole else "keep",
+        secrets=secrets,
+        types=types,
+    )
+    if whole:
+        by_memory = placement.by_memory(spec, own.constraints)
+        outdated = (*desired.former, *placement.former(spec, by_memory))
+        desired = replace(desired, by_memory=by_memory, former=outdated)
+    has_watch = desired.tree.find(f"resources/*[@id='{uplink_watch.CLONE}']") is not None
+    return replace(
+        desired,
+        gone=(uplink_watch.CLONE,) if whole and not has_watch else (),
+        owners=owners(spec),
+        aside=former(spec),
+        initial=initial(spec),
+        defaults=vms.defaults(spec),
+        leavers=retry.leavers(spec) if whole else {},
+    )
+
+
+def by_part(
+    spec: ClusterSpec, changes: Iterable[Change], parts: Sequence[str] = PARTS
+) -> dict[str, tuple[Change, ...]]:
+    """Return which of ``changes`` each of ``parts`` makes: what none wants goes with the last."""
+    shares: dict[str, list[Change]] = {part: [] for part in parts}
+    objects = functools.cache(lambda part: set(map(_object, _addresses(spec, part))))
+    for change in changes:
+        wanted = (part for part in parts[:-1] if _object(change.address) in objects(part))
+        shares[next(wanted, parts[-1])].append(change)
+    return {part: tuple(share) for part, share in shares.items()}
+
+
+def _addresses(spec: ClusterSpec, part: str) -> Iterator[str]:
+    tree = build(spec, "", part).tree
+    return (address(element) for element in tree.iter() if element.get("id") or element.get("name"))
+
+
+def _object(of_value: str) -> str:
+    """Return the address of the resource, constraint or property in which a value is."""
+    return "/".join(of_value.split("/")[:2])
+
+
+def without(resources: Iterable[str]) -> DesiredCib:
+    """Return what takes ``resources`` out of the CIB and leaves all else in it alone."""
+    return DesiredCib(encode(Cib(), "configuration"), gone=tuple(resources))
+
+
+def of_words(
+    cib: Cib,
+    *,
+    former: tuple[Former, ...] = (),
+    families: tuple[str, ...] = (),
+    unmanaged: str = "report",
+    secrets: Mapping[str, str] | None = None,
+    types: Types | None = None,
+) -> DesiredCib:
+    """Return what ``cib`` says as it is to be in the CIB, without anything of our own.
+
+    Raises InvalidInput when it says an id twice.
+    """
+    tree = encode(cib, "configuration", secrets)
+    if again := repeated(tree):
+        hint = "give each object its own id, or remove the duplicate"
+        problems = [
+            Problem(address(element), "occurs twice", hint, "CIB_ID_TWICE") for element in again
+        ]
+        raise InvalidInput("the CIB in the pillar", problems)
+    hidden = frozenset((secrets or {}).values())
+    return DesiredCib(tree, former, families, unmanaged, types or Exact(), secrets=hidden)
+
+
+def initial(spec: ClusterSpec) -> tuple[tuple[str, str], ...]:
+    """Return the protocol of DLM, unless the pillar says it: a change stops all shared storage."""
+    own_params = {
+        name
+        for resource in flatten(spec.cib.resources)
+        for nvset in resource.params
+        for name in nvset.values
+        if resource.id == "dlm"
+    }
+    return () if "args" in own_params else (("dlm", "args"),)
+
+
+def _former_fencing(spec: ClusterSpec) -> Iterator[Former]:
+    """Yield what we set for other nodes."""
+    if "fencing" not in spec.as_found:
+        yield from (Former(*setting) for setting in fencing.former(spec))
+
+
+def _former_params(spec: ClusterSpec) -> Iterator[Former]:
+    """Yield the VMs' parameters for what is switched off; an earlier part would restart them."""
+    for vm in spec.vms:
+        param = functools.partial(Former, f"vm-{vm.name}", "instance_attributes")
+        if vm.monitor is None and spec.filesystem_of(vm) is not None:
+            yield from (param(name, value) for name, value in vm_monitor.params(spec, vm).items())
+        if not vm.migrate:
+            yield from (param("migration_transport", value) for value in vms.TRANSPORTS)
+        elif "libvirt" not in spec.as_found:  # only the pillar's user gets the keys
+            yield param("migration_user")
+
+
+def _families(spec: ClusterSpec) -> tuple[str, ...]:
+    wishes = (f"location-vm-{vm.name}-{wish}-" for vm in spec.vms for wish in ("prefer", "avoid"))
+    bases = [f"lockspace-vm-{vm.name}" for vm in spec.vms if spec.libvirt.locking != "auto"]
+    bases += [f"device-{filesystem.resource}" for filesystem in spec.storage.filesystems]
+    after = (f"{kind}-{base}" for base in bases for kind in ("order", "colocation"))
+    return (*wishes, *after, *vms.FAMILIES, *placement.FAMILIES, *tiers.FAMILIES, UPLINK)

@@ -1,0 +1,60 @@
+"""How VMs with ``state: absent`` are stopped: together, and each in its own time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from kvmha.core.plan import Plan
+from kvmha.core.typed_values import duration_of
+from kvmha.core.values import duration, whole_seconds
+from kvmha.pacemaker.cib import settings
+from kvmha.pacemaker.cib.document import DesiredCib
+from kvmha.pacemaker.schema import Cib
+from kvmha.pacemaker.schema_resources import Resource
+from kvmha.resources.agents.switch import OURS
+from kvmha.resources.agents.virtual_domain import AGENT
+from kvmha.resources.desired import of_words
+from kvmha.resources.parts import op, values
+from kvmha.resources.transition import services
+from kvmha.vms.schema import Vm
+
+
+def stop(root: Any, vms: Sequence[Vm]) -> None:
+    """Set the ``target-role`` of ``vms`` to Stopped in the CIB ``root``."""
+    for _, primitive in _primitives(root, vms):
+        settings.mark_stopped(primitive)
+
+
+def with_stop_timeouts(plan: Plan, root: Any, vms: Sequence[Vm]) -> tuple[Plan, DesiredCib | None]:
+    """Return ``plan`` with the pillar's ``stop_timeout`` in its impact, and what sets that.
+
+    Only for VMs that the plan stops, and that name another time than the CIB ``root`` has. The time
+    for a forced stop stays.
+    """
+    known, impact, resources = services.of_cib(root), list(plan.impact), []
+    for vm, primitive in _primitives(root, vms):
+        old, seconds = known.get(primitive.get("id")), whole_seconds(vm.stop_timeout)
+        if not old or seconds in (0, old.stop_timeout) or old.stops() not in impact:
+            continue
+        forced = _stop_limit(primitive) - old.stop_timeout * 1000
+        if primitive.get("provider") == OURS and forced > 0:  # else ``cib`` has set its own
+            impact[impact.index(old.stops())] = replace(old, stop_timeout=seconds).stops()
+            params = values({"shutdown_timeout": str(seconds)})
+            ops = (op("stop", duration(seconds * 1000 + forced)),)
+            resources.append(Resource(id=primitive.get("id"), agent=AGENT, params=params, ops=ops))
+    timeouts = of_words(Cib(resources=tuple(resources)), unmanaged="keep") if resources else None
+    return replace(plan, impact=tuple(impact)), timeouts
+
+
+def _primitives(root: Any, vms: Sequence[Vm]) -> Iterator[tuple[Vm, Any]]:
+    by_id = {f"vm-{vm.name}": vm for vm in vms}
+    for primitive in root.iterfind("configuration/resources//primitive"):
+        if primitive.get("id") in by_id:
+            yield by_id[primitive.get("id")], primitive
+
+
+def _stop_limit(primitive: Any) -> int:
+    timeouts = primitive.xpath("operations/op[@name='stop']/@timeout")
+    return max((duration_of(str(timeout)) or 0 for timeout in timeouts), default=0)

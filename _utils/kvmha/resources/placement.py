@@ -1,0 +1,153 @@
+"""Placement in Pacemaker's words: utilization, and what belongs together or apart."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from itertools import combinations
+
+from kvmha.pacemaker.cib.document import ByMemory, Former
+from kvmha.pacemaker.schema import CibNode, Constraint
+from kvmha.pacemaker.schema_parts import NvSet
+from kvmha.resources.overlay import flatten
+from kvmha.resources.parts import values
+from kvmha.resources.schema_placement import Company
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.schema import Vm
+
+# Above resource-stickiness and every preference, so that a wish is fulfilled as soon as the hosts
+# allow; below INFINITY, so that a VM whose wish cannot be fulfilled runs all the same.
+WISH = 1000
+FAMILIES = ("colocation-together-", "colocation-apart-")
+# Pacemaker gives memory first to the resources with the highest score on their current host, but
+# places the partner of a colocated VM before that VM. This puts all other running VMs before both.
+_FIRM = "990"
+_STICKINESS = "resource-stickiness"
+_MIB, _GIB = 1 << 20, 1 << 30
+
+
+def is_measured(spec: ClusterSpec) -> bool:
+    """Tell whether the pillar lets the hosts record their own capacity."""
+    if _is_declared(spec) or any("memory" in _names(it.utilization) for it in spec.cib.nodes):
+        return False
+    if spec.placement.strategy:
+        return spec.placement.counts
+    return "placement-strategy" not in _names(spec.cib.properties)
+
+
+def is_measured_if_new(spec: ClusterSpec) -> bool:
+    """Tell whether a new cluster measures: unasked, it puts no other utilization into effect."""
+    has_own = any(resource.utilization for resource in flatten(spec.cib.resources))
+    return is_measured(spec) and (spec.placement.counts or not (spec.as_found or has_own))
+
+
+def capacity(spec: ClusterSpec, name: str, memory: int) -> int:
+    """Return the bytes for VMs on the node ``name``, which has ``memory`` beside huge pages."""
+    declared = next((node.capacity for node in spec.nodes if node.name == name), None)
+    return declared.memory if declared else memory - min(memory // 8, 2 * _GIB + memory // 32)
+
+
+def need(spec: ClusterSpec, vm: Vm) -> int:
+    """Return the bytes that ``vm`` takes of a capacity: its memory, QEMU's, and page tables."""
+    if _is_declared(spec):
+        return vm.memory
+    backing = vm.domain.memory_backing if vm.domain else None
+    is_huge = backing is not None and bool(backing.hugepages or backing.pages)
+    qemu = min(vm.memory // 8, 256 * _MIB)
+    return qemu if is_huge else qemu + vm.memory + vm.memory // 256
+
+
+def by_memory(spec: ClusterSpec, own: Iterable[Constraint]) -> ByMemory | None:
+    """Return the settings for measured hosts, given the constraints that kvmha writes."""
+    if not is_measured(spec):
+        return None
+    needs = {f"vm-{vm.name}": -(-need(spec, vm) // _MIB) for vm in spec.vms}
+    tied = {rule.rsc for rule in own if rule.rsc in needs and rule.with_rsc in needs}
+    is_needed = tied and _STICKINESS not in _names(spec.cib.rsc_defaults)
+    firm = {name: _FIRM for name in needs if is_needed and name not in tied}
+    return ByMemory(needs, firm, is_chosen=spec.placement.counts)
+
+
+def former(spec: ClusterSpec, wanted: ByMemory | None) -> Iterator[Former]:
+    """Yield the stickiness of the VMs that no longer need it."""
+    for name in (f"vm-{vm.name}" for vm in spec.vms):
+        if wanted is None or name not in wanted.stickiness:
+            yield Former(name, "meta_attributes", _STICKINESS, _FIRM)
+
+
+def _is_declared(spec: ClusterSpec) -> bool:
+    """Tell whether the pillar does all the counting: its capacities then allow for QEMU."""
+    return bool(spec.placement.strategy) and all(node.capacity for node in spec.nodes)
+
+
+def _names(sets: Iterable[NvSet]) -> set[str | None]:
+    return {name for it in sets for name in (*it.values, *(pair.name for pair in it.pairs))}
+
+
+def properties(spec: ClusterSpec) -> dict[str, str]:
+    """Return the cluster's properties; none where Pacemaker's own choice stays."""
+    strategy = spec.placement.strategy
+    return {"placement-strategy": strategy} if strategy else {}
+
+
+def nodes(spec: ClusterSpec) -> tuple[CibNode, ...]:
+    """Return what the hosts have, in case that it is counted; memory in MiB."""
+    if not spec.placement.strategy or is_measured(spec):
+        return ()
+    return tuple(
+        CibNode(
+            name=node.name,
+            id=str(node.id),  # Pacemaker takes corosync's; a node that is yet to join has none
+            utilization=values(_amounts(node.capacity.memory >> 20, node.capacity.cpus)),
+        )
+        for node in spec.nodes
+        if node.capacity is not None
+    )
+
+
+def utilization(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
+    """Return what ``vm`` needs of a host, in case that it is counted; memory in MiB, rounded up.
+
+    A VM that needs what a host has no number for could not run there at all, so processors
+    are counted where every host says how many it has.
+    """
+    if not spec.placement.strategy or is_measured(spec):
+        return {}
+    counted = all(node.capacity is not None and node.capacity.cpus for node in spec.nodes)
+    return _amounts(-(-vm.memory >> 20), vm.vcpus if counted else 0)
+
+
+def constraints(spec: ClusterSpec) -> Iterator[Constraint]:
+    """Yield what keeps VMs together and apart."""
+    for company in spec.placement.together:
+        vms = _known(spec, company)
+        for other in vms[1:]:
+            yield colocation("together", other, vms[0], "INFINITY" if company.strict else str(WISH))
+    for company in spec.placement.apart:
+        yield from apart("apart", _known(spec, company), strict=company.strict)
+
+
+def apart(why: str, vms: tuple[str, ...], *, strict: bool) -> Iterator[Constraint]:
+    """Yield what keeps each two of ``vms`` on different hosts."""
+    for first, other in combinations(vms, 2):
+        yield colocation(why, other, first, "-INFINITY" if strict else str(-WISH))
+
+
+def colocation(why: str, vm: str, other: str, score: str) -> Constraint:
+    """Return what places ``vm`` with regard to ``other``."""
+    return Constraint(
+        kind="colocation",
+        id=f"colocation-{why}-vm-{vm}-vm-{other}",
+        rsc=f"vm-{vm}",
+        with_rsc=f"vm-{other}",
+        score=score,
+    )
+
+
+def _known(spec: ClusterSpec, company: Company) -> tuple[str, ...]:
+    """Return the VMs of ``company``, each once; one that is not there is told by a rule."""
+    names = {vm.name for vm in spec.vms}
+    return tuple(dict.fromkeys(name for name in company.vms if name in names))
+
+
+def _amounts(memory: int, cpus: int) -> dict[str, str]:
+    return {"memory": str(memory), **({"cpu": str(cpus)} if cpus else {})}

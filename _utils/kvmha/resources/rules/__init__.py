@@ -1,0 +1,1 @@
+"""Rules for all resources and constraints, derived or written out in the pillar."""

@@ -1,0 +1,137 @@
+"""Pacemaker resources for storage failover: the clone ``storage-watch``, and its bans."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from kvmha.disks import sources
+from kvmha.pacemaker.schema import Constraint
+from kvmha.pacemaker.schema_parts import Condition, Rule
+from kvmha.pacemaker.schema_resources import Resource
+from kvmha.resources.agents.storage_watch import AGENT, LOST_PREFIX
+from kvmha.resources.parts import clone, op, values
+from kvmha.spec import timeouts
+from kvmha.spec import volumes as spec_volumes
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.lvm.schema import EXCLUSIVE, VolumeGroup
+from kvmha.storage.schema import Filesystem
+from kvmha.vms.schema import Vm
+
+WATCH = "storage-watch"
+FAMILY = "location-storage-"
+_SAN_NAMES = ("/dev/disk/by-id/", "/dev/mapper/")
+
+
+@dataclass(frozen=True)
+class Watched:
+    """A filesystem, volume group or LUN, with the disks that a host must be able to read.
+
+    ``holds`` are mount points and exclusive volumes. A host cannot release them without the disks,
+    so it is fenced if it has one in use.
+    """
+
+    name: str
+    disks: tuple[str, ...]
+    holds: tuple[str, ...] = ()
+
+
+def watched(spec: ClusterSpec) -> list[Watched]:
+    """Return all shared storage of the cluster, except SBD's disks."""
+    filesystems = [_filesystem(spec, filesystem) for filesystem in spec.storage.filesystems]
+    groups = [_group(group) for group in spec.storage.volume_groups]
+    of_vms = [each for vm in spec.vms for each in _block_storage(spec, vm)]
+    return list(dict.fromkeys((*filesystems, *groups, *of_vms)))
+
+
+def needed_by(spec: ClusterSpec, vm: Vm) -> list[str]:
+    """Return the names of all storage that ``vm`` needs."""
+    filesystems = filter(None, (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)))
+    storage = (*(_filesystem(spec, each) for each in filesystems), *_block_storage(spec, vm))
+    return [each.name for each in storage]
+
+
+def resources(spec: ClusterSpec) -> list[Resource]:
+    """Return the clone that reads the disks; without failover it only reports them."""
+    storage = watched(spec)
+    if not storage:
+        return []
+    params = {
+        "disks": " ".join(f"{each.name}={';'.join(each.disks)}" for each in storage),
+        "holds": " ".join(f"{each.name}={';'.join(each.holds)}" for each in storage if each.holds),
+        "timeout": str(timeouts.derive(spec).storage_loss // 1000),
+    }
+    ops = (op("start", "60s"), op("stop", "60s"), op("monitor", "60s", interval="5s"))
+    return [clone(Resource(id=WATCH, agent=AGENT, params=values(params), ops=ops))]
+
+
+def constraints(spec: ClusterSpec, vm: Vm) -> Iterator[Constraint]:
+    """Yield the bans of ``vm`` from hosts that have lost one of its volumes or LUNs."""
+    return (_ban(f"vm-{vm.name}", each.name) for each in _block_storage(spec, vm))
+
+
+def mount_constraints(spec: ClusterSpec) -> Iterator[Constraint]:
+    """Yield the bans of single mounts from hosts that have lost them; their VMs follow them.
+
+    Cluster filesystems need none: a host that loses one is fenced, and cannot mount it afterwards.
+    """
+    single = (each for each in spec.storage.filesystems if not each.is_shared)
+    return (_ban(each.resource, _filesystem(spec, each).name) for each in single)
+
+
+def _ban(resource: str, storage: str) -> Constraint:
+    lost = Condition(attribute=f"{LOST_PREFIX}{storage}", operation="eq", value="1")
+    return Constraint(
+        kind="location",
+        id=f"{FAMILY}{storage}-{resource}",
+        rsc=resource,
+        rules=(Rule(score="-INFINITY", conditions=(lost,)),),
+    )
+
+
+def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
+    groups, luns = _groups_and_luns(spec, vm)
+    return list(dict.fromkeys((*map(_group, groups), *(_lun(spec, lun) for lun in luns))))
+
+
+def _groups_and_luns(spec: ClusterSpec, vm: Vm) -> tuple[list[VolumeGroup], list[str]]:
+    """Return its volume groups and LUNs. With ``avoid``, ``domain`` may name local disks."""
+    volumes = [spec_volumes.lookup(spec, disk.volume) for disk in vm.disks]
+    luns = [disk.device for disk in vm.disks if disk.device]
+    for source in sources.domain_devices(spec, vm):
+        if volume := spec_volumes.lookup(spec, source.key.removeprefix("/dev/")):
+            volumes.append(volume)
+        elif source.path.startswith(_SAN_NAMES) and not vm.avoid:
+            luns.append(source.path)
+    return [volume.group for volume in volumes if volume], luns
+
+
+def _filesystem(spec: ClusterSpec, filesystem: Filesystem) -> Watched:
+    volume = spec_volumes.lookup(spec, filesystem.device.removeprefix("/dev/"))
+    disks = volume.group.devices if volume else (filesystem.device,)
+    is_read_only = "ro" in filesystem.options.split(",")
+    return Watched(f"fs-{filesystem.name}", disks, () if is_read_only else (filesystem.mount,))
+
+
+def _group(group: VolumeGroup) -> Watched:
+    exclusive = (
+        spec_volumes.path(f"{group.name}/{volume.name}")
+        for volume in group.volumes
+        if volume.present and group.access_of(volume) == EXCLUSIVE
+    )
+    return Watched(f"vg-{group.name}", group.devices, tuple(exclusive))
+
+
+def _lun(spec: ClusterSpec, device: str) -> Watched:
+    """Name a LUN after its file, with a digest of its path if an earlier LUN has that name."""
+    name = _short_name(device)
+    luns = (lun for vm in spec.vms for lun in _groups_and_luns(spec, vm)[1])
+    if next((lun for lun in luns if _short_name(lun) == name), device) != device:
+        name += f"-{hashlib.sha256(device.encode()).hexdigest()[:8]}"
+    return Watched(f"lun-{name}", (device,))
+
+
+def _short_name(device: str) -> str:
+    return re.sub(r"[^A-Za-z0-9_.-]", "_", device.rpartition("/")[2])

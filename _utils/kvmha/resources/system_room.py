@@ -1,0 +1,80 @@
+"""Each host measures its memory, and records its capacity in the CIB."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from kvmha.core import xml_text
+from kvmha.core.plan import Change, Plan
+from kvmha.core.runner import Runner
+from kvmha.host import system as host
+from kvmha.pacemaker import system_cib
+from kvmha.pacemaker.cib import document as cib
+from kvmha.pacemaker.cib import room
+from kvmha.resources import placement
+from kvmha.resources.transition.proposal import Proposal, allowing
+from kvmha.resources.transition.system import transition
+from kvmha.resources.transition.system_simulation import preview
+from kvmha.spec.cluster import ClusterSpec
+
+_TOLERANCE = 32  # a measurement within this fraction of the record changes nothing
+
+
+def ordinary_memory() -> int:
+    """Return the bytes of this host's memory, without those set aside as huge pages."""
+    return host.memory() - host.memory("Hugetlb")
+
+
+def counted() -> room.Room:
+    """Return the memory that Pacemaker counts, from this host's copy of the CIB."""
+    text = host.cib()
+    if "placement-strategy" not in text:
+        return room.Room()
+    return room.read(cib.parse(text).find("configuration"))
+
+
+def plan(runner: Runner, spec: ClusterSpec, name: str, memory: int) -> Plan:
+    """Return the change of the capacity of this node, which has ``memory`` bytes."""
+    if not placement.is_measured(spec):
+        return Plan()
+    if base := system_cib.query(runner):
+        return propose(runner, spec, name, memory, base).plan
+    mib = placement.capacity(spec, name, memory) >> 20
+    begins = placement.is_measured_if_new(spec) and not host.was_node()
+    return Plan((_change(name, None, mib),) if begins else ())
+
+
+def apply(
+    runner: Runner, spec: ClusterSpec, name: str, memory: int, expect: str | None = None
+) -> Plan:
+    """Do what ``plan`` says; all nodes may do so at once."""
+    edit = partial(propose, runner, spec, name, memory)
+    return transition(runner, edit, allowing(expect=expect), only_moves=True)
+
+
+def propose(runner: Runner, spec: ClusterSpec, name: str, memory: int, base: str) -> Proposal:
+    """Return the CIB ``base`` with the node's capacity, if the cluster places by memory.
+
+    A cluster without resources is new. More capacity has no price, like a host that returns.
+    """
+    root = cib.parse(base)
+    configuration = root.find("configuration")
+    begins = configuration.find("resources/*") is None and placement.is_measured_if_new(spec)
+    is_wanted = begins or spec.placement.counts or room.is_measured(configuration)
+    nodes = configuration.xpath("nodes/node[@uname=$name]", name=name)
+    if not (placement.is_measured(spec) and is_wanted and nodes and memory):
+        return Proposal(base)
+    old, new = room.amount(nodes[0]), placement.capacity(spec, name, memory) >> 20
+    is_declared = any(node.capacity for node in spec.nodes if node.name == name)
+    if old is not None and abs(new - old) <= (0 if is_declared else old // _TOLERANCE):
+        return Proposal(base)
+    room.record(nodes[0], new)
+    text, change = xml_text.text_of(root), _change(name, old, new)
+    if old is None or new > old:
+        return Proposal(text, Plan((change,)))
+    return preview(runner, base, text).priced([change])
+
+
+def _change(name: str, old: int | None, new: int) -> Change:
+    before = None if old is None else f"{old}MiB"
+    return Change.between(f"cib:node/{name}/utilization/memory", before, f"{new}MiB")

@@ -1,0 +1,161 @@
+"""Virtual machines in Pacemaker's words: ``vm-<name>``."""
+
+from __future__ import annotations
+
+from kvmha.core.typed_values import duration_of
+from kvmha.core.values import duration, whole_seconds
+from kvmha.pacemaker.cib.document import KEEP
+from kvmha.pacemaker.schema import Constraint
+from kvmha.pacemaker.schema_parts import Condition, Rule
+from kvmha.pacemaker.schema_resources import Resource
+from kvmha.resources import lvm, migration_time, placement, storage_watch, vm_monitor
+from kvmha.resources.agents.virtual_domain import AGENT
+from kvmha.resources.overlay import flatten
+from kvmha.resources.parts import after, op, values
+from kvmha.schema.xml_fields import scalar_text
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.schema import Filesystem
+from kvmha.vms.schema import Vm
+
+TRANSPORTS = ("ssh", "tcp")
+FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY, KEEP)
+
+
+def properties(spec: ClusterSpec) -> dict[str, str]:
+    """Return the cluster's properties that follow from how VMs move."""
+    limit = spec.libvirt.migration.limit
+    return {} if limit is None else {"migration-limit": str(limit)}
+
+
+def default_properties(spec: ClusterSpec) -> dict[str, str]:
+    """Return the limits for emptying a host that apply unless somebody sets others."""
+    limits = {"migration-limit": str(migration_time.DEFAULT_LIMIT)} if spec.moves else {}
+    if (minutes := migration_time.shutdown_minutes(spec)) > migration_time.SHUTDOWN_STEPS[0]:
+        limits["shutdown-escalation"] = f"{minutes}min"
+    return {name: value for name, value in limits.items() if name in defaults(spec)}
+
+
+def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
+    """Return those limits that the pillar does not set, with all values that kvmha gives them."""
+    ours = {
+        "migration-limit": (str(migration_time.DEFAULT_LIMIT),),
+        "shutdown-escalation": tuple(
+            f"{minutes}min" for minutes in migration_time.SHUTDOWN_STEPS[1:]
+        ),
+    }
+    named = {*properties(spec)}
+    for nvset in spec.cib.properties:
+        named |= {*nvset.values, *(pair.name or "" for pair in nvset.pairs)}
+    return {name: given for name, given in ours.items() if name not in named}
+
+
+def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
+    """Return the resource of ``vm``.
+
+    The agent's utilization is off: it would write into the CIB at every monitor. A stop that
+    takes too long fences the node, so it has time to power the VM off after the guest's own time.
+    """
+    stopping = vm.stop_timeout + vm.forced_stop_timeout
+    forced = 0 if _has_own(spec, vm, "stop", stopping) else vm.forced_stop_timeout
+    leaving = migration_time.to_target(spec, vm)
+    if vm.migrate_to_timeout and _has_own(spec, vm, "migrate_to", leaving):
+        leaving = vm.migrate_to_timeout
+    moves = (
+        op("migrate_to", duration(leaving), on_fail="block"),
+        op("migrate_from", duration(vm.migrate_from_timeout or vm.start_timeout)),
+    )
+    return Resource(
+        id=f"vm-{vm.name}",
+        agent=AGENT,
+        params=values(
+            {
+                "config": f"{spec.folder_of(vm)}/{vm.name}.xml",
+                "hypervisor": "qemu:///system",
+                "storage": " ".join(storage_watch.needed_by(spec, vm)),
+                **({"shutdown_timeout": str(whole_seconds(vm.stop_timeout))} if forced else {}),
+                **(_migration(spec) if vm.migrate else {}),
+                **(vm_monitor.params(spec, vm) if vm.monitor else {}),
+                "autoset_utilization_cpu": "false",
+                "autoset_utilization_host_memory": "false",
+                "autoset_utilization_hv_memory": "false",
+                **{name: scalar_text(value) for name, value in vm.params.items()},
+            }
+        ),
+        meta=values(
+            {
+                "allow-migrate": "true" if vm.migrate else "false",
+                **({"target-role": "Stopped"} if vm.stopped else {}),
+                **({} if vm.priority is None else {"priority": str(vm.priority)}),
+            }
+        ),
+        utilization=values(placement.utilization(spec, vm)),
+        ops=(
+            op("start", duration(vm.start_timeout)),
+            op("stop", duration(vm.stop_timeout + forced), on_fail="fence"),
+            op("monitor", duration(vm.monitor_timeout), interval=duration(vm.monitor_interval)),
+            *(moves if vm.migrate else ()),
+        ),
+    )
+
+
+def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
+    """Return where and after what the resource of ``vm`` runs."""
+    resource = f"vm-{vm.name}"
+    filesystem = spec.filesystem_of(vm)
+    assert filesystem is not None  # _vm has asked for the folder on it
+    constraints = after(resource, filesystem.resource, "storage")
+    leases = spec.lockspace
+    if leases is not None and leases != filesystem:
+        constraints += after(resource, leases.resource, "lockspace")
+    for other in spec.filesystems_of_disks(vm):
+        constraints += on_filesystem(vm, other)
+    for disk in vm.disks:
+        base = lvm.base(spec, disk.volume) if disk.volume else None
+        if base:
+            constraints += after(resource, base, f"volume-{lvm.joined(disk.volume)}")
+    constraints += storage_watch.constraints(spec, vm)
+    scores = [str(max(100 - 10 * rank, 10)) for rank in range(len(vm.prefer))]
+    wishes = [("prefer", node, score) for node, score in zip(vm.prefer, scores, strict=True)]
+    wishes += [("avoid", node, "-INFINITY") for node in vm.avoid]
+    for wish, node, score in wishes:
+        identity = f"location-{resource}-{wish}-{node}"
+        constraints.append(
+            Constraint(kind="location", id=identity, rsc=resource, node=node, score=score)
+        )
+    return constraints
+
+
+def keep_in_place() -> Constraint:
+    """Return the rule that keeps a VM on the host where its agent recorded a failed migration."""
+    failed = Condition(attribute="kvmha-keep-%0", operation="defined")
+    return Constraint(
+        kind="location",
+        id=KEEP,
+        rsc_pattern="^vm-.*",
+        rules=(Rule(score="INFINITY", conditions=(failed,)),),
+    )
+
+
+def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
+    """Return what ties ``vm`` to a filesystem that holds a disk of it, and not its folder."""
+    return after(f"vm-{vm.name}", filesystem.resource, f"disk-{filesystem.name}")
+
+
+def _has_own(spec: ClusterSpec, vm: Vm, action: str, ours: int) -> bool:
+    """Return True if ``cib`` sets another timeout; the agent then divides that time itself."""
+    overrides = (item for item in flatten(spec.cib.resources) if item.id == f"vm-{vm.name}")
+    timeouts = (each.timeout for item in overrides for each in item.ops if each.name == action)
+    return any(duration_of(str(timeout)) != ours for timeout in timeouts if timeout)
+
+
+def _migration(spec: ClusterSpec) -> dict[str, str]:
+    """Return how the agent moves a VM; speed is in MiB/s, downtime in milliseconds."""
+    migration = spec.libvirt.migration
+    params = {
+        "migration_transport": migration.transport,
+        "migration_user": migration.user,
+        "migration_speed": migration.bandwidth,
+        "migration_downtime": migration.downtime,
+        "migrate_options": migration.options,
+    }
+    return {name: str(value) for name, value in params.items() if value}

@@ -1,1 +1,0 @@
-"""The cluster's status and its drift, collected from all nodes."""
