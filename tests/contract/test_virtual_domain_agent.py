@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.core import files
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import format_agent
 from kvmha.pillar import load
@@ -23,6 +24,7 @@ from kvmha.resources.agents.system import install
 from kvmha.vm_backup.take import format_libvirt
 from kvmha.vms import desired_monitor
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+from kvmha.vms.libvirt.desired_shutdown import ORDER
 from kvmha.vms.schema_monitor import Monitor, SerialProbe
 from kvmha.vms.system_processes import guests
 from lab.guest import boot_sector
@@ -30,7 +32,7 @@ from tests.contract.libvirtd import QEMU_CONF, private
 
 # The agent sees the private libvirt's socket and status files, and no daemon of the machine.
 AS_SYSTEM = """mount -t tmpfs tmpfs /run && mkdir -p /run/libvirt /run/systemd/system &&
-mount --bind "$0" /run/libvirt && exec "$@"
+mount --bind "$0/etc/systemd" /etc/systemd && mount --bind "$0" /run/libvirt && exec "$@"
 """
 SHARE_STATES = 'mkdir "$1/qemu" /run/libvirt/qemu; mount --bind "$1/qemu" /run/libvirt/qemu'
 
@@ -49,6 +51,7 @@ class Host:
         self.params = {**vms.primitive(spec, self.vm).params[0].values}
         self.params |= {"CRM_meta_timeout": "60000", "CRM_meta_interval": "20000"}
         install(folder / "agents")
+        files.write(files.below(folder, ORDER), "")
         (folder / "bin").mkdir()
         self.stand_in("systemctl", f'echo "$*" >> {folder}/systemctl')
 
@@ -248,6 +251,16 @@ def test_no_start_reloads_systemd_and_each_keeps_the_order_at_shutdown(host):
     assert host.act("migrate_from", start_resources="true") == 0
     calls = (host.folder / "systemctl").read_text().splitlines()
     assert calls == ["start --no-block virt-guest-shutdown.target"] * 4
+
+
+def test_the_stock_agent_orders_the_shutdown_while_libvirt_is_as_found(host):
+    host.stand_in("cat", '[ "$1" = /proc/1/comm ] && echo systemd || exec /bin/cat "$@"')
+    files.below(host.folder, ORDER).unlink()
+    assert host.act("stop", shutdown_timeout=0) == 0
+    for action in ("start", "migrate_from"):
+        (calls := host.folder / "systemctl").unlink()
+        assert host.act(action) == 0
+        assert "daemon-reload" in calls.read_text()
 
 
 @pytest.mark.slow

@@ -251,8 +251,8 @@ migrate_from() {
     if read_attribute $KEEP "$OCF_RESKEY_CRM_meta_migrate_source"; then
         fail "$name did not migrate, and cannot stay: ${value#* * }"
     fi
-    if needs_stock; then # it would wait for a dead QEMU until its time is over
-        timeout --signal=KILL $patience "${stock_without_systemd[@]}" migrate_from &
+    if needs_stock || ! has_order; then # it would wait for a dead QEMU until its time is over
+        timeout --signal=KILL $patience "${stock_starter[@]}" migrate_from &
         while [[ -d /proc/$! ]] && { is_known_to_run || find_qemu; }; do sleep 0.2; done
         kill -KILL -- -$! 2> /dev/null
     fi

@@ -86,8 +86,12 @@ needs_stock() {
             "$OCF_RESKEY_start_resources" "$OCF_RESKEY_stateless" "$OCF_RESKEY_trace_ra"
 }
 
-# The stock agent would reload systemd twice, for an order at shutdown that kvmha-libvirt.conf has.
-readonly stock_without_systemd=(sh -c "systemctl() { :; }; . '$stock'" "$stock")
+# The stock agent reloads systemd twice for an order at shutdown. That is needed only without
+# kvmha's own: while libvirt is in as_found.
+readonly order=/etc/systemd/system/resource-agents-deps.target.d/kvmha-libvirt.conf
+has_order() { [[ -e $order || ! -d /run/systemd/system ]]; }
+stock_starter=("$stock")
+! has_order || stock_starter=(sh -c "systemctl() { :; }; . '$stock'" "$stock")
 
 # That order holds only while this target is active, and a stop of libvirt may have ended it.
 keep_shutdown_order() {
@@ -111,11 +115,10 @@ use_local_config() {
 find_qemu() {
     local pid recorded file matches files=()
     [[ ! -r $states/$name.pid ]] || read -r recorded < "$states/$name.pid"
-    for pid in $(pgrep '^(qemu|kvm$)'); do
-        files+=("/proc/$pid/cmdline")
-        [[ $pid != "$recorded" ]] || read -rd '' _ 2> /dev/null < "${files[-1]}" || pids[pid]=$pid
-    done
+    for pid in $(pgrep '^(qemu|kvm$)'); do files+=("/proc/$pid/cmdline"); done
     [[ ! ${files[*]} ]] || matches=$(grep -lszE "^guest=${name//./\\.}(,|\$)" "${files[@]}")
+    file=/proc/$recorded/cmdline # after grep: it may begin to exit in between
+    [[ ${files[*]} != *"$file"* ]] || read -rd '' _ 2> /dev/null < "$file" || matches+=" $file"
     for file in $matches; do
         pid=${file//[^0-9]/}
         pids[pid]=$pid
@@ -221,12 +224,12 @@ await_guest() { # until second $1 of this action, while QEMU lives
 
 # The stock agent deals with a domain that libvirt has already, and waits for an absent libvirt.
 create() {
-    if ! needs_stock && [[ ! -e $running && ! -e $defined && -r $shared_xml ]]; then
+    if has_order && ! needs_stock && [[ ! -e $running && ! -e $defined && -r $shared_xml ]]; then
         within $((limit - SECONDS - 3)) virsh --quiet --connect "$uri" create "$shared_xml"
         local status=$? pattern='connect to the hypervisor|domain .* already'
         ((status == FAILED)) && [[ $(< "$errors") =~ $pattern ]] || return $status
     fi
-    within $((limit - SECONDS - 3)) "${stock_without_systemd[@]}" start
+    within $((limit - SECONDS - 3)) "${stock_starter[@]}" start
 }
 
 # Ends before Pacemaker's timeout, which would hide the reason. No error is a hard one: a missing
