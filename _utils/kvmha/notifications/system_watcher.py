@@ -6,6 +6,7 @@ It needs neither Salt nor shared storage: ``python -m kvmha.notifications.system
 from __future__ import annotations
 
 import logging
+import os
 import sys
 import threading
 import time
@@ -38,6 +39,7 @@ log = logging.getLogger(__name__)
 MEMORY = f"/run/{NAME}/memory.json"  # systemd keeps it over a restart of the service
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 _LOOK, _REUSE, _DELIVER, _SAVE, _TIMEOUT = 5.0, 30.0, 1.0, 60.0, 30.0  # seconds
+_ROOM = 16 << 20  # bytes; some filesystems refuse writes before they are full
 
 # A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
 # While it returns None, its problems neither begin nor end.
@@ -75,12 +77,14 @@ class Observer:
         return self._answer
 
     def _read_stamp(self) -> tuple[int, int] | None:
-        """The time of the log would also change with a write that fails."""
+        """Return None for a log that cannot grow, or has not been written since the boot."""
         try:
-            found = self._log.stat()
+            found, disk = self._log.stat(), os.statvfs(self._log)
         except OSError:
             return None
-        return found.st_ino, found.st_size
+        can_grow = disk.f_bavail * disk.f_frsize > _ROOM and not disk.f_flag & os.ST_RDONLY
+        is_used = found.st_mtime > time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
+        return (found.st_ino, found.st_size) if can_grow and is_used else None
 
 
 class Watcher:
