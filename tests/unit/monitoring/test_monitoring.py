@@ -128,10 +128,10 @@ def test_a_partition_a_failure_and_a_fencing_are_in_the_figures(example):
 
 
 @pytest.mark.parametrize("part", ["corosync", "pacemaker"])
-def test_a_service_that_does_not_respond_is_not_counted_as_zero(example, part):
+def test_a_service_that_does_not_respond_is_not_up_and_has_no_other_samples(example, part):
     spec = load(example("lab"))
     values = figures(spec, seen(**{part: Unknown("too slow")}))
-    assert f"kvmha_{part}_up" not in values
+    assert values.pop(f"kvmha_{part}_up") == 0
     assert values.items() < figures(spec, seen()).items()
 
 

@@ -25,7 +25,7 @@ _PHASES = ("seconds", "detection", "fencing", "start")
 
 @dataclass(frozen=True)
 class Observed:
-    """The readings of ``node``. A part that is named in ``errors`` has no samples, never zeros.
+    """The readings of ``node``. A part that is named in ``errors`` has no sample but ``up`` = 0.
 
     ``corosync`` and ``pacemaker`` are the answers of their tools' ``status``; ``disks`` are those
     of SBD with (error, slots); ``drift`` is part -> changes that the pillar wants; ``proofs`` are
@@ -97,10 +97,8 @@ def _gauges(name: str, text: str, label: str, values: Mapping[str, float]) -> Me
 
 
 def _membership(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
-    corosync = observed.corosync
+    corosync = {} if isinstance(observed.corosync, Unknown) else observed.corosync
     yield _gauge("kvmha_nodes_configured", "Nodes listed in the pillar.", len(spec.nodes))
-    if isinstance(corosync, Unknown):
-        return
     runs = bool(corosync.get("running"))
     yield _gauge("kvmha_corosync_up", "Whether corosync runs on this node.", runs)
     if not runs:
@@ -131,9 +129,7 @@ def _links(spec: ClusterSpec, own: str, corosync: Mapping[str, Any]) -> Iterator
 
 
 def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
-    pacemaker = observed.pacemaker
-    if isinstance(pacemaker, Unknown):
-        return
+    pacemaker = NOT_RUNNING if isinstance(observed.pacemaker, Unknown) else observed.pacemaker
     runs = pacemaker["running"]
     yield _gauge("kvmha_pacemaker_up", "Whether Pacemaker runs on this node.", runs)
     if not runs:
