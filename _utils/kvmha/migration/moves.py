@@ -30,6 +30,7 @@ from kvmha.vms.schema import Vm
 Reasons = list[str]
 Matrix = dict[str, dict[str, Reasons]]
 
+_MANY = 10  # VMs
 _NO_TPM = "(hint: update the hosts, or set migrate: false)"
 
 
@@ -97,17 +98,22 @@ def matrix(spec: ClusterSpec, offers: Offers) -> Matrix:
     return rows
 
 
-def table(spec: ClusterSpec, offers: Offers) -> list[str]:
-    """Return the matrix as lines of text, one for each VM, one column for each node."""
+def table(spec: ClusterSpec, offers: Offers, *, is_brief: bool = False) -> list[str]:
+    """Return the matrix as lines; of many VMs, one that ``is_brief`` lists those with a NO."""
     rows = matrix(spec, offers)
     if not rows:
         return ["no VM uses live migration (vms[].migrate)"]
     nodes = [node.name for node in spec.nodes]
     cells = [["vm", *nodes]]
-    for name, row in rows.items():
+    lists_all = not is_brief or len(rows) <= _MANY
+    shown = {name: row for name, row in rows.items() if lists_all or any(row.values())}
+    for name, row in shown.items():
         runs = {node: _runs(name, offer) for node, offer in known(offers).items()}
         cells.append([name, *(_cell(node, row, runs) for node in nodes)])
-    return aligned(cells)
+    lines = aligned(cells) if shown else []
+    if rest := len(rows) - len(shown):
+        lines.append(f"no obstacle for {rest} of {len(rows)} VMs (salt-run kvmha.migration_matrix)")
+    return lines
 
 
 def _cell(node: str, row: Mapping[str, Reasons], runs: Mapping[str, bool]) -> str:

@@ -75,7 +75,7 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
     offers = _with_arrivals(master, spec, offers, dict.fromkeys(live, nodes))
     return {
         "problems": texts(migration.check(cluster, offers)),
-        "table": migration.table(cluster, offers),
+        "table": migration.table(cluster, offers, is_brief=due is not None),
     }
 
 

@@ -7,7 +7,7 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.observing.problems import gates
+from kvmha.observing.problems import gates, guests
 from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
 from tests.observed import look_at, snapshot_from
@@ -58,3 +58,14 @@ def test_the_gate_allows_for_guests_that_use_all_their_time(example, changed):
     (other,) = {vm.stop_timeout for vm in spec.vms if vm.tier != spec.vms[0].tier}
     stops = (3_600_000 + 60_000) + (other + 60_000)
     assert gates.gate("vms").deadline(spec) >= stops + spec.deadlines.resources
+
+
+def test_the_summary_counts_many_vms_and_names_the_exceptions(example, changed, healthy):
+    names = [f"vm{number:02}" for number in range(30)]
+    spec = load(changed(example("lab"), {"vms": [{"name": it, "memory": "1GiB"} for it in names]}))
+    healthy["ha-host1"] |= {"domains": dict.fromkeys(names[1:], "running")}
+    seen = snapshot_from(spec, healthy, 30.0)
+    assert guests.summary(spec, seen, seen) == [
+        "vm00 is not running",
+        "each of 29 VMs runs on ha-host1, guest not checked",
+    ]

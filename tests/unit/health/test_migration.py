@@ -136,3 +136,13 @@ def test_a_cpu_that_is_left_to_qemu_has_no_mode(cpu, mode):
 def test_capabilities_that_are_no_xml_are_an_error_in_words():
     with pytest.raises(KvmhaError, match="is not valid XML"):
         domain_needs.cpus("error: failed")
+
+
+def test_a_brief_table_of_many_vms_has_only_the_obstacles(example, monkeypatch):
+    rows = {f"vm{n}": {"ha-host1": ["no bridge"] * (n == 7)} for n in range(100)}
+    monkeypatch.setattr(migration, "matrix", lambda *_: rows)
+    spec, offers = load(example("three_node")), {"ha-host1": observed("ha-host1", {}, "")}
+    assert len(migration.table(spec, offers)) == 101
+    _, row, rest = migration.table(spec, offers, is_brief=True)
+    assert row.split()[:2] == ["vm7", "NO"]
+    assert rest.startswith("no obstacle for 99 of 100 VMs")

@@ -6,10 +6,12 @@ of its ``monitor`` pass. QEMU's CPU time proves nothing: it also grows with a bl
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Change
+from kvmha.core.printable import some
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
 from kvmha.observing.facts.aspects import (
@@ -25,6 +27,7 @@ from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.spec.cluster import ClusterSpec
 
 ANSWERS, UNCHECKED = "guest answers", "guest not checked"
+_FEW, _MANY = 3, 10  # VMs
 # The aspects for a verdict.
 NEEDS = BASIC | {Aspect.CONFIGURATION, Aspect.STORAGE, Aspect.RESTARTS, Aspect.SERIAL}
 
@@ -72,16 +75,20 @@ def verdict(spec: ClusterSpec, before: Snapshot, now: Snapshot, vm: str) -> str:
 
 
 def summary(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> list[str]:
-    """Return a sentence for each VM: where it runs and if its guest answered, or that it is off."""
+    """Return where each VM runs and if its guest answered; many that are alike get one sentence."""
     places = now.places
-    return [
-        transition.text(vm)
+    states = {
+        vm: transition.text(vm).removeprefix(vm)
         if (transition := now.transition(now.resource_of(vm)))
-        else f"{vm} runs on {', '.join(places[vm])}, {verdict(spec, before, now, vm)}"
+        else f" runs on {', '.join(places[vm])}, {verdict(spec, before, now, vm)}"
         if vm in places
-        else f"{vm} is {_off(now, vm)}"
+        else f" is {_off(now, vm)}"
         for vm in sorted({*places, *(vm.name for vm in spec.vms)})
-    ]
+    }
+    counts = Counter(states.values() if len(states) > _MANY else ())
+    alike = {text: count for text, count in sorted(counts.items()) if count > _FEW}
+    named = [vm + text for vm, text in states.items() if text not in alike]
+    return named + [f"each of {count} VMs{text}" for text, count in alike.items()]
 
 
 def _off(snapshot: Snapshot, vm: str) -> str:
@@ -114,7 +121,7 @@ def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
     blind = (vm.name for vm in spec.vms if vm.heartbeat != "serial" and not vm.monitor)
     if names := [name for name in blind if snapshot.hosts(name)]:
         hint = "set monitor or heartbeat: serial, see docs/how-to/guest-monitoring.md"
-        yield Problem("", f"{UNCHECKED}: {', '.join(names)}", hint, "GUEST_UNCHECKED")
+        yield Problem("", f"{UNCHECKED}: {some(names, _MANY)}", hint, "GUEST_UNCHECKED")
 
 
 def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Problem]:
