@@ -29,10 +29,11 @@ _SETTLE = 30  # seconds that nodes wait for Pacemaker in one job, which saves fu
 
 
 def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return ``timeout`` in seconds and ``waits_for`` of the gate ``name``."""
-    gate = gates.gate(name)
+    """Return ``timeout`` and ``interval`` in seconds, and ``waits_for`` of the gate ``name``."""
+    gate, cluster = gates.gate(name), master.cluster(spec)[1]
     return {
-        "timeout": gate.deadline(master.cluster(spec)[1]) / 1000,
+        "timeout": gate.deadline(cluster) / 1000,
+        "interval": gate.interval(cluster),
         "waits_for": gate.waits_for,
     }
 

@@ -306,7 +306,7 @@ class Job:
 
         self.master.progress(f"  waiting for {gates.gate(gate).waits_for}")
         limit = gates.gate(gate).deadline(self.cluster) / 1000
-        self.master.wait(missing, timeout=limit, interval=2)
+        self.master.wait(missing, timeout=limit, interval=gates.gate(gate).interval(self.cluster))
 
 
 def refuse(reasons: Sequence[str]) -> None:

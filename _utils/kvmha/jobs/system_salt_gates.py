@@ -42,6 +42,7 @@ def wait_for_gate(
         missing=missing,
         test=master.opts["test"],
         timeout=facts["timeout"],
+        interval=facts["interval"],
         is_final=lambda: bool(verdict["is_final"]),
         notes=lambda: master.call(notes, name=gate, spec=spec),
         comment=comment,

@@ -12,6 +12,7 @@ SHUTDOWN_STEPS = tuple(20 << step for step in range(10))
 _GIGABIT = 100  # MiB per second
 _PASSES = 3  # the memory that a busy guest changes is sent again
 _MINUTE = 60_000
+_FEW = 16  # VMs whose starts and stops ``deadlines.resources`` covers
 
 
 def to_target(spec: ClusterSpec, vm: Vm) -> int:
@@ -27,7 +28,7 @@ def to_target(spec: ClusterSpec, vm: Vm) -> int:
 
 
 def to_empty(spec: ClusterSpec) -> int:
-    """Return the time for all VMs to migrate, and then to stop one tier after the other."""
+    """Return the time for all VMs to move, and then to stop one tier after the other."""
     return _of_all(spec) + sum(
         max(vm.stop_timeout + vm.forced_stop_timeout for vm in spec.vms if vm.tier == tier)
         for tier in {vm.tier for vm in spec.vms}
@@ -35,20 +36,29 @@ def to_empty(spec: ClusterSpec) -> int:
 
 
 def to_settle(spec: ClusterSpec) -> int:
-    """Return the seconds for the cluster to finish a change that may migrate all VMs."""
+    """Return the seconds for the cluster to finish a change that may move all VMs."""
     return (_of_all(spec) + spec.deadlines.resources) // 1000
 
 
 def shutdown_minutes(spec: ClusterSpec) -> int:
     """Return the minutes that Pacemaker gets to empty a host that shuts down."""
-    needed = (to_empty(spec) + spec.deadlines.resources) / _MINUTE if spec.moves else 0
+    needed = (to_empty(spec) + spec.deadlines.resources) / _MINUTE if _of_all(spec) else 0
     return next((step for step in SHUTDOWN_STEPS if step >= needed), SHUTDOWN_STEPS[-1])
 
 
 def _of_all(spec: ClusterSpec) -> int:
-    """Return the time for all VMs to migrate from one host; at worst, the slowest begins last."""
+    """Return the time for all VMs to leave one host; at worst, the slowest begins last."""
     *others, slowest = sorted(to_target(spec, vm) for vm in spec.vms if vm.migrate) or [0]
-    return sum(others) // _at_once(spec) + slowest
+    return sum(others) // _at_once(spec) + slowest + _in_turn(spec)
+
+
+def _in_turn(spec: ClusterSpec) -> int:
+    """Return the time to start or restart many VMs: a busy host runs one action at a time."""
+    times = sorted(
+        vm.start_timeout + (0 if vm.migrate else vm.stop_timeout + vm.forced_stop_timeout)
+        for vm in spec.vms
+    )
+    return sum(times[_FEW:])
 
 
 def _at_once(spec: ClusterSpec) -> int:

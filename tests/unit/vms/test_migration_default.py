@@ -154,3 +154,14 @@ def test_without_migrations_nothing_of_the_clusters_is_reported_as_foreign(spec)
     after = deployed(spec({"vms[0].migrate": False}), deployed(spec({})).text)
     assert "location-keep-vms" not in after.text
     assert not [place for place in after.kept if "vm-web1" not in place]
+
+
+@pytest.mark.parametrize(("count", "escalation"), [(16, []), (100, ["640min"])])
+def test_many_vms_have_time_to_restart_one_by_one(spec, count, escalation):
+    cluster = spec({"vms": [TEN[0] | {"name": f"vm{n}", "migrate": False} for n in range(count)]})
+    needed = (count - 16) * (180_000 + 120_000)
+    assert gates.gate("vms").deadline(cluster) > needed
+    assert migration_time.to_settle(cluster) * 1000 > needed
+    path = "//nvpair[@name='shutdown-escalation']/@value"
+    assert parse(deployed(cluster).text).xpath(path) == escalation
+    assert gates.gate("vms").interval(cluster) == (10 if escalation else 2)

@@ -22,7 +22,7 @@ from kvmha.vms import stop_time
 
 @dataclass(frozen=True)
 class Gate:
-    """Names from ``problems.CHECKS``, and the time until the gate is given up."""
+    """Names from ``checks.CHECKS``, and the time until the gate is given up."""
 
     checks: tuple[str, ...]
     deadline: Callable[[ClusterSpec], int]
@@ -38,6 +38,10 @@ class Gate:
     def is_thorough(self) -> bool:
         """Whether nodes have to look at what takes longer to see."""
         return "examination" in self.checks
+
+    def interval(self, spec: ClusterSpec) -> float:
+        """Return the seconds between two looks, which slow down hosts that start many VMs."""
+        return 2 if self.is_validation else min(max(2, len(spec.vms) / 10), 15)
 
     def problems(self, spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
         """Return the problems that keep the gate closed.

@@ -105,6 +105,7 @@ def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
 def _restart(job: Job, nodes: dict[str, Plan]) -> None:
     master, cluster = job.master, job.cluster
     limit = gates.gate("vms").deadline(cluster) / 1000
+    interval = gates.gate("vms").interval(cluster)
     reasons, known = _check_gates(job)
     if reasons:
         raise KvmhaError(
@@ -115,7 +116,7 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
         return "\n".join(excuses.blamed(master, job.look(_NEEDS)))
 
     if excuses.blamed(master, job.snapshot):  # the VMs of the last turn may still be starting
-        master.wait(blamed, timeout=limit, interval=2)
+        master.wait(blamed, timeout=limit, interval=interval)
         known = _check_gates(job)[1]
 
     def missing() -> str:
@@ -127,7 +128,7 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
         if reasons := _harmed(job, [node]):  # the turns before have moved VMs
             raise KvmhaError("\n".join([f"{node} was not restarted:", *reasons]))
         job.ask(node, system_node.restart_services, nodes[node].digest)
-        master.wait(missing, timeout=limit, interval=2)
+        master.wait(missing, timeout=limit, interval=interval)
 
     steps = [
         Step(todo, partial(restart, node), f"  {todo.impact[0]}") for node, todo in nodes.items()
