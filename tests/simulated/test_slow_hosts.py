@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from itertools import count
+
 import pytest
 
 from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.errors import KvmhaError
+from kvmha.core.unknown import Unknown
+from kvmha.observing.facts.aspects import MinionState, Storage
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.views import system_explain
 from kvmha.observing.views.explain import Explanation, Placement
@@ -120,3 +125,78 @@ def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeyp
     monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     assert timed(site, "snapshot_vm db1 second", {slow: 20})[1] > 40
     assert timed(site, "snapshot_vm db1 third", {slow: 20})[1] == 2
+
+
+def observing(monkeypatch, name, changes):
+    """Let the node ``name`` answer each look with the aspects that ``changes`` returns."""
+    observe = Minion.facts__observe
+
+    def changed(node, aspects, **_):
+        answers.clear()
+        return replace(observe(node, aspects), **(changes() if node.host.name == name else {}))
+
+    monkeypatch.setattr(Minion, "facts__observe", changed)
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", answers := {})
+
+
+@pytest.mark.parametrize("dies", [False, True])
+def test_a_busy_member_that_falls_silent_is_not_idle(site_with, monkeypatch, dies):
+    site, looks = site_with(), count()
+    world = site.world()
+
+    def busy_then_silent():
+        if next(looks) == 1:
+            world.lag[SPARE] = NEVER
+            if dies:
+                site.fault("power_off", SPARE)
+        return {"minion": MinionState(("kvmha_job.act",))}
+
+    observing(monkeypatch, SPARE, busy_then_silent)
+    monkeypatch.setattr("kvmha.resources.migration_time.to_settle", lambda _: 60)
+    outcome = site.type("stop_vm db1 confirm=db1", world)
+    assert outcome.status == 0 if dies else f"{SPARE} (no response" in str(outcome.problems)
+
+
+@pytest.mark.parametrize("command", ["snapshot_vm db1 now", "restore_vm db1"])
+def test_a_slow_offline_host_with_the_work_of_a_killed_run_is_heard(site_with, command):
+    site, leave = site_with(), f"maintenance {SPARE} confirm={SPARE}"
+    site.type(leave)
+    site.type(leave, whole := site.world())
+    hold = next(number for number, step in enumerate(whole.steps, 1) if "hold" in step)
+    with pytest.raises(Killed):
+        site.type(leave, site.world(kill_after=hold))
+    assert timed(site, command, {SPARE: 20})[1] > 20
+
+
+def test_a_host_whose_tasks_are_unknown_stays_in_service(site_with, monkeypatch):
+    site = site_with()
+    observing(monkeypatch, SPARE, lambda: {"tasks": Unknown("too slow")})
+    assert "too slow" in str(site.type(f"maintenance {SPARE} test=True").problems)
+
+
+def test_on_a_busy_day_the_first_answer_does_not_end_the_wait(site_with):
+    site = site_with()
+    outcome, _ = timed(site, "vms", dict.fromkeys(site.cluster.hosts, 22) | {SPARE: 20})
+    assert not outcome.answer["vms"]["db1"]["unknown"]
+
+
+@pytest.mark.parametrize("lag", [12, NEVER])
+def test_a_status_hears_a_slow_member_and_soon_gives_up_a_dead_minion(site_with, lag):
+    outcome, seconds = timed(site_with(), "status", {SPARE: lag})
+    assert outcome.answer["snapshot"]["nodes"][0]["answered"] is (lag != NEVER) and seconds <= 15
+
+
+@pytest.mark.parametrize(
+    "command", ["tasks", "cancel db1 test=True", "prove_backup db1 node=ha-host2 test=True"]
+)
+def test_one_node_is_enough(site_with, command):
+    site = site_with()
+    outcome, seconds = timed(site, command, {SPARE: 25})
+    assert seconds <= 4 and outcome.status == site.type(command).status
+
+
+def test_a_slow_node_lists_the_tasks_if_the_fast_one_cannot(site_with, monkeypatch):
+    site, mount = site_with(), "/srv/vmstore"
+    observing(monkeypatch, SPARE, lambda: {"storage": Storage(failing={mount: "hangs"})})
+    outcome, seconds = timed(site, "tasks", {"ha-host2": 9, "ha-host3": 9})
+    assert outcome.answer["notes"] == [] and seconds > 9

@@ -23,11 +23,13 @@ def observe_cluster(
     needed: Collection[str] = (),
     settle: float = 0.0,
     all_drift: bool = False,
+    is_view: bool = False,
 ) -> Snapshot:
     """Return the ``aspects`` of all ``nodes``, or of ``names``; see ``observe`` for the options.
 
     A host that the others report as offline may still be up, so it gets a brief chance, once in a
-    command. One that is ``needed`` gets the full wait.
+    command. One that is ``needed`` gets the full wait. So does a member, except with ``is_view``
+    once a node with quorum has answered.
     """
     absent = nodes.master.run.absent
 
@@ -35,8 +37,11 @@ def observe_cluster(
         seen = snapshot_of(nodes, answers)
         offline = set(seen.offline if seen.quorate_view else absent) if answers else set()
         skipped = {it for it in offline if nodes.master.run.skips_fenced and is_fenced(seen, it)}
-        return dict.fromkeys(offline - {*needed}, Wait.BRIEFLY) | dict.fromkeys(
-            (name for name in (offline & absent) | skipped if not seen.is_member(name)), Wait.NO
+        gone = (name for name in (offline & absent) | skipped if not seen.is_member(name))
+        return (
+            dict.fromkeys(nodes.minions if is_view and seen.quorate_view else (), Wait.LONGER)
+            | dict.fromkeys(offline - {*needed}, Wait.BRIEFLY)
+            | dict.fromkeys(gone, Wait.NO)
         )
 
     asked, now = nodes.minions if names is None else names, nodes.master.world.now()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
@@ -15,6 +15,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.jobs import system_gather as gather
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
+from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_checks import plan_votes
 from kvmha.jobs.system_focus import FirstLook, Focus, first_look
 from kvmha.jobs.system_health import keep_as_latest, observe
@@ -97,10 +98,11 @@ class Job:
         marks = (
             {} if test else {it.name: lock.marks_of(master, it.minion_id) for it in cluster.nodes}
         )
+        marked = [name for name in marks if marks[name]]
         if focus:
-            job._look_first(focus, [node, *(name for name in marks if marks[name])])
+            job._look_first(focus, marked)
         else:
-            job.look(needs)
+            job.snapshot = observe(master, cluster, pillar, job.needs, needed=[node, *marked])
         if not test:
             job._await_earlier_run()
         idle = {name for name, it in job.snapshot.each(MinionState).items() if not it.busy}
@@ -115,8 +117,8 @@ class Job:
         """The nodes of the cluster, to call them."""
         return Nodes.of(self.master, self.pillar, self.cluster)
 
-    def _look_first(self, focus: Focus, also: Collection[str]) -> None:
-        """Look, and wait only for the nodes that ``focus`` needs, and ``also`` for some others."""
+    def _look_first(self, focus: Focus, marked: Collection[str]) -> None:
+        """Look, and wait only for the nodes that ``focus`` needs, and for ``marked`` ones."""
         nodes = self.nodes
 
         def snapshot(answers: Mapping[str, FirstLook | Unknown]) -> Snapshot:
@@ -127,9 +129,10 @@ class Job:
 
         def waits(answers: Mapping[str, FirstLook | Unknown]) -> dict[str, Wait]:
             seen = snapshot(answers)
-            needed = focus.needed(self.cluster, seen).difference(seen.offline).union(also)
-            spared = dict.fromkeys(nodes.minions.keys() - needed, Wait.NO)
-            return dict.fromkeys(seen.offline, Wait.BRIEFLY) | spared
+            needed = focus.needed(self.cluster, seen).difference(seen.offline)
+            spared = nodes.minions.keys() - {*needed, *marked, self.node}
+            idle = (it for it in seen.offline if it not in marked or is_fenced(seen, it))
+            return dict.fromkeys(idle, Wait.BRIEFLY) | dict.fromkeys(spared, Wait.NO)
 
         answers = nodes.try_until(waits, nodes.minions, first_look, self.needs, focus)
         self.snapshot = snapshot(answers)
@@ -138,14 +141,22 @@ class Job:
         keep_as_latest(self.master, self.snapshot, is_unjudged=False)
 
     def _await_earlier_run(self) -> None:
-        def busy(snapshot: Snapshot) -> list[str]:
-            heard = (node for node in snapshot.nodes if node.answered and not node.failure)
-            return [it.name for it in heard if isinstance(it.minion, Unknown) or it.minion.busy]
+        """A busy node stays so until it says otherwise, or is silent and no longer a member."""
+        heard = [node for node in self.snapshot.nodes if node.answered and not node.failure]
+        names = [it.name for it in heard if isinstance(it.minion, Unknown) or it.minion.busy]
 
-        def still_busy() -> list[str]:
-            return busy(gather.observe_cluster(self.nodes, [Aspect.MINION], names=names))
+        def still_busy() -> Iterator[str]:
+            asked = {*names, *filter(self.snapshot.is_member, self.nodes.minions)}
+            aspects = [Aspect.MINION, Aspect.MEMBERSHIP]
+            seen = gather.observe_cluster(self.nodes, aspects, names=asked, needed=names)
+            for node in map(seen.node, names):
+                if not isinstance(node.minion, Unknown):
+                    if node.minion.busy:
+                        yield node.name
+                elif node.answered or seen.is_member(node.name):
+                    yield f"{node.name} ({node.minion.reason})"
 
-        if names := busy(self.snapshot):
+        if names:
             lock.wait_until_idle(self.master, self.cluster, still_busy)
             self.look(self.needs)
 

@@ -52,8 +52,8 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
         )
 
 
-def wait_until_idle(master: Master, cluster: ClusterSpec, ask: Callable[[], Iterable[str]]) -> bool:
-    """Wait for the work that a killed run has left on the nodes; return True if there was any.
+def wait_until_idle(master: Master, cluster: ClusterSpec, ask: Callable[[], Iterable[str]]) -> None:
+    """Wait for the work that a killed run has left on the nodes.
 
     The lock ended with that run. ``ask`` returns the nodes that are busy.
     """
@@ -68,7 +68,6 @@ def wait_until_idle(master: Master, cluster: ClusterSpec, ask: Callable[[], Iter
         return f"{nodes}: an earlier run is still in progress" if nodes else ""
 
     master.wait(busy, timeout=migration_time.to_settle(cluster), interval=5)
-    return bool(told)
 
 
 def mark_at_work(master: Master, minions: Iterable[str]) -> dict[str, Path]:

@@ -35,6 +35,7 @@ class Wait(Enum):
 
     NO = auto()
     BRIEFLY = auto()
+    LONGER = auto()
 
 
 Waits = Callable[[Mapping[str, R | Unknown]], Mapping[str, Wait]]  # given the answers so far
@@ -193,6 +194,7 @@ class Nodes:
             return {}
         world = self.master.world
         seconds = {Wait.NO: 0.0, Wait.BRIEFLY: self.deadline, None: self.patience}
+        seconds[Wait.LONGER] = min(2 * self.deadline, self.patience)
 
         def by_name(replies: Replies) -> Replies:
             return {names[minion]: reply for minion, reply in replies.items()}

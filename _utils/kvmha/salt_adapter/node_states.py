@@ -3,11 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core import serialize
 from kvmha.core.plan import Plan
 
 _SILENT = "its minion does not respond (hint: check that the host is up and salt-minion is running)"
+
+
+@dataclass(frozen=True)
+class _State:
+    """The types of the keys that the master reads in a state's result."""
+
+    result: bool | None = False
+    changes: Mapping[str, Any] | None = None
+    plan: Mapping[str, Any] | None = None
 
 
 def joined(
@@ -67,6 +78,6 @@ def _results(sls: str, answer: Any) -> Mapping[str, Mapping[str, Any]]:
 
 def _result(sls: str, state: Mapping[str, Any]) -> dict[str, Any]:
     """Return the result of one state with all that others read of it; raise where it is none."""
-    Plan.from_dict(state.get("plan") or Plan().to_dict())
-    dict(state.get("changes") or {})
+    if plan := serialize.from_dict(_State, state).plan:
+        Plan.from_dict(plan)
     return {"__id__": sls, "result": False, "changes": {}, "comment": "", **state}

@@ -17,6 +17,7 @@ UNSIGNED = {
     "retcode": 1,
 }
 _INQUIRIES = 3  # at most within one deadline: each costs the minion as much as a ping
+_REST = 5.0  # seconds between two inquiries to a minion, however short its deadline is
 
 
 class Silent(KvmhaError):
@@ -51,7 +52,7 @@ def collect(
     unsigned: Replies = {}
     asked: dict[str, float] = {}  # minion -> the time of its first unanswered inquiry
     began = now = clock()
-    quiet_since = dict.fromkeys(job.minions, began)
+    last_answer, last_inquiry = began, dict.fromkeys(job.minions, float("-inf"))
     seconds = deadlines(replies)
     while clock() - began < limit:
         missing = (minion for minion in job.minions if minion not in replies)
@@ -60,10 +61,16 @@ def collect(
         ]
         if not awaited:
             break
-        if due := [it for it in awaited if now - quiet_since[it] >= seconds[it] / _INQUIRIES]:
+        due = [
+            it
+            for it in awaited
+            if now - max(last_answer, last_inquiry[it]) >= seconds[it] / _INQUIRIES
+            and now - last_inquiry[it] >= _REST
+        ]
+        if due:
             job.inquire(due)
             sent = dict.fromkeys(due, clock())
-            asked, quiet_since = sent | asked, quiet_since | sent
+            asked, last_inquiry = sent | asked, last_inquiry | sent
         count = len(replies)
         for minion, reply in job.poll().items():
             if reply == WORKING:
@@ -72,7 +79,9 @@ def collect(
                 unsigned[minion] = reply
             elif minion not in replies:
                 replies[minion] = reply
-                seconds, quiet_since = deadlines(replies), dict.fromkeys(job.minions, clock())
+                before, seconds, last_answer = seconds, deadlines(replies), clock()
+                # A shorter deadline counts from now: on a busy day, all minions are late.
+                asked |= {it: last_answer for it in asked if seconds[it] < before[it]}
         if len(replies) == count:  # while the master reads an answer, the next may be in its queue
             now = clock()
     return unsigned | replies

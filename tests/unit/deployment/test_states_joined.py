@@ -19,6 +19,7 @@ NODES = ("ha-host1", "ha-host2")
         (KEPT, True, set()),
         (CHANGED, True, {"ha-host2"}),
         (FAILED, False, {"ha-host2"}),
+        ({"a": KEPT["a"] | {"result": "no"}}, False, {"ha-host2"}),
         ({}, False, {"ha-host2"}),
         (["no such file", "nor this"], False, {"ha-host2"}),
     ],

@@ -46,3 +46,9 @@ def test_an_unsigned_reply_neither_ends_nor_prolongs_the_wait():
     job = StandInJob(NEVER, lag=NEVER)
     job.due |= dict.fromkeys(range(100), UNSIGNED)
     assert job.wait() == ({"a": UNSIGNED}, 40)
+
+
+def test_a_short_deadline_does_not_flood_a_busy_minion_with_inquiries():
+    job = StandInJob(60)
+    assert collect(job, lambda: job.now, lambda _: {"a": 5})
+    assert list(job.due.values()).count(WORKING) <= 12

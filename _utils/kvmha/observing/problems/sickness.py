@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 
 from kvmha.core.errors import Problem
-from kvmha.observing.facts.aspects import Host, known
+from kvmha.observing.facts.aspects import Aspect, Host, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.checks import needs_of, problems
 from kvmha.observing.problems.status import combined
@@ -64,11 +64,17 @@ def harmed(
 def blocking_tasks(nodes: Iterable[ObservedNode]) -> list[Problem]:
     """Return the tasks whose hours of work would be lost if ``nodes`` left the shared storage.
 
-    A node that cannot read its tasks is not held back: it must be able to leave storage that hangs.
+    Unknown tasks hold a member back too, unless its storage fails: it must be able to leave that.
     """
-    read = filter(None, (known(node.tasks) for node in nodes))
-    errors = (busy(vm, job) for tasks in read for vm, job in tasks.jobs.items() if is_blocking(job))
-    return [Problem("", error.message, error.hint, "VM_BUSY") for error in errors]
+    found = []
+    for node in nodes:
+        if tasks := known(node.tasks):
+            errors = (busy(vm, job) for vm, job in tasks.jobs.items() if is_blocking(job))
+            found += [Problem("", error.message, error.hint, "VM_BUSY") for error in errors]
+        elif node.was_asked(Aspect.TASKS) and node.is_quorate and not node.failing_mounts:
+            hint = "repeat the command, or raise deadlines.check"
+            found.append(Problem(node.name, node.unknown(Aspect.TASKS), hint, "UNOBSERVED"))
+    return found
 
 
 def notes(spec: ClusterSpec, snapshot: Snapshot) -> list[str]:

@@ -126,4 +126,4 @@ def _observe(
 ) -> Snapshot:
     nodes = Nodes.of(master, *master.cluster(spec), silent)
     aspects = aspects | {Aspect.COMPARISON, Aspect.SETTINGS} if drift else aspects
-    return system_gather.observe_cluster(nodes, aspects, all_drift=drift == "all")
+    return system_gather.observe_cluster(nodes, aspects, all_drift=drift == "all", is_view=True)

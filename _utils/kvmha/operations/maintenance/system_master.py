@@ -160,7 +160,7 @@ def is_held(job: Job, node: str) -> bool:
 
 
 def _jobs(job: Job, node: str) -> Mapping[str, str]:
-    """Return VM -> job. Unknown ones hold up nothing: a host must be able to leave hung disks."""
+    """Return VM -> job. See ``sickness.blocking_tasks`` for a node that cannot read them."""
     return tasks.jobs if (tasks := known(job.snapshot.node(node).tasks)) else {}
 
 

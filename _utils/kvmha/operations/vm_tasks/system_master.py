@@ -20,6 +20,7 @@ from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.tasks.record import RUNNING, Record
 
 _COLUMNS = ("VM", "task", "node", "began", "state", "")
+_ANY = Focus(any_node=True)
 
 
 class _Found(NamedTuple):
@@ -32,7 +33,7 @@ class _Found(NamedTuple):
 
 def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
     """Return the ``tasks`` of ``vms``, or of all; those that run come last."""
-    job = Job.begin(master, "the list of tasks", test=True, needs=[Aspect.STORAGE], focus=Focus())
+    job = Job.begin(master, "the list of tasks", test=True, needs=[Aspect.STORAGE], focus=_ANY)
     found, notes = _find(job, vms)
     if notes and len(notes) == len(job.cluster.storage.filesystems):
         raise KvmhaError("\n".join(notes), hint="salt-run kvmha.status")
@@ -51,7 +52,7 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
     """End the tasks and the migrations of ``vms``; see ``salt-run kvmha.cancel``."""
     if not vms:
         vms_named(master.cluster(None)[1], vms)
-    job = Job.begin(master, "a cancellation", test=True, needs=[Aspect.STORAGE], focus=Focus())
+    job = Job.begin(master, "a cancellation", test=True, needs=[Aspect.STORAGE], focus=_ANY)
     found, notes = _find(job, vms)
     running, plans = [it for it in found if it.task.state == RUNNING], []
     busy = {it.task.vm for it in running if not job.snapshot.transition(f"vm-{it.task.vm}")}
@@ -70,6 +71,16 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
 
 def _find(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:
     """Return the tasks of ``vms``, or of all, and a note for each filesystem that was not read."""
+    found, notes = _read(job, vms)
+    if notes and not all(node.answered for node in job.snapshot.nodes):
+        job.look(job.needs)  # a slower node may be able to read it
+        found, notes = _read(job, vms)
+    for vm in () if notes else sorted({*vms} - {it.task.vm for it in found}):
+        vm_named(job.cluster, vm)
+    return found, notes
+
+
+def _read(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:
     found, notes = [], []
     for mount in (item.mount for item in job.cluster.storage.filesystems):
         reason = "it is not available on any node with quorum"
@@ -84,8 +95,6 @@ def _find(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:
                 break
         else:
             notes.append(f"the tasks in {mount} are unknown: {reason}")
-    for vm in () if notes else sorted({*vms} - {it.task.vm for it in found}):
-        vm_named(job.cluster, vm)
     return found, notes
 
 

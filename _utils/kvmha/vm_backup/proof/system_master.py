@@ -30,7 +30,7 @@ def apply(
         confirm="",
         test=test,
         needs=BASIC,
-        focus=Focus(),
+        focus=Focus(any_node=bool(node)),  # else the least loaded of all members
         node=node,
     )
 
