@@ -101,10 +101,10 @@ def test_the_stop_of_its_volume_makes_a_restore_close_it(site, changed, tmp_path
 @pytest.mark.usefixtures("node")
 def test_a_restore_waits_for_no_change_of_the_cib_while_it_writes(site, monkeypatch):
     events, hours = [], itertools.count(step=3600)
-    monkeypatch.setattr(system_stop, "time", SimpleNamespace(time=lambda: next(hours)))
+    monkeypatch.setattr(system_volumes, "time", SimpleNamespace(time=lambda: next(hours)))
     monkeypatch.setattr("kvmha.vms.tasks.system._CHECK_SECONDS", 0)
     monkeypatch.setattr(system_volumes, "_volumes", lambda *_: ["lv-vg-a"])
-    monkeypatch.setattr(system_stop, "transition", lambda *_: events.append("change"))
+    monkeypatch.setattr(system_volumes, "transition", lambda *_: events.append("change"))
     after_each(monkeypatch, system_node, "load", lambda: events.append("write"))
     site.restore("web1", delete_first=True)
     assert events == ["change", "write", "write", "change"]

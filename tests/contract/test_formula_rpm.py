@@ -22,7 +22,7 @@ def packages(tmp_path_factory):
     folder = tmp_path_factory.mktemp("rpm")
     following = copy_source(folder / "source")
     (following / "_modules/o2cb.py").unlink()
-    shutil.rmtree(following / "_utils/kvmha/watch")
+    shutil.rmtree(following / "_utils/kvmha/observing/views/watch")
     library = following / "_utils/kvmha/__init__.py"
     library.write_text(library.read_text().replace(kvmha.__version__, "99.0"))
     return build_rpm(ROOT, folder), build_rpm(following, folder)
@@ -56,7 +56,7 @@ def files(server):
 
 def run_modules(server):
     """Leave what Python leaves when the master has loaded the modules."""
-    for folder in ("_modules", "_utils/kvmha/watch"):
+    for folder in ("_modules", "_utils/kvmha/observing/views/watch"):
         (server / CODE / folder / "__pycache__").mkdir(exist_ok=True)
         (server / CODE / folder / "__pycache__/x.pyc").write_text("")
 
@@ -82,7 +82,7 @@ def test_installed_updated_and_removed(packages, server):
     run_modules(server)
     rpm(server, "-U", packages[1])
     assert not (server / CODE / "_modules/o2cb.py").exists()
-    assert not (server / CODE / "_utils/kvmha/watch").exists()
+    assert not (server / CODE / "_utils/kvmha/observing/views/watch").exists()
     (server / CODE / "_modules/__pycache__").mkdir()
     rpm(server, "-e", "kvmha-formula")
     assert files(server) == before

@@ -136,7 +136,9 @@ def test_no_job_waits_for_a_task_and_one_without_progress_is_notified(here, monk
     monkeypatch.setattr(tasks, "STALL_SECONDS", 0)
     monkeypatch.setattr(vm_snapshot.Machine, "stored", print)
     monkeypatch.setattr(vm_snapshot.snapshots, "delete", standin_merge)
-    monkeypatch.setattr(node_calls.outbox, "post", lambda *message: posted.extend(message))
+    monkeypatch.setattr(
+        "kvmha.notifications.system_outbox.post", lambda *message: posted.extend(message)
+    )
     entry, request = node_calls.request(vm_snapshot.delete, "web1", "one")
     jobs = [{"fun": entry}, {"fun": "state.sls"}]
     assert at_work({"saltutil.is_running": lambda _: jobs}) == ["state.sls"]

@@ -11,6 +11,8 @@ import functools
 import math
 import os
 import subprocess
+import sys
+import tempfile
 
 from kvmha.core.wait import eventually
 from kvmha.resources.agents import storage_watch, virtual_domain
@@ -61,9 +63,15 @@ exec "$@"
 @functools.cache
 def released(agent=storage_watch):
     """Return the script that the module ``agent`` had in RELEASE."""
-    path, names = agent.__name__.replace(".", "/"), {}
-    exec(subprocess.check_output(["git", "-C", ROOT, "show", f"{RELEASE}:_utils/{path}.py"]), names)
-    return names["SCRIPT"]
+    name = agent.__name__.rpartition(".")[2]
+    code = f"from kvmha.pacemaker.agents.{name} import SCRIPT; print(end=SCRIPT)"
+    with tempfile.NamedTemporaryFile(suffix=".zip") as library:
+        subprocess.check_call(
+            ["git", "-C", ROOT, "archive", "-o", library.name, f"{RELEASE}:_utils"]
+        )
+        return subprocess.check_output(
+            [sys.executable, "-Sc", code], env={"PYTHONPATH": library.name}, text=True
+        )
 
 
 class Hosts:
