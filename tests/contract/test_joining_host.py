@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import pytest
 
 from kvmha.calls.system_node_calls import NodeContext
@@ -153,7 +151,7 @@ def test_another_user_id_matters_only_to_a_vm_that_migrates(cluster, tmp_path_fa
 
 
 def test_nobody_is_asked_for_a_new_cluster_or_a_node_that_returns(cluster):
-    down = Snapshot(0, tuple(replace(node, pacemaker=False) for node in UP.nodes))
+    down = Snapshot(0, tuple(observed(n, members=OLD, pacemaker=False, quorate=True) for n in OLD))
     assert cluster.plan(snapshot=down) == ([], [])
     assert cluster.plan(fresh=()) == ([], [])
     assert cluster.asked == []
