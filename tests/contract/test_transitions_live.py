@@ -101,7 +101,7 @@ def test_a_restart_is_told_from_its_scheduling_to_its_end(node, spec, tmp_path):
     eventually(lambda: "; ".join(under_way(node, spec)), timeout=120)
 
 
-def test_the_cluster_has_not_settled_while_its_last_action_runs(node):
+def test_the_cluster_has_not_settled_while_its_last_action_runs(node, spec):
     """Pacemaker 2.1.5's `crm_resource --wait` returns then, if no monitor is to follow."""
     node.run(["touch", "/run/hold-start"])
     primitive = '<primitive id="plain" class="ocf" provider="pacemaker" type="Dummy"/>'
