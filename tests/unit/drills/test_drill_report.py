@@ -20,6 +20,7 @@ from kvmha.drills import report, system_records
 from kvmha.drills.record import Breach, Record, StepRecord
 from kvmha.drills.report import facts, junit, lanes, page
 from kvmha.drills.report import text as words
+from kvmha.observing.facts.aspects import Network
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.observing.views.page import geometry, palette, shapes, wording
@@ -130,7 +131,7 @@ def test_each_picture_shows_what_is_in_its_snapshot(name):
     document = lxml.html.document_fromstring(report.html(record))
     for number, step in enumerate(record.steps):
         (figure,) = document.xpath(f"//article[@id='step-{number + 1}']//figure/svg")
-        links = {link.number for node in step.snapshot.nodes for link in node.links}
+        links = {link.number for it in step.snapshot.each(Network).values() for link in it.links}
         drawn = len(links) if len(step.snapshot.nodes) <= 4 else 1
         assert len(figure.xpath(".//g[@class='node']")) == len(step.snapshot.nodes)
         assert len(_of_class(figure, "cut")) == len(step.cuts) * drawn
