@@ -114,7 +114,8 @@ def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
     cluster = load_own(__pillar__, spec)
     name = cluster.name_of_minion(__opts__["id"])
     observed = observe(NodeContext(Runner(), cluster, name, minion=Minion(salt=__salt__)), BASIC)
-    if (crm := known(observed.crm)) and crm.resources:
+    crm = known(observed.crm)
+    if crm and crm.resources:
         return []
     return texts(gates.gate("quorate").problems(cluster, Snapshot(time.time(), (observed,))))
 
