@@ -22,6 +22,7 @@ VALUES = {
     "unknown data",  # a type of signature, beside those that blkid names
     " and ",  # between the hosts of a sample in the records of drills
     " on ",  # between kind and node in the lock of a VM, which is a stored format
+    "The corosync key is installed",  # the ID of a state
     "none: ",  # in the documentation of keys, before what an empty list means
 }
 # Attributes that are texts, and functions that return some.

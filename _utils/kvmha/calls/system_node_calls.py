@@ -203,7 +203,8 @@ def result(function: Callable[..., Any], response: Any) -> Any:
             return Unknown("its minion is in test mode (hint: remove test from its configuration)")
         return _typed(hint, response["result"])
     except (AttributeError, LookupError, TypeError, ValueError, KvmhaError) as error:
-        return Unknown(printable.line(f"invalid response: {error} (hint: {SYNC})"))
+        advice = f"after an upgrade, {SYNC}"
+        return Unknown(printable.line(f"invalid response: {error} (hint: {advice})"))
 
 
 def marked(entry: str, name: str) -> Callable[..., Any]:

@@ -138,7 +138,7 @@ def _failure(nodes: Nodes, name: str, why: Unknown) -> Problem:
         hint = "check that the host is up and salt-minion is running"
         return Problem(name, "its minion does not respond", hint, "NODE_SILENT")
     reason = why.reason.removesuffix(f" (hint: {SYNC})")  # this run has just tried that
-    if reason == why.reason or reason.startswith("invalid response"):
+    if reason == why.reason:
         return Problem(name, reason, code="UNOBSERVED")
     return other_version(name, nodes.minions[name], f"has another version of kvmha: {reason}")
 

@@ -10,7 +10,7 @@ from kvmha.core.values import age, utc
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
 
-_SCHEDULED = {
+SCHEDULED = {
     "start": "about to start",
     "stop": "about to stop",
     "restart": "about to restart",
@@ -34,7 +34,7 @@ class Transition:
     @property
     def is_stop(self) -> bool:
         """Tell whether the resource is stopping, or about to."""
-        return self.state in ("stopping", _SCHEDULED["stop"])
+        return self.state in ("stopping", SCHEDULED["stop"])
 
     def text(self, name: str) -> str:
         """Return ``web1 is stopping on ha-host1 since ...``, the same for as long as it lasts."""
@@ -60,9 +60,9 @@ def of_simulation(root: Any) -> dict[str, Transition]:
 def scheduled(simulation: Any) -> dict[str, Transition]:
     """Return what the scheduler wants in ``simulation``, by resource; some may have begun."""
     return {
-        action.resource: Transition(_SCHEDULED[action.verb])
+        action.resource: Transition(SCHEDULED[action.verb])
         for action in crm_simulate.actions(simulation)
-        if action.verb in _SCHEDULED and not action.of_node
+        if action.verb in SCHEDULED and not action.of_node
     }
 
 

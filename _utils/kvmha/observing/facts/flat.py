@@ -11,6 +11,7 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import NO_RESPONSE, NOT_ASKED, Aspect, known
+from kvmha.pacemaker.transitions import SCHEDULED
 
 Aspects = Mapping[Aspect, Any]
 EVERYTHING = "look"  # the key of ``errors`` where nothing at all could be seen
@@ -87,7 +88,9 @@ def _derived(data: Mapping[str, Any], reasons: Mapping[str, str]) -> dict[str, A
     transitions = serialize.load(Mapping[str, Mapping[str, Any]], data.get("transitions", {}))
     beats = serialize.load(Mapping[str, int], data.get("heartbeats", {}))
     cpu_times = data.get("cpu_times", beats if "heartbeats" in reasons else {})
-    scheduled = {name: it for name, it in transitions.items() if "about to" in it.get("state", "")}
+    scheduled = {
+        name: it for name, it in transitions.items() if it.get("state") in SCHEDULED.values()
+    }
     return {
         name: {key[len(prefix) :]: why for key, why in reasons.items() if key.startswith(prefix)}
         for name, prefix in _PREFIXES.items()

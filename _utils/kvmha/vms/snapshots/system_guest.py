@@ -156,7 +156,7 @@ class Guest(Virsh):
         try:
             self.run("attach-device", self.name, "/dev/stdin", xml=xml_text.text_of(lease))
         except CommandFailed as error:
-            if "is locked" not in error.output:
+            if "' is locked" not in error.output:
                 raise
             hint = f"a live migration releases it: salt-run kvmha.move_vm {self.name}; then repeat"
             raise KvmhaError(f"an earlier job has left a lease on {path}", hint=hint) from None
