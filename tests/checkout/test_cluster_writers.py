@@ -35,6 +35,7 @@ EXCEPTIONS = {
     "operations/node_removal/system_node.py:forget": "only crm_node clears the daemons' caches",
     "drills/faults/system_migration.py": "a drill begins a migration, and cleans up after it",
     "drills/system.py": "drills act as an administrator would",
+    "observing/facts/aspects.py:Aspect": "crm is the name of an aspect; it runs no program",
     "observing/views/explain_nodes.py": "advice for people; it runs no program",
 }
 

@@ -76,8 +76,11 @@ def write(path: str, offset: int, data: bytes) -> None:
 
 def digest(path: str) -> str:
     """Return a name for the content of a disk, which may be too large to be kept."""
+    content = hashlib.sha256()
     with Path(path).open("rb") as stream:
-        return hashlib.file_digest(stream, "sha256").hexdigest()
+        while block := stream.read(1 << 20):
+            content.update(block)
+    return content.hexdigest()
 
 
 def read(path: str) -> bytes:
