@@ -20,6 +20,7 @@ pytestmark = pytest.mark.lab
 
 _SMB_HOST = "ha-host2"
 HOSTS = {"web1": "ha-host1", "web2": _SMB_HOST}
+_ROLE = "crm_resource --meta -p target-role -v"
 _SUMS = f"for it in {SHARE}/kvmha/*/*/*Z; do cd $it && sha256sum --quiet -c SHA256SUMS || exit; pwd"
 
 
@@ -125,8 +126,8 @@ def test_two_restores_outlive_their_commands_beside_a_maintenance(story, nas):
     assert "has succeeded already" in run(story, "restore_vm web1 test=True")
 
 
-@pytest.mark.parametrize("role", ["Started", "Stopped"])
-def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas, role):
+@pytest.mark.disrupts(vms=["vol1"])
+def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas):
     """A ban of lvmlockd is a standby that leaves the filesystem, and so does not kill the job."""
     first, volume = story.nodes[0], "/dev/vg/vol1"
     restore = ("restore_vm", "vol1", "confirm=vol1", "allow='{data_loss: [vol1]}'")
@@ -135,7 +136,7 @@ def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas, role):
         return [node for node in story.nodes if story.succeeds(node.name, f"test -b {volume}")]
 
     def set_role(role):
-        first.run(f"crm_resource -r lv-vg-vol1 --meta -p target-role -v {role}")
+        first.run(f"{_ROLE} {role} -r lv-vg-vol1")
         story.until(lambda: bool(holders()) == (role == "Started"))
 
     def write():
@@ -143,19 +144,24 @@ def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas, role):
         return holders()[0].run(f"{fill} && sha256sum {volume}").stdout
 
     saved = write()
+    first.run(f"{_ROLE} Started -r vm-vol1; crm_resource --wait")  # or the volume is not read
+    story.until(lambda: "Started" in first.run("crm_mon -1r | grep vm-vol1").stdout.split())
     run(story, "backup_vm vol1")
+    first.run(f"{_ROLE} Stopped -r vm-vol1; crm_resource --wait")
     write()
-    set_role(role)
     words = shlex.split(f"kvmha.{' '.join(restore)}")
-    with nas.throttled(4), background(story.start(*words)) as it:
-        story.until(lambda: stage(first, "vol1", "restore") == "restoring", it)
-        with nas.silent():
-            (host,) = holders()
-            host.run(f"crm_resource --ban -r lvmlockd-clone -N {host.name}")
-            story.until(lambda: not story.succeeds(host.name, "pgrep -x lvmlockd"))
-        assert it.wait(PATIENCE) == 1
-    print(log(story))
-    first.run("crm_resource --clear -r lvmlockd-clone; crm_resource --wait")
+    for role in ("Started", "Stopped"):
+        set_role(role)
+        with nas.throttled(4), background(story.start(*words)) as it:
+            story.until(lambda: stage(first, "vol1", "restore") == "verifying", it)
+            story.until(lambda: stage(first, "vol1", "restore") == "restoring", it)
+            with nas.silent():
+                (host,) = holders()
+                host.run(f"crm_resource --ban -r lvmlockd-clone -N {host.name}")
+                story.until(lambda host=host: not story.succeeds(host.name, "pgrep -x lvmlockd"))
+            assert it.wait(PATIENCE) == 1
+        print(log(story))
+        first.run("crm_resource --clear -r lvmlockd-clone; crm_resource --wait")
     run(story, " ".join(restore))
     set_role("Started")
     first.run("crm_resource -r lv-vg-vol1 --meta -d target-role")

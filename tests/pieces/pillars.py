@@ -208,7 +208,8 @@ def on_a_nas() -> Pillar:
         storage={"filesystems": [_STORE], "lvm": _LVM, "volume_groups": groups},
         libvirt=_LIBVIRT,
         vms=[*(vm | {"migrate": True, "monitor_interval": "60s"} for vm in vms), vol1],
-        vm_backups={"directory": BACKUPS, "every": "1d", "hour": far_hour, "at_once": 2},
+        vm_backups={"directory": BACKUPS, "every": "1d", "hour": far_hour, "at_once": 2}
+        | {"exclude": ["vol1"]},
         notifications={"webhook": "secret:hook"},
     )
     return pillar | {"kvmha_secrets": {"hook": _HOOK}}
