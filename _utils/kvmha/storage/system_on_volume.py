@@ -46,7 +46,7 @@ def apply(runner: Runner, spec: Spec, name: str, maker: Maker[Spec]) -> Plan:
         return maker(runner, spec, name)
     if _is_managed(runner, filesystem):
         return Plan(notes=(f"{filesystem.device} is not active on this node and was not checked",))
-    with lvm.active(runner, [volume.name]):
+    with lvm.active(runner, spec, [volume.name]):
         return maker(runner, spec, name)
 
 

@@ -22,6 +22,7 @@ from kvmha.resources import system_removal as removal
 from kvmha.resources.desired import without
 from kvmha.resources.lvm import identity, resources
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.storage_part import HasStorage
 from kvmha.spec.volumes import path, volumes
 from kvmha.storage.lvm import desired as lvm_desired
 from kvmha.storage.lvm import format_report as lvm_report
@@ -127,7 +128,7 @@ def apply_volume(runner: Runner, spec: ClusterSpec, name: str, expect: str | Non
             continue
         if change.action is Action.CREATE:
             _change(runner, lvm_desired.lvcreate(desired))
-        with active(runner, [desired.name]):
+        with active(runner, spec, [desired.name]):
             if change.action is Action.RUN:
                 refuse_written(runner, path(desired.name), desired.name)
             blockdev.empty(path(desired.name))
@@ -214,14 +215,14 @@ def foresee(runner: Runner) -> Report:
     return lvm_report.parse(done.stdout) if done else UNREAD
 
 
-def start_locks(runner: Runner, spec: ClusterSpec, name: str) -> None:
+def start_locks(runner: Runner, spec: HasStorage, name: str) -> None:
     """Take part in the locking of a group; nothing if this node does already."""
     if spec.storage.lvm.backend == LVMLOCKD:
         _change(runner, ["vgchange", "--lockstart", name])
 
 
 @contextmanager
-def active(runner: Runner, volumes: Iterable[str]) -> Iterator[None]:
+def active(runner: Runner, spec: HasStorage, volumes: Iterable[str]) -> Iterator[None]:
     """Hold ``volumes`` (``group/volume``) active, here alone, while they are written.
 
     Those that were active before stay so. Raises CommandFailed when another node has one.
@@ -230,6 +231,8 @@ def active(runner: Runner, volumes: Iterable[str]) -> Iterator[None]:
     try:
         for volume in volumes:
             if not Path(f"/dev/{volume}").exists():
+                # LVM-activate stops a group's locking on a node that has none of its volumes.
+                start_locks(runner, spec, volume.partition("/")[0])
                 runner.run(["lvchange", "--activate", "ey", volume])
                 ours.append(volume)
         yield

@@ -225,7 +225,8 @@ def _await_room(task: Task, path: Path, size: int) -> None:
 
 def _exchange(here: NodeContext, task: Task, work: Restore) -> None:
     """Replace disks and firmware state. From the first change on, the VM has no domain XML."""
-    with lvm.active(here.runner, [disk.volume for disk in work.vm.disks if disk.volume]):
+    volumes = [disk.volume for disk in work.vm.disks if disk.volume]
+    with lvm.active(here.runner, here.cluster, volumes):
         for disk in work.disks:
             if disk.is_device:
                 refuse_small(disk)

@@ -286,7 +286,7 @@ def _fill_disks(
     def on_percent(disk: Disk) -> images.OnProgress:
         return minion.percents(f"disk {disk.place} of {vm.name}")
 
-    with lvm.active(runner, [disk.volume for disk in used if disk.volume]):
+    with lvm.active(runner, cluster, [disk.volume for disk in used if disk.volume]):
         for disk in domain_disks.file_disks(vm):
             if disk.file not in observed.images:
                 path = disk_sources.path_of(cluster, vm, disk)
