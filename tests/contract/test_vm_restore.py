@@ -117,7 +117,11 @@ def test_in_place_all_comes_back_without_bitmaps_and_with_a_new_generation(site)
     assert data_of(site, "web1") == {1}
     assert tree(folder).keys() == {*before, ".restore.json"}
     old, new = xml.findtext("genid"), site.xml("web1").findtext("genid")
-    assert old != new and domain.render(site.xml("web1")) == domain.render(xml).replace(old, new)
+    restored = site.xml("web1")
+    (record,) = restored.findall("metadata/{*}renewed")
+    assert record.attrib == {"from": old.replace("-", ""), "to": new}
+    record.getparent().remove(record)
+    assert old != new and domain.render(restored) == domain.render(xml).replace(old, new)
     assert not site.deploy("web1")
 
 
