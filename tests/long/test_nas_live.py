@@ -126,10 +126,11 @@ def test_two_restores_outlive_their_commands_beside_a_maintenance(story, nas):
     assert "has succeeded already" in run(story, "restore_vm web1 test=True")
 
 
-@pytest.mark.disrupts(vms=["vol1"])
+@pytest.mark.disrupts(vms=["vol1"], reverts=["vol1"])
 def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas):
     """A ban of lvmlockd is a standby that leaves the filesystem, and so does not kill the job."""
     first, volume = story.nodes[0], "/dev/vg/vol1"
+    digest = f"dd if={volume} bs=1M skip=1 iflag=direct | sha256sum"  # the guest writes before that
     restore = ("restore_vm", "vol1", "confirm=vol1", "allow='{data_loss: [vol1]}'")
 
     def holders():
@@ -141,7 +142,7 @@ def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas):
 
     def write():
         fill = f"dd if=/dev/urandom of={volume} bs=1M seek=1 count=8 oflag=direct"
-        return holders()[0].run(f"{fill} && sha256sum {volume}").stdout
+        return holders()[0].run(f"{fill} && {digest}").stdout
 
     saved = write()
     first.run(f"{_ROLE} Started -r vm-vol1; crm_resource --wait")  # or the volume is not read
@@ -165,7 +166,7 @@ def test_a_host_gives_up_lvm_while_it_restores_a_volume(story, nas):
     run(story, " ".join(restore))
     set_role("Started")
     first.run("crm_resource -r lv-vg-vol1 --meta -d target-role")
-    assert holders()[0].run(f"sha256sum {volume}").stdout == saved
+    assert holders()[0].run(digest).stdout == saved
 
 
 def test_a_nas_that_fills_up(story, nas, night):
