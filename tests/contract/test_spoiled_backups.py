@@ -8,9 +8,23 @@ import pytest
 from kvmha.vm_backup import system_node
 from kvmha.vm_backup.restore import system_node as restores
 from kvmha.vm_backup.restore import system_survey
+from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.transfer.system_load import Damaged
 from tests.contract import disks
 from tests.contract.test_vm_backups import assert_equal, host, vm  # noqa: F401
+
+
+def attempts(vm):
+    return store.history(vm.here.cluster, vm.here.vm("saved")).backups
+
+
+def test_a_deleted_backup_is_not_the_last_one(vm):
+    first, second = vm.back_up(), vm.back_up()
+    for doomed, left in ((second, first.time), (first, 0)):
+        request = (vm.here, "saved", (doomed.name,), "")
+        system_node.delete(*request, system_node.plan_deletion(*request).digest)
+        assert attempts(vm).good.time == attempts(vm).last.time == left
+    assert not vm.back_up().parent
 
 
 def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mended(vm, monkeypatch):
@@ -22,12 +36,15 @@ def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mend
         return [it.name for it in system_node.listing(vm.here).backups if it.error]
 
     monkeypatch.setattr(system_survey, "_folder", lambda *_: vm.files.with_name("clone"))
-    _, second, last = (vm.back_up() for _ in range(3))
+    first, second, last = (vm.back_up() for _ in range(3))
     file = str(vm.backups / second.name / "vda.qcow2")
     disks.write(file, 60_000, b"x")
     with pytest.raises(Damaged, match="checksum is wrong"):
         restore()
     assert damaged() == [second.name, last.name]
+    assert attempts(vm).good.time == first.time and "wrong data" in attempts(vm).last.error
+    preview = restores.preview(vm.here, system_survey.Request("saved", to="clone"))
+    assert f"has found {second.name}/vda.qcow2 damaged" in preview.plan.text()
     assert not vm.back_up().parent
     disks.write(file, 60_000, b"\0")
     restore()

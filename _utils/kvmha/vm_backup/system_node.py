@@ -20,6 +20,7 @@ from kvmha.storage import system_answers as answers
 from kvmha.vm_backup.format_records import Identity
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory as directory
+from kvmha.vm_backup.store.system_losses import record_loss
 from kvmha.vm_backup.store.system_shelf import Shelf
 from kvmha.vm_backup.take import system as backup
 from kvmha.vm_backup.take.system_running import Running
@@ -136,6 +137,7 @@ def delete(here: NodeContext, vm: str, names: tuple[str, ...], cluster: str, exp
         done = _deletion(here, shelf, names)
         done.refuse_stale(expect)
         _briefly(here, partial(directory.hide, shelf.folder, shelf.with_dependents(names)))
+    record_loss(here.cluster, vm)
     sweep = partial(directory.sweep, shelf.folder, "")
     return done.noted(*in_child(sweep, shelf.folder, STALL_SECONDS))
 

@@ -20,6 +20,7 @@ from kvmha.vm_backup.format_records import PROOF, Attempt
 from kvmha.vm_backup.proof import system_boot
 from kvmha.vm_backup.proof.system_boot import Boot, Silent, Unbootable, agent_answers
 from kvmha.vm_backup.store import system as store
+from kvmha.vm_backup.store.system_losses import record_loss
 from kvmha.vm_backup.store.system_source import Backup, find
 from kvmha.vm_backup.transfer.system_load import Damaged, verify
 from kvmha.vms.domain.defaults import size_of
@@ -66,6 +67,8 @@ def prove(here: NodeContext, vm: str, backup: str = "") -> Attempt:
             raise _untried(machine, cause.message, cause.hint) from None
         attempt = _record(here, machine, task, None)
         task.conclude("the guest answered")
+    if attempt.error:
+        record_loss(here.cluster, vm)
     return attempt
 
 

@@ -34,7 +34,8 @@ from kvmha.vm_backup.restore.system_survey import (
     xml_path,
 )
 from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.transfer.system_load import load, verify
+from kvmha.vm_backup.store.system_losses import record_loss
+from kvmha.vm_backup.transfer.system_load import Damaged, load, verify
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_disks import FINISHED
 from kvmha.vms.system_disks import note_install
@@ -66,6 +67,14 @@ def preview(here: NodeContext, request: Request) -> Preview:
 @lasts
 def restore(here: NodeContext, request: Request, expect: str) -> Plan:
     """Do what ``preview`` has returned with the digest ``expect``; return what is left to say."""
+    try:
+        return _restore(here, request, expect)
+    except Damaged:
+        record_loss(here.cluster, request.vm)
+        raise
+
+
+def _restore(here: NodeContext, request: Request, expect: str) -> Plan:
     work = survey(here, request)
     if work.is_done:
         return _plan(work, None)
@@ -169,6 +178,11 @@ def _warnings(work: Restore) -> Iterator[str]:
         yield f"to repeat it discards all that {name} has written since"
     elif last.backup:
         yield last.text(name)
+    for file in work.backup.suspects:
+        yield (
+            f"a restore or proof has found {file} damaged; unless you have repaired it, choose "
+            f"another backup from: salt-run kvmha.vm_backups {work.request.vm}"
+        )
     if work.request.delete_first:
         yield f"once the backup is verified, the disk files of {name} are deleted"
     if late := ", ".join(disk.disk.target for disk in work.late_disks):

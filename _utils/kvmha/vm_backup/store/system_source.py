@@ -20,7 +20,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import Identity, Manifest, SavedDisk
 from kvmha.vm_backup.restore.domain import hardware
 from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.transfer.system_load import Damaged, Layer
+from kvmha.vm_backup.transfer.system_load import Damaged, Layer, damage_mark
 from kvmha.vms.domain import format as domain
 from kvmha.vms.firmware.desired_xml import store_path
 from kvmha.vms.format_image import HEADER, identify
@@ -51,6 +51,7 @@ class Backup:
     layers: Mapping[str, Sequence[Layer]]
     lengths: Mapping[Path, int]
     notes: tuple[str, ...] = ()
+    suspects: tuple[str, ...] = ()  # the layers that their last reader found damaged
 
     @property
     def name(self) -> str:
@@ -127,7 +128,10 @@ def _find(cluster: ClusterSpec, vm: str, name: str, identity: Identity, advance:
     for manifest, place in zip(chain, [name, *(it.parent for it in chain)], strict=False):
         advance(place, 0, 0)
         lengths |= _Folder(folder / place, manifest).check_disks()
-    return replace(check(folder, chain), lengths=lengths, notes=notes)
+    backup = check(folder, chain)
+    paths = (layer.path for layers in backup.layers.values() for layer in layers)
+    suspects = tuple(f"{it.parent.name}/{it.name}" for it in paths if damage_mark(it).exists())
+    return replace(backup, lengths=lengths, notes=notes, suspects=suspects)
 
 
 def _choose(
@@ -214,7 +218,7 @@ class _Folder:
 
     def damaged(self, file: str, why: str) -> Damaged:
         """Return the error about ``file``."""
-        hint = f"choose another backup with backup=NAME; see: ls {self.path.parent}"
+        hint = f"choose another backup=NAME from: salt-run kvmha.vm_backups {self.path.parent.name}"
         return Damaged(printable.line(f"{self.path / file} is damaged: {why}"), hint=hint)
 
     def _check_header(self, disk: SavedDisk) -> tuple[Path, int]:

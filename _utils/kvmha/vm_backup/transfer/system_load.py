@@ -170,5 +170,6 @@ def _opened(layer: Layer) -> BinaryIO:
 
 
 def _damaged(layer: Layer, why: str) -> Damaged:
-    hint = f"choose another backup with backup=NAME; see: ls {layer.path.parent.parent}"
+    vm = layer.path.parent.parent.name
+    hint = f"choose another backup=NAME from: salt-run kvmha.vm_backups {vm}"
     return Damaged(printable.line(f"{layer.path} is damaged: {why}"), hint=hint)
