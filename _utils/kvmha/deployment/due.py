@@ -101,7 +101,7 @@ def due(
     def is_due(step: MasterStep) -> bool:
         if step in changing or not causes.isdisjoint(step.due_with):
             return True
-        return bool(step.gate and gates.gate(step.gate).problems_among(spec, snapshot, nodes))
+        return bool(step.gate and gates.gate(step.gate).quick.problems_among(spec, snapshot, nodes))
 
     steps: dict[str, dict[str, list[str]]] = {}
     idle: dict[str, tuple[str, ...]] = {}

@@ -36,7 +36,7 @@ def left(master: Master) -> tuple[list[str], list[str]]:
     seen = preflight.observe_again(master, cluster, pillar, frozenset(it.id for it in listed))
     snapshot, names = excuses.applied(master, seen.snapshot), master.in_service(cluster)
     keep_as_latest(master, snapshot, is_unjudged=True)
-    if decided.due and gates.gate("validated").problems_among(cluster, snapshot, names):
+    if decided.due and gates.gate("validated").quick.problems_among(cluster, snapshot, names):
         decided.due.idle.pop(VALIDATED, None)
     is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
     parts = cluster_plan.parts(listed, seen.answers)

@@ -192,7 +192,7 @@ def _health(cluster: ClusterSpec, seen: Survey, nodes: Sequence[str]) -> Sequenc
     """Return the cluster's problems, except those of VMs and hosts that this run would add."""
     unused = {node for node, answer in seen.answers.items() if not answer.in_use}
     names = [node for node in nodes if node not in unused or seen.snapshot.is_member(node)]
-    return gates.gate("validated").problems_among(cluster, seen.snapshot, names)
+    return gates.gate("validated").quick.problems_among(cluster, seen.snapshot, names)
 
 
 def _after_cluster_wide(

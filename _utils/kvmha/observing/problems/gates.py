@@ -39,6 +39,11 @@ class Gate:
         """Whether nodes have to look at what takes longer to see."""
         return "examination" in self.checks
 
+    @property
+    def quick(self) -> Gate:
+        """This gate without the examination, which a plan does not ask for."""
+        return replace(self, checks=tuple(it for it in self.checks if it != "examination"))
+
     def interval(self, spec: ClusterSpec) -> float:
         """Return the seconds between two looks, which slow down hosts that start many VMs."""
         return 2 if self.is_validation else min(max(2, len(spec.vms) / 10), 15)
