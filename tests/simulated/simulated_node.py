@@ -31,6 +31,7 @@ from kvmha.deployment import cluster_wide, restarts, survey
 from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.migration.offers import Offer
+from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.observing.facts.crm import reasons_in
 from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
@@ -174,7 +175,8 @@ class Node:
             "addresses": [a for node in self.spec.nodes if node.name == name for a in node.links],
             "sbd_runs": bool(self.host.running),
             "errors": {},
-            "node": self.kvmha_observe__node(),
+            "node": self.kvmha_observe__node()
+            | {"not_asked": [it.value for it in Aspect if it not in USUAL]},
             "is_able": is_able,
             "cluster_wide": self.cluster_wide__plan_changes().to_dict(),
             "plans": [

@@ -32,3 +32,8 @@ def test_the_jobs_of_a_command(site_with, monkeypatch, command, expected) -> Non
     monkeypatch.setattr(SimulatedWorld, "cmd", counted)
     assert not site.type(command).problems
     assert jobs == expected
+
+
+def test_a_plan_asks_for_all_that_it_judges(site_with) -> None:
+    """Any problem would make a deployment without changes go through its stages."""
+    assert site_with().type("plan").answer["health"] == []
