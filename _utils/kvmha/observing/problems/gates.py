@@ -15,9 +15,9 @@ from kvmha.observing.problems import guests
 from kvmha.observing.problems.checks import needs_of, problems
 from kvmha.observing.problems.status import combined
 from kvmha.observing.problems.vms import NOT_DEPLOYED
+from kvmha.resources import migration_time
 from kvmha.resources.retries import GIVEN_UP
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import stop_time
 
 
 @dataclass(frozen=True)
@@ -98,7 +98,7 @@ GATES = {
     ),
     "vms": Gate(
         _VMS,
-        lambda spec: stop_time.of_cluster(spec) + spec.deadlines.resources,
+        lambda spec: migration_time.to_empty(spec) + spec.deadlines.resources,
         "every virtual machine to run on exactly one node",
     ),
     "guests": Gate(

@@ -22,7 +22,6 @@ from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system as pacemaker
 from kvmha.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import stop_time
 from kvmha.vms.libvirt.system_client import Libvirt
 
 
@@ -81,7 +80,7 @@ def apply(
         moved = without_node(runner, todo.base, restart, tell)
     else:
         restart()
-    pacemaker.settle(runner, (stop_time.of_cluster(spec) + spec.deadlines.resources) / 1000)
+    pacemaker.settle(runner, (migration_time.to_empty(spec) + spec.deadlines.resources) / 1000)
     return Plan(todo.changes, todo.base, placement=moved.placement)
 
 

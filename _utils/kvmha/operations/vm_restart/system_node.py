@@ -24,7 +24,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import transitions
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history
-from kvmha.resources import retries
+from kvmha.resources import migration_time, retries
 from kvmha.resources.transition import consequences, services, steering
 from kvmha.resources.transition import system_simulation as simulation
 from kvmha.resources.transition.consequences import Consequence
@@ -52,7 +52,7 @@ def restart(here: NodeContext, vm: str, to: str, force: bool, expect: str | None
     """Restart ``vm``, if its plan still has the digest ``expect``."""
     todo = plan_restart(here, vm, to, force)
     todo.refuse_stale(expect)
-    usual = stop_time.of_cluster(here.cluster) + here.cluster.deadlines.resources
+    usual = migration_time.to_empty(here.cluster) + here.cluster.deadlines.resources
     seconds = longest(here.cluster, todo) or usual / 1000
     lock.make_way(here.cluster.folder_of(here.vm(vm)), "a restart")
     return apply(here.runner, vm, todo, seconds, force=force, tell=here.tell)
