@@ -1,31 +1,107 @@
-"""A cluster of 1.0.0 gets the present agents and settings, and no VM restarts."""
+"""A cluster of 1.0.0 is upgraded by the manual. web1 has a chain of backups, web2 a snapshot."""
 
 from __future__ import annotations
 
 import pytest
 
+from lab.nas import MOUNT
+from tests.cluster.outages import night_of
+from tests.long.day_two import edited, run
 from tests.long.upgrading import deploy_release, lives, upgrade
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 NEW = ('on-fail="block"', "location-keep-vms", "migration-limit", 'kvmha" type="Filesystem')
 NEW += ("kvmha-retry", "uplink-watch")
 
 
-def test_an_ordinary_deployment_brings_them(story, tmp_path):
-    deploy_release(story, "1e032b12", tmp_path)
-    check_upgrade(story, tmp_path)
+def backups(story, vm):
+    return story.nodes[0].run(f"ls {MOUNT}/alpha/{vm}", check=False).stdout.split()
 
 
-def check_upgrade(story, folder):
+def until_the_schedule_saves(story, vm):
+    """The service is started as its timer would within five minutes."""
+    host = story.lab.node(story.host_of(vm))
+    tick = "systemctl is-active kvmha-backups.timer && systemctl start kvmha-backups"
+    story.until(lambda: story.succeeds(host.name, tick) and bool(backups(story, vm)))
+
+
+def around(story, vm, command, words):
+    """Run ``command``, which must print ``words``; return the counts that it may have saved."""
+    first = story.guest(vm).wait().acknowledged
+    assert words in run(story, command)
+    return range(first, story.guest(vm).status().acknowledged + 2)
+
+
+def assert_goes_back(story, vm, command, counts):
+    guest = story.guest(vm)
+    before = guest.status()
+    run(story, command)
+    after = guest.wait(after=before)
+    assert before.acknowledged not in counts
+    assert after.found in counts and after.journal == "intact"
+
+
+@pytest.fixture(scope="module")
+def night(story):
+    with night_of(story) as made:
+        yield made
+
+
+@pytest.fixture(scope="module")
+def release(story, night, tmp_path_factory):
+    deploy_release(story, "1e032b12", folder := tmp_path_factory.mktemp("release"))
+    return folder
+
+
+@pytest.fixture(scope="module")
+def saved(story, release):
+    """Return the guests' counts in the last backup and in the snapshot, both taken by 1.0.0."""
+    until_the_schedule_saves(story, "web1")
+    run(story, "backup_vm web1")  # the schedule may have found the VM still stopped
+    return {
+        "web1": around(story, "web1", "backup_vm web1", "incremental"),
+        "web2": around(story, "web2", "snapshot_vm web2 old", "old"),
+    }
+
+
+def test_the_upgrade_brings_agents_and_settings_and_restarts_no_vm(story, release, saved):
     def present():
         text = story.nodes[0].run("cibadmin --query --scope configuration").stdout
         return tuple(words for words in NEW if words in text)
 
     before = lives(story)
     assert not present()
-    upgrade(story, folder)
+    upgrade(story, release)
     assert present() == NEW
     assert story.deploy()["changes"] == 0
     print(f"QEMU before: {before}, after: {lives(story)}")
     assert lives(story) == before
+
+
+@pytest.mark.disrupts(reverts=["web2"])
+def test_the_old_snapshot_reverts(story, saved):
+    assert_goes_back(story, "web2", "revert_vm web2 old confirm=web2", saved["web2"])
+
+
+@pytest.mark.disrupts(reverts=["web1"])
+def test_the_old_chain_restores(story, saved):
+    command = "restore_vm web1 confirm=web1 allow='{data_loss: [web1]}'"
+    assert_goes_back(story, "web1", command, saved["web1"])
+
+
+def test_the_schedule_goes_on(story):
+    assert not backups(story, "web2")
+    with edited(story) as pillar:
+        del pillar["vm_backups"]["exclude"]
+    run(story, "deploy")
+    until_the_schedule_saves(story, "web2")
+
+
+@pytest.mark.disrupts(vms=["web1"])
+def test_a_message_arrives(story, night):
+    assert not night.messages("vm_failed")
+    night.host.run("kill -KILL $(cat /run/libvirt/qemu/web1.pid)")
+    night.until_told("vm_failed")
+    night.until_resolved("vm_failed")
+    night.print_messages()

@@ -194,13 +194,32 @@ def unattended() -> Pillar:
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD, "hook": _HOOK}}
 
 
+def _daily(directory: str, without: str) -> Pillar:
+    """Return ``vm_backups`` with a schedule on which no new day begins during a test."""
+    hour = (time.gmtime().tm_hour + 12) % 24
+    return {"directory": directory, "every": "1d", "hour": hour, "at_once": 2, "exclude": [without]}
+
+
+def of_1_0() -> Pillar:
+    """Return a webhook and two Linux guests, in the keys of 1.0.0. web1 has daily backups."""
+    web1 = _linux("web1", 1, {"file": "disk0.qcow2", "format": "qcow2"}) | {"migrate": True}
+    web2 = {key: value for key, value in _linux("web2", 2).items() if key != "migrate"}
+    pillar = cluster(
+        storage={"filesystems": [_STORE]},
+        libvirt=_LIBVIRT,
+        vms=[web1, web2],
+        vm_backups=_daily(nas.MOUNT, without="web2"),
+        notifications={"webhook": "secret:hook"},
+    )
+    return pillar | {"kvmha_secrets": {"hook": _HOOK}}
+
+
 def on_a_nas() -> Pillar:
     """Return a webhook, and two Linux guests with daily backups. Only web2's disk is raw.
 
     vol1 is stopped, and has an exclusive volume.
     """
     vms = [_linux("web1", 1, {"file": "disk0.qcow2"}), _linux("web2", 2)]
-    far_hour = (time.gmtime().tm_hour + 12) % 24  # no new day begins during a test
     group = {"name": "vg", "devices": [f"{DISK}lvm"], "access": "exclusive"}
     groups = [group | {"volumes": [{"name": "vol1", "size": "32MiB"}]}]
     vol1 = _boot_sector("vol1", {"volume": "vg/vol1", "size": "32MiB"}) | {"stopped": True}
@@ -208,8 +227,7 @@ def on_a_nas() -> Pillar:
         storage={"filesystems": [_STORE], "lvm": _LVM, "volume_groups": groups},
         libvirt=_LIBVIRT,
         vms=[*(vm | {"migrate": True, "monitor_interval": "60s"} for vm in vms), vol1],
-        vm_backups={"directory": BACKUPS, "every": "1d", "hour": far_hour, "at_once": 2}
-        | {"exclude": ["vol1"]},
+        vm_backups=_daily(BACKUPS, without="vol1"),
         notifications={"webhook": "secret:hook"},
     )
     return pillar | {"kvmha_secrets": {"hook": _HOOK}}
