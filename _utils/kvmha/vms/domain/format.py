@@ -97,7 +97,8 @@ def diff(name: str, old: Element, new: Element) -> list[Change]:
     A whole disk or interface that comes or goes is one change.
     """
     was, now = ({path: value for path, _, _, value in walk(root)} for root in (old, new))
-    came, went = _devices(new) - _devices(old), _devices(old) - _devices(new)
+    had, has = _devices(old), _devices(new)
+    came, went = has - had, had - has
     changes = []
     for device in sorted(went):
         source = describe(old, device)
@@ -106,10 +107,8 @@ def diff(name: str, old: Element, new: Element) -> list[Change]:
         source = describe(new, device)
         changes.append(Change(Action.CREATE, f"domain:{name}:{device}", None, source))
     for address in [*was, *(address for address in now if address not in was)]:
-        if device_of(address) in came | went:
-            continue
         before, after = was.get(address), now.get(address)
-        if before != after:
+        if before != after and device_of(address) not in came | went:
             show = partial(secrets.shown, address.rpartition("@")[2])
             where = f"domain:{name}:{address}"
             changes.append(Change.between(where, show(before), show(after)))
@@ -158,7 +157,7 @@ def walk(element: Element) -> list[Value]:
 
 
 def _collect(element: Element, path: str, found: list[Value]) -> None:
-    """Add the values of ``element``, whose address is ``path``. A plan spends most time here."""
+    """Add the values of ``element``, whose address is ``path``."""
     tag, attributes, has_children = element.tag, element.items(), len(element)
     size = domain_defaults.size_of(element) if tag in domain_defaults.SIZES else None
     for name, value in attributes:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, fields
+from dataclasses import dataclass, fields
 
 from lxml import etree
 
@@ -131,5 +131,5 @@ def recorded(root: Element | None) -> Hardware | None:
 def record(root: Element, hardware: Hardware) -> None:
     """Add the record of ``hardware`` to a domain that has no metadata yet."""
     metadata = etree.SubElement(root, "metadata")
-    chosen = {name: value for name, value in asdict(hardware).items() if value}
+    chosen = {name: value for name, value in vars(hardware).items() if value}
     etree.SubElement(metadata, _RECORD, chosen, nsmap={"created": _NAMESPACE})

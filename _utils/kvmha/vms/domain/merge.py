@@ -10,6 +10,7 @@ from __future__ import annotations
 import copy
 import functools
 from collections.abc import Iterable
+from itertools import repeat
 from typing import TypeAlias
 
 from lxml import etree
@@ -27,6 +28,8 @@ _OTHER_WHEN_TYPE_CHANGES = ("disk", "interface", "serial", "console")
 _KEPT = "uuid"
 # Attributes that libvirt repeats in a child: element, attribute, path of the child, its attribute.
 _REPEATED = (("graphics", "listen", "listen[@type='address']", "address"),)
+# Elements that kvmha appends after a merge. None of them identifies its parent.
+_APPENDED = "metadata | devices/controller | devices/*/address"
 
 
 def merge(observed: Element, desired: Element) -> Element:
@@ -37,6 +40,8 @@ def merge(observed: Element, desired: Element) -> Element:
     a snapshot has put on a disk.
     """
     result = copy.deepcopy(observed)
+    if _is_made_from(observed, desired):
+        return result
     recorded = owned(observed)
     devices, values = devices_by_name(result), walk(result)
     repeated = _repeated(result)
@@ -57,6 +62,24 @@ def merge(observed: Element, desired: Element) -> Element:
         [value for value in values if overlay.wants(value[1], value[2])],
     )
     return result
+
+
+def _is_made_from(observed: Element, desired: Element) -> bool:
+    """Return True for the usual case: ``desired`` to the letter, with its record and addresses."""
+    mark = observed.find(f"metadata/{OWNED}")
+    if mark is None or not _extends(observed, desired, {mark, *select(observed, _APPENDED)}):
+        return False
+    return bool(mark.text == _record_text(devices_by_name(desired), walk(desired)))
+
+
+def _extends(have: Element, want: Element, appended: set[Element]) -> bool:
+    """Return True if both are equal, except for last children of ``have`` that are ``appended``."""
+    if have.tag != want.tag or have.text != want.text or have.items() != want.items():
+        return bool(have.tag == want.tag == OWNED)
+    count = len(want)
+    if len(have) != count and (len(have) < count or not appended.issuperset(have[count:])):
+        return False
+    return not count or all(map(_extends, have, want, repeat(appended)))
 
 
 def mark_owned(root: Element) -> None:
@@ -241,8 +264,12 @@ def _record(root: Element, devices: Iterable[str], values: Iterable[Value]) -> N
     mark = metadata.find(OWNED)
     if mark is None:
         mark = etree.SubElement(metadata, OWNED, nsmap={"kvmha": NAMESPACE})
-    mark.text = _listed([*devices, *(path for path, at, _, _ in values if at.tag != _KEPT)])
+    mark.text = _record_text(devices, values)
+
+
+def _record_text(devices: Iterable[str], values: Iterable[Value]) -> str:
+    return _listed([*devices, *(path for path, at, _, _ in values if at.tag != _KEPT)])
 
 
 def _listed(names: Iterable[str]) -> str:
-    return " ".join(name.replace(" ", "%20") for name in dict.fromkeys(names))
+    return " ".join([name.replace(" ", "%20") for name in dict.fromkeys(names)])

@@ -98,7 +98,7 @@ def _add_implied_controllers(devices: Element, *, is_q35: bool) -> None:
 def _release_claimed(root: Element) -> None:
     """Take from each device an address that the pillar gives to another one."""
     recorded = owned(root)
-    if not any(name.endswith(".address@slot") for name in recorded):
+    if ".address@slot" not in " ".join(recorded):
         return
     devices = domain.devices_by_name(root)
     named = {name for name in devices if f"{name}.address@slot" in recorded}
@@ -168,9 +168,8 @@ def _free_slot(devices: Element) -> int:
 
 
 def _unaddressed(devices: Element, kinds: tuple[str, ...]) -> list[Element]:
-    paths = [f"{kind}[not(address)]" for kind in kinds]
-    if not select(devices, " | ".join(paths)):  # the usual case; a union has another order
-        return []
+    tags = tuple(device.tag for device in select(devices, "*[not(address)]"))
+    paths = [f"{kind}[not(address)]" for kind in kinds if kind.startswith(tags)]
     return [device for path in paths for device in select(devices, path)]
 
 
