@@ -63,8 +63,20 @@ def once_per_look(function: Callable[P, R]) -> Callable[P, R]:
 
     @functools.wraps(function)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
-        key = (function, *kwargs, *map(_key, (*args, *kwargs.values())))
-        return once(key, lambda: function(*args, **kwargs))
+        given = (*args, *kwargs.values())  # kept with the result, so that their ids stay in use
+        key = (function, *kwargs, *[it if isinstance(it, str) else id(it) for it in given])
+        return once(key, lambda: (function(*args, **kwargs), given))[0]
+
+    return call
+
+
+def recent_per_look(function: Callable[P, R]) -> Callable[P, R]:
+    """Within ``one_look``, remember the last two results: for large ones, such as XML trees."""
+
+    @functools.wraps(function)
+    def call(*args: P.args, **kwargs: P.kwargs) -> R:
+        recent: Callable[..., R] = once(call, lambda: functools.lru_cache(maxsize=2)(function))
+        return recent(*args, **kwargs)
 
     return call
 

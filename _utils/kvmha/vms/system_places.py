@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
+from posixpath import basename
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import derived, once_per_look
 from kvmha.core.xml_text import select
 from kvmha.disks.sources import path_of, sources
 from kvmha.spec.cluster import ClusterSpec
@@ -113,11 +114,16 @@ def _name_for(file: str, format: str) -> str:
 
 
 @once_per_look
+def read_xml(path: str) -> str | None:
+    """Return the text of the domain XML at ``path``, or None."""
+    return files.read(path)
+
+
 def _root(spec: ClusterSpec, vm: Vm) -> Element | None:
-    return parse_stored(spec, vm, text) if (text := files.read(xml_path(spec, vm))) else None
+    return parse_stored(spec, vm, text) if (text := read_xml(xml_path(spec, vm))) else None
 
 
-@once_per_look
+@derived
 def _pairs(spec: ClusterSpec, vm: Vm, root: Element | None) -> list[tuple[Disk, Element | None]]:
     """Return each disk with its element, whose file may have another filesystem or suffix."""
     named = [] if root is None else select(root, "devices/disk[source/@file]")
@@ -154,8 +160,8 @@ def _format(disk: Disk, stored: Element) -> str:
 
 def _awaits_copy(spec: ClusterSpec, vm: Vm, disk: Disk, stored: Element) -> bool:
     """Not if somebody has moved the file by hand."""
-    old, new, record = _base(stored), path_of(spec, vm, disk), Path(spec.folder_of(vm), MOVING)
-    return old != new and (Path(old).exists() or not Path(new).exists() or record.exists())
+    old, new, record = _base(stored), path_of(spec, vm, disk), f"{spec.folder_of(vm)}/{MOVING}"
+    return old != new and (Path(old).exists() or not Path(new).exists() or Path(record).exists())
 
 
 def _resembles_qcow2(path: str) -> bool:
@@ -172,4 +178,4 @@ def _has_snapshots(stored: Element) -> bool:
 
 
 def _keeps_name(disk: Disk, stored: Element) -> bool:
-    return Path(_base(stored)).name == Path(disk.file).name
+    return basename(_base(stored)) == basename(disk.file)

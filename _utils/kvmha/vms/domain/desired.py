@@ -11,7 +11,7 @@ from lxml import etree
 
 from kvmha.core import values
 from kvmha.core.errors import InvalidInput, Problem, Refused
-from kvmha.core.memo import derived, once
+from kvmha.core.memo import derived, recent_per_look
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.disks import sources as disk_sources
@@ -33,6 +33,7 @@ from kvmha.vms.schema_disks import Disk
 
 QEMU_LOGS = "/var/log/libvirt/qemu"
 _NAMESPACE = uuid.UUID("5d0f0a4e-3a0f-5a52-8f3c-6b1f6a1f7c11")
+_parse = recent_per_look(domain.parse)
 
 
 @dataclass(frozen=True)
@@ -306,7 +307,7 @@ def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Ch
 
 def parse_stored(spec: ClusterSpec, vm: Vm, text: str) -> domain.Element:
     """Return the root of ``text``, the stored XML of ``vm``. The caller must not modify it."""
-    return once((parse_stored, text), lambda: domain.parse(text, where=xml_path(spec, vm)))
+    return _parse(text, where=xml_path(spec, vm))
 
 
 def _describe_disk(vm: Vm, disk: Disk) -> str:

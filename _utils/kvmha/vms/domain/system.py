@@ -200,7 +200,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
     return domain.Observed(
         mounted=kind,
         folder=Path(folder).is_dir(),
-        xml=files.read(domain.xml_path(cluster, vm)),
+        xml=places.read_xml(domain.xml_path(cluster, vm)),
         is_open=files.is_open(domain.xml_path(cluster, vm)),
         monitor=files.read(desired_monitor.path(cluster, vm)) if vm.monitor else None,
         images={file: image for file, image in disk_images.items() if image is not None},

@@ -24,6 +24,7 @@ from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt.desired import QEMU_CONF
 from kvmha.vms.schema import Vm
 from kvmha.vms.system_lock import is_blocked
+from kvmha.vms.system_places import read_xml
 
 _FIRMWARE = Path("/usr/share/qemu/firmware")
 _SWTPM_HOME = Path("/var/lib/swtpm-localca")  # its packages give this to the user that runs it
@@ -106,7 +107,7 @@ def _written(spec: ClusterSpec, vm: Vm) -> domain_format.Element | None:
 def _text(spec: ClusterSpec, vm: Vm) -> str | None:
     filesystem = spec.filesystem_of(vm)
     is_mounted = filesystem and host.type_at(filesystem.mount)
-    return files.read(domain.xml_path(spec, vm)) if is_mounted else None
+    return read_xml(domain.xml_path(spec, vm)) if is_mounted else None
 
 
 def _observe(folder: str, name: str, state: desired.Wanted, *, has_xml: bool) -> desired.Observed:
