@@ -13,10 +13,13 @@ from pathlib import Path
 import pytest
 from lxml import etree
 
+from benchmarks.vms_inside import deploy, document
 from kvmha.core.errors import CommandFailed
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.pillar import load
+from kvmha.vms.domain import system_live
 from kvmha.vms.domain.format import NAMESPACE
 from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt, Standing
 from tests.contract.libvirtd import QEMU_CONF, private
@@ -250,3 +253,14 @@ def test_one_virsh_reads_the_xml_of_many_domains_and_hides_no_error(tmp_path):
     assert runner.started == 1
     with pytest.raises(CommandFailed, match="gone"):
         libvirt.xmls(["web1", "gone", "db1"])
+
+
+def test_a_plan_of_live_changes_starts_no_program_for_each_vm(tmp_path, monkeypatch):
+    deploy(data := document(3, str(tmp_path)), tmp_path / "cib.xml")
+    spec = load(data)
+    domains = (DOMAIN.format(name=vm.name).replace("qemu", "test") for vm in spec.vms)
+    (tmp_path / "host.xml").write_text(f"<node>{''.join(domains)}</node>".replace("x86_64", "i686"))
+    libvirt = Libvirt(runner := Runner(), f"test://{tmp_path}/host.xml", VIRSH)
+    monkeypatch.setattr(system_live, "running", lambda *_: spec.vms)
+    assert len(system_live.plan(libvirt, spec).pending) == 3
+    assert runner.started == 1

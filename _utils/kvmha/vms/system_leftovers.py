@@ -122,7 +122,7 @@ def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str
     yield from ((source.vm, source.path) for source in sources(spec))
     yield from ((f"pool {pool.name}", pool.target or "") for pool in spec.libvirt.pools)
     libvirt = Libvirt(runner)
-    texts += [(name, libvirt.xml(name)) for name in libvirt.domains()]
+    texts += libvirt.xmls(list(libvirt.domains())).items()
     texts += [(home.name, files.read(_xml(home)) or "") for home in _homes(spec) if home.name != vm]
     for name, text in texts:
         yield from ((name, path) for path in _needed_by(runner, text))

@@ -8,7 +8,6 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.runner import Runner
@@ -35,13 +34,17 @@ def running(libvirt: Libvirt, cluster: ClusterSpec) -> list[Vm]:
     return [vm for vm in cluster.vms if vm.name in active]
 
 
-def compare(libvirt: Libvirt, cluster: ClusterSpec, vm: Vm, *, planned: bool) -> Live:
+def compare(
+    libvirt: Libvirt, cluster: ClusterSpec, vm: Vm, *, planned: bool, xml: str = ""
+) -> Live:
     """Return how the running ``vm`` differs from its XML; ``planned``: as a deployment writes it.
 
-    Raises KvmhaError where its filesystem does not answer.
+    ``xml`` is libvirt's, if already read. Raises KvmhaError where its filesystem does not answer.
     """
     desired = _desired(cluster, vm, planned=planned)
-    return Live() if desired is None else live(vm.name, _running(libvirt, vm.name), desired)
+    if desired is None:
+        return Live()
+    return live(vm.name, domain_format.parse(xml or libvirt.xml(vm.name)), desired)
 
 
 def compare_all(libvirt: Libvirt, cluster: ClusterSpec, *, planned: bool) -> dict[str, Live]:
@@ -49,9 +52,7 @@ def compare_all(libvirt: Libvirt, cluster: ClusterSpec, *, planned: bool) -> dic
     vms = running(libvirt, cluster)
     texts = libvirt.xmls([vm.name for vm in vms])
     return {
-        vm.name: live(vm.name, domain_format.parse(texts[vm.name]), desired)
-        for vm in vms
-        if (desired := _desired(cluster, vm, planned=planned)) is not None
+        vm.name: compare(libvirt, cluster, vm, planned=planned, xml=texts[vm.name]) for vm in vms
     }
 
 
@@ -132,9 +133,12 @@ def _is_released(libvirt: Libvirt, name: str, step: Step) -> bool:
 
 
 def _planned(libvirt: Libvirt, cluster: ClusterSpec) -> Iterator[tuple[Vm, Live]]:
-    for vm in running(libvirt, cluster):
+    vms, texts = running(libvirt, cluster), {}
+    with suppress(KvmhaError):  # one has just stopped: ask for each
+        texts = libvirt.xmls([vm.name for vm in vms])
+    for vm in vms:
         with suppress(KvmhaError):  # the plan of its files tells why; it holds up no other VM
-            todo = compare(libvirt, cluster, vm, planned=True)
+            todo = compare(libvirt, cluster, vm, planned=True, xml=texts.get(vm.name, ""))
             if not is_blocked(cluster.folder_of(vm)):
                 yield vm, todo
 
@@ -194,12 +198,11 @@ def _outcome(step: Step, refused: Mapping[Step, str]) -> Change:
 def _desired(cluster: ClusterSpec, vm: Vm, *, planned: bool) -> domain_format.Element | None:
     if filesystem := cluster.filesystem_of(vm):
         answers.before_reading(cluster, filesystem)
-    path = domain.xml_path(cluster, vm)
-    text = files.read(path)
+    text = places.read_xml(domain.xml_path(cluster, vm))
     if text is not None and planned:
         placed = places.as_placed(cluster, vm)
         text = domain.desired_xml(cluster, placed, domain.Observed(xml=text)) or text
-    return None if text is None else domain_format.parse(text, where=path)
+    return None if text is None else domain.parse_stored(cluster, vm, text)
 
 
 def _running(libvirt: Libvirt, name: str) -> domain_format.Element:

@@ -191,9 +191,9 @@ def _observe(
 
 
 def _running(libvirt: Libvirt) -> Iterator[tuple[str, domain.Element]]:
-    for name, state in libvirt.domains().items():
-        if state.active:
-            yield name, domain.parse(libvirt.xml(name), where=f"the domain {name}")
+    active = [name for name, state in libvirt.domains().items() if state.active]
+    for name, text in libvirt.xmls(active).items():
+        yield name, domain.parse(text, where=f"the domain {name}")
 
 
 def _users_of_network(libvirt: Libvirt, name: str) -> Iterator[str]:
