@@ -17,7 +17,7 @@ def refuse(base: str, proposal: Proposal, leaving: Collection[str]) -> None:
 
     Raises KvmhaError if the cluster would begin to count before the hosts in use have capacities.
     """
-    before, after = (cib.parse(text).find("configuration") for text in (base, proposal.new))
+    before, after = (cib.view(text).find("configuration") for text in (base, proposal.new))
     old, new = room.read(before), room.read(after)
     running = {name for name in new.needs if proposal.before.get(name)}
     hosts = sorted({host for nodes in proposal.before.values() for host in nodes})

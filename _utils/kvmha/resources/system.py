@@ -176,9 +176,9 @@ class _Edit:
         plan = Plan(edited.changes, "cib", edited.notes)
         if plan:
             refuse_second(base or "", edited.text)
-            root = cib.parse(edited.text)
+            root = cib.view(edited.text)
             problems, notes = self.desired.types.check(root, plan.changes)
-            problems += tuple(cib_nodes.problems(cib.parse(base), root)) if base else ()
+            problems += tuple(cib_nodes.problems(cib.view(base), root)) if base else ()
             if problems:
                 raise InvalidInput("pillar kvmha:cib", problems)
             plan = plan.noted(*notes)

@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
+from kvmha.core.memo import recent_per_look
 from kvmha.pacemaker.cib.types import Exact, Types
 
 # What `cibadmin --empty` of Pacemaker 2.1 prints: the base of a plan before there is a cluster.
@@ -115,3 +116,9 @@ def parse(text: str | bytes, name: str = "the CIB") -> Any:
     if len(root.findall("configuration")) != 1:
         raise KvmhaError("not a CIB: expected exactly one <configuration>")
     return root
+
+
+@recent_per_look
+def view(text: str) -> Any:
+    """Return ``parse(text)`` for a caller that does not modify it."""
+    return parse(text)

@@ -17,7 +17,7 @@ from kvmha.core import xml_text
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.values import utc
 from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, parse
+from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, parse, view
 from kvmha.pacemaker.cib.marks import HOLD
 from kvmha.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
 
@@ -64,7 +64,7 @@ def edit(text: str, desired: DesiredCib) -> Edited:
     if not (ours and changes):
         return Edited(new, new, changes, notes)
     simulated = parse(new)
-    before, after = _primitives(parse(base)), _primitives(simulated)
+    before, after = _primitives(view(base)), _primitives(simulated)
     due = [name for name in ours if name in before and _is_live(before[name], after[name])]
     for name in due:
         _define(after[name], before[name])
@@ -77,7 +77,7 @@ def edit(text: str, desired: DesiredCib) -> Edited:
         step = _HELD.format("VMs" if has_vms else "storage")
         changes = (*changes, Change(Action.RUN, "cib:switch", None, step))
     switched = tuple(dict.fromkeys(map(str, (*due, *unfinished))))
-    return Edited(new, xml_text.text_of(simulated), changes, notes, switched)
+    return Edited(new, xml_text.text_of(simulated) if switched else new, changes, notes, switched)
 
 
 def _is_live(old: Any, new: Any) -> bool:

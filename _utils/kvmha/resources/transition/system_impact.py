@@ -31,7 +31,7 @@ def with_impact(
     with ThreadPoolExecutor(max_workers=1) as pool:
         preview = None if owners is None else pool.submit(simulation.preview, runner, base, new)
         plan = plan.noted(*check_faults(runner, new, base))
-        about = cib_about.resources_of(cib.parse(base), cib.parse(new))
+        about = cib_about.resources_of(cib.view(base), cib.view(new))
     if not preview:
         return Proposal(new, plan)
     try:
