@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from kvmha.observing.facts.failover_result import FailoverResult
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.system_answers import FOLDER
+from kvmha.vms.schema import Vm
 
 _LENGTH = 64 * 1024
 
@@ -45,7 +47,7 @@ def write_proof(spec: ClusterSpec, vm: str, proof: dict[str, Any]) -> None:
 
     Raises KvmhaError when the filesystem is not mounted here.
     """
-    path = _proof(spec, vm)
+    path = _proofs(spec, [it for it in spec.vms if it.name == vm]).get(vm)
     if path is None:
         raise KvmhaError(f"the filesystem of {vm} is not mounted here")
     files.write(path, records.text_of(serialize.from_dict(FailoverResult, proof)))
@@ -57,21 +59,21 @@ def read_proofs(spec: ClusterSpec) -> dict[str, dict[str, Any]]:
     Raises KvmhaError for a proof that is newer or damaged.
     """
     proofs = {}
-    for vm in spec.vms:
-        path = _proof(spec, vm.name)
-        text = files.read(path) if path else None
-        if proof := records.parse(FailoverResult, text, path):
-            proofs[vm.name] = serialize.to_dict(proof)
+    for vm, path in _proofs(spec, spec.vms).items():
+        if proof := records.parse(FailoverResult, files.read(path), path):
+            proofs[vm] = serialize.to_dict(proof)
     return proofs
 
 
-def _proof(spec: ClusterSpec, name: str) -> Path | None:
-    vm = next((vm for vm in spec.vms if vm.name == name), None)
-    filesystem = spec.filesystem_of(vm) if vm else None
-    if filesystem is None or filesystem.mount not in host.mounts():
-        return None
-    answers.before_reading(spec, filesystem)
-    return Path(filesystem.mount, FOLDER, f"failover-{name}.json")
+def _proofs(spec: ClusterSpec, vms: Sequence[Vm]) -> dict[str, str]:
+    """Return the path of the proof for each of ``vms`` whose filesystem is mounted here."""
+    paths: dict[str, str] = {}
+    for filesystem in spec.storage.filesystems:
+        names = [vm.name for vm in vms if spec.filesystem_of(vm) is filesystem]
+        if names and filesystem.mount in host.mounts():
+            answers.before_reading(spec, filesystem)
+            paths |= {name: f"{filesystem.mount}/{FOLDER}/failover-{name}.json" for name in names}
+    return paths
 
 
 def _mounted(spec: ClusterSpec) -> dict[str, str]:
