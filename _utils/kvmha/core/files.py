@@ -76,7 +76,7 @@ def content(stream: IO[bytes], name: str | Path, limit: Limit) -> bytes:
 def reading(path: str | Path) -> BinaryIO:
     """Open a file to read it; refuses what ``read`` does, and FileNotFoundError without one."""
     try:
-        return os.fdopen(_readable(Path(path)), "rb")
+        return os.fdopen(_readable(path), "rb")
     except OSError as error:
         error.filename = str(path)
         raise
@@ -87,7 +87,7 @@ def trusted(path: str | Path) -> BinaryIO:
 
     For content that is judged before it is used: in between its owner could exchange it.
     """
-    handle = _readable(Path(path), device=True)
+    handle = _readable(path, device=True)
     status = os.fstat(handle)
     if stat.S_ISREG(status.st_mode) and (status.st_uid not in _trusted() or status.st_mode & 0o022):
         os.close(handle)
@@ -187,7 +187,7 @@ def set_value(path: str | Path, value: str) -> None:
 
 def make_folder(path: str | Path, *, mode: int = 0o755, owner: str = "") -> None:
     """Make a folder and what is missing above it, all with ``mode``; an existing one stays."""
-    handle = _walk(Path(path), make=mode, owner=owner)
+    handle = _walk(path, make=mode, owner=owner)
     os.close(handle)
 
 
@@ -281,10 +281,12 @@ def sync(path: str | Path) -> None:
 @contextmanager
 def _parent(path: str | Path, *, make: int | None = None) -> Iterator[tuple[int, str]]:
     """Yield a descriptor of the folder of ``path``, and the file's name in it."""
-    path = Path(path)
-    handle = _walk(path.parent, make=make)
+    folder, name = os.path.split(path)  # pathlib would take longer than the system calls
+    if name in ("", "."):
+        folder, name = str(Path(path).parent), Path(path).name
+    handle = _walk(folder or ".", make=make)
     try:
-        yield handle, path.name
+        yield handle, name
     except OSError as error:
         if error.errno and not str(error.filename).startswith("/"):  # a name in the folder, or none
             error.filename = str(path)
@@ -293,7 +295,7 @@ def _parent(path: str | Path, *, make: int | None = None) -> Iterator[tuple[int,
         os.close(handle)
 
 
-def _readable(path: Path, *, device: bool = False) -> int:
+def _readable(path: str | Path, *, device: bool = False) -> int:
     """Open a file, or a block device too, to read it, over symbolic links that are ours."""
     here = path
     for _ in range(_MAX_LINKS):
@@ -305,11 +307,11 @@ def _readable(path: Path, *, device: bool = False) -> int:
                 raise UnsafePath(
                     path, f"is, or leads to, {here}, a symbolic link owned by another user"
                 )
-            here = here.parent / os.readlink(name, dir_fd=folder)
+            here = Path(here).parent / os.readlink(name, dir_fd=folder)
     raise OSError(errno.ELOOP, os.strerror(errno.ELOOP), str(path))
 
 
-def _opened_plain(path: Path, name: str, folder: int, device: bool) -> int:
+def _opened_plain(path: str | Path, name: str, folder: int, device: bool) -> int:
     handle = os.open(name, os.O_RDONLY | _FILE, dir_fd=folder)
     status, above = os.fstat(handle), os.fstat(folder)
     # A folder's owner gains nothing by linking his own file, as Pacemaker does at each CIB write.
@@ -324,9 +326,10 @@ def _opened_plain(path: Path, name: str, folder: int, device: bool) -> int:
     return handle
 
 
-def _walk(path: Path, *, make: int | None = None, owner: str = "") -> int:
+def _walk(path: str | Path, *, make: int | None = None, owner: str = "") -> int:
     """Open a folder, name by name; make those that are missing with the mode ``make``."""
-    names = list(reversed(path.absolute().parts))
+    absolute = str(path) if str(path).startswith("/") else f"{Path.cwd()}/{path}"
+    names = [name for name in reversed(absolute.split("/")) if name]
     here, links = os.open("/", _PATH), 0
     try:
         while names:

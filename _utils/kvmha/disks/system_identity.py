@@ -16,7 +16,7 @@ _WIDE = (("naa.", "3"), ("eui.", "2"))
 def number(path: str) -> str:
     """Return the kernel's number of a block device (``8:16``), empty for anything else."""
     try:
-        status = Path(path).stat()
+        status = os.stat(path)  # noqa: PTH116 - pathlib is slow, and a plan asks for every disk
     except OSError:
         return ""
     if not stat.S_ISBLK(status.st_mode):

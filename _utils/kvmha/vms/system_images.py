@@ -154,7 +154,8 @@ def leftovers(folder: str | Path, *, owner: str, xml: str) -> list[str]:
     file ``xml``, once nobody touched them for a day.
     """
     paths = []
-    for path in Path(folder).rglob(".*"):
+    names = ((top, name) for top, folders, rest in os.walk(folder) for name in (*folders, *rest))
+    for path in (Path(top, name) for top, name in names if name.startswith(".")):
         ours = path.name.endswith(f".{owner}.partial")
         if not ours and not path.name.endswith(".partial") and not _is_write_of(path.name, xml):
             continue

@@ -35,7 +35,7 @@ def read(cluster: ClusterSpec, vm: Vm) -> Catalogue:
 
 def read_in(folder: str) -> Catalogue:
     """Return the catalogue in the ``folder`` of a VM."""
-    path = Path(folder, _FILE)
+    path = f"{folder}/{_FILE}"
     if (text := files.read(path)) is None:
         return Catalogue()
     hint = "repair it: see docs/how-to/snapshots.md#files"
