@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.calls import system_node_calls as node_calls
+from kvmha.core.garbage import seldom_collected
 from kvmha.core.runner import Runner
 from kvmha.observing.facts.system_incidents import incidents
 from kvmha.salt_adapter.loading import virtual
@@ -38,7 +39,8 @@ def look(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
 
         salt ha-host1 kvmha_job.look operations.vm_list.system_node.overview
     """
-    return _answer("look", name, arguments or {}, spec)
+    with seldom_collected():
+        return _answer("look", name, arguments or {}, spec)
 
 
 @_changing

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import secrets
 import sys
+from collections import Counter
 
 import pytest
 import salt.loader
@@ -20,8 +22,10 @@ from salt.utils.dicttrim import trim_dict
 
 from benchmarks.vms_inside import deploy, document
 from kvmha.core import files
+from kvmha.core.garbage import seldom_collected
 from kvmha.host import format_fstab
 from kvmha.salt_adapter.signed_client import SignedClient
+from kvmha.vms.domain import merge
 from tests.salt.conftest import ROOT
 
 
@@ -64,6 +68,31 @@ def test_each_further_vm_costs_the_same(deployed):
     few, more, most = (calls_of(deployed(count)) for count in (1, 7, 13))
     assert more - few > 4000
     assert most - more < 1.03 * (more - few)  # ten calls for each pair of VMs would be more
+
+
+def test_an_unchanged_xml_is_read_once_and_not_merged(deployed, monkeypatch):
+    plan, read, reads = deployed(3), files.read, Counter()
+    monkeypatch.setattr(files, "read", lambda *args: reads.update([str(args[0])]) or read(*args))
+    monkeypatch.delattr(merge, "_Overlay")
+    assert "_Overlay" not in str(plan())
+    assert [n for path, n in reads.items() if path.endswith("/guest0001.xml")] == [1]
+
+
+def test_the_next_plan_sees_an_edited_xml(deployed, tmp_path):
+    plan, path = deployed(1), tmp_path / "store1/guest0000/guest0000.xml"
+    assert "domain:guest0000:vcpu" not in str(plan())
+    path.write_text(path.read_text().replace("<vcpu>1", "<vcpu>2"))
+    assert "domain:guest0000:vcpu" in str(plan())
+
+
+def test_overlapping_looks_leave_the_garbage_collector_as_it_was():
+    before, looks = gc.get_threshold(), [seldom_collected(), seldom_collected()]
+    for look in looks:
+        look.__enter__()
+    assert gc.get_threshold() > before
+    for look in looks:
+        look.__exit__(None, None, None)
+    assert gc.get_threshold() == before
 
 
 def test_the_next_plan_sees_that_two_vms_now_have_one_disk(deployed, tmp_path):

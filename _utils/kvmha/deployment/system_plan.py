@@ -9,6 +9,7 @@ from typing import Any
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Problem, texts
+from kvmha.core.garbage import seldom_collected
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_vms
 from kvmha.deployment import preflight as deployment_preflight
@@ -50,6 +51,7 @@ _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has 
 _MASTER = "master"  # who has what is done on the master
 
 
+@seldom_collected()
 def plan(
     master: Master,
     spec: dict[str, Any] | None = None,
