@@ -85,4 +85,5 @@ def _decoded(data: bytes, name: str, encoding: str, errors: str = "strict") -> s
 
 
 def _plain(text: str) -> str:
-    return text.removeprefix(BOM).replace("\r\n", "\n").replace("\r", "\n")
+    text = text.removeprefix(BOM)
+    return text.replace("\r\n", "\n").replace("\r", "\n") if "\r" in text else text

@@ -44,11 +44,11 @@ def by_name(signature: inspect.Signature, args: Any, kwargs: Mapping[str, Any]) 
 
 def _convert(name: str, value: Any, annotation: Any) -> Any:
     """Return ``value`` as one of the types of ``annotation``, a text of which is not looked at."""
+    if isinstance(value, str) and (annotation is str or name == "spec"):  # spec may be a digest
+        return value
     is_union = get_origin(annotation) in (Union, types.UnionType)
     hints = get_args(annotation) if is_union else (annotation,)
     kinds = [get_origin(hint) or hint for hint in hints]
-    if name == "spec" and isinstance(value, str):  # the digest of a document
-        return value
     if not set(kinds) & _NAMES.keys() or any(_is(value, kind) for kind in kinds):
         return _convert_items(name, value, hints)
     for kind, hint in zip(kinds, hints, strict=True):

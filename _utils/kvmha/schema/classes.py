@@ -31,21 +31,21 @@ else:
 
 def _init(self: Any, **kwargs: Any) -> None:
     cls: Any = type(self)
-    defaults, factories, required = _fields(cls)
+    names, defaults, factories, required = _fields(cls)
     values = self.__dict__
     values.update(defaults)
     for name, factory in factories.items():
         values[name] = factory()
-    if unknown := kwargs.keys() - values.keys() - required:
-        raise TypeError(f"{cls.__name__} has no {', '.join(sorted(unknown))}")
-    if lacking := required - kwargs.keys():
+    if not names.issuperset(kwargs):
+        raise TypeError(f"{cls.__name__} has no {', '.join(sorted(kwargs.keys() - names))}")
+    if lacking := required.difference(kwargs):
         raise TypeError(f"{cls.__name__} needs {', '.join(sorted(lacking))}")
     values.update(kwargs)
 
 
 @functools.cache
-def _fields(cls: Any) -> tuple[dict[str, Any], dict[str, Any], set[str]]:
-    """Return what fields begin with, what makes their beginnings, and which have none."""
+def _fields(cls: Any) -> tuple[set[str], dict[str, Any], dict[str, Any], set[str]]:
+    """Return the names of all fields, their defaults and factories, and the required ones."""
     listed = fields(cls)
     defaults = {field.name: field.default for field in listed if field.default is not MISSING}
     makers = {
@@ -53,7 +53,8 @@ def _fields(cls: Any) -> tuple[dict[str, Any], dict[str, Any], set[str]]:
         for field in listed
         if field.default_factory is not MISSING
     }
-    return defaults, makers, {field.name for field in listed} - defaults.keys() - makers.keys()
+    names = {field.name for field in listed}
+    return names, defaults, makers, names - defaults.keys() - makers.keys()
 
 
 def _repr(self: Any) -> str:

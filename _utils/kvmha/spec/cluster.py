@@ -286,8 +286,10 @@ class ClusterSpec:
 
     def filesystem_of(self, vm: Vm) -> Filesystem | None:
         """Return the filesystem that holds ``vm``, or None when there is none."""
-        name = vm.filesystem
-        return next((fs for fs in self.storage.filesystems if not name or fs.name == name), None)
+        for filesystem in self.storage.filesystems:
+            if not vm.filesystem or filesystem.name == vm.filesystem:
+                return filesystem
+        return None
 
     def filesystems_of_disks(self, vm: Vm) -> list[Filesystem]:
         """Return the filesystems that hold disks of ``vm``, other than its own."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import functools
 import itertools
 import re
 from collections.abc import Mapping
@@ -169,12 +170,12 @@ class Reader:
 
     def _unknown_keys(self, cls: type, data: Mapping[str, Any], place: str) -> set[str]:
         """Report unknown keys; return the fields that they seem to have been meant for."""
-        names = [name for name, _ in fields_of(cls)]
+        names = _keys(cls)
         meant = set()
         for key in data:
             if key in names:
                 continue
-            hint, name = places.hint(str(key), names, place, self.root)
+            hint, name = places.hint(str(key), list(names), place, self.root)
             meant.add(name)
             shown = str(key) or "''"
             where = f"{place}.{shown}" if place else shown
@@ -230,11 +231,20 @@ def _is_blank(value: Any, meta: Meta) -> bool:
     cls = class_of(meta)
     if cls is None or meta.kind != "object" or not isinstance(value, Mapping):
         return False
-    known = dict(fields_of(cls))
-    needs = any(field.required for field in known.values()) or hasattr(cls, "ONE_OF")
-    return needs and all(
+    known = _keys(cls)
+    return _needs_a_key(cls) and all(
         key in known and _is_untouched(item, cls, key, known[key]) for key, item in value.items()
     )
+
+
+@functools.cache
+def _keys(cls: Any) -> Mapping[str, Meta]:
+    return dict(fields_of(cls))
+
+
+@functools.cache
+def _needs_a_key(cls: Any) -> bool:
+    return any(meta.required for _, meta in fields_of(cls)) or hasattr(cls, "ONE_OF")
 
 
 def _is_untouched(value: Any, cls: type, name: str, meta: Meta) -> bool:
@@ -242,7 +252,7 @@ def _is_untouched(value: Any, cls: type, name: str, meta: Meta) -> bool:
         return True
     inner = class_of(meta)
     if inner is not None and not meta.many and isinstance(value, Mapping):
-        known = dict(fields_of(inner))
+        known = _keys(inner)
         return all(
             key in known and _is_untouched(item, inner, key, known[key])
             for key, item in value.items()
