@@ -39,7 +39,8 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
     :param watchdog: Watchdog device, or ``softdog``. Default: the first hardware watchdog.
     :param sbd: Up to three shared disks for SBD, or ``none`` for diskless SBD.
     :param disk: Shared disk for the VMs, or ``none``.
-    :param filesystem: ``ocfs2`` or ``gfs2``. Default: ``ocfs2`` if the platform has it.
+    :param filesystem: ``ocfs2`` or ``gfs2``. Default: ``gfs2`` on SLES 15 SP7 and where there is
+        no OCFS2, otherwise ``ocfs2``.
     :param mount: Mount point. Default: ``/srv/vmstore``.
     :param bridge: Bridge of the example VM, or ``none``. Default: the first common bridge.
     :param test: Return the ``pillar`` instead of writing it. Default: ``False``.

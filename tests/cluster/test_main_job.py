@@ -52,7 +52,8 @@ def test_init_finds_the_nodes_and_disks_of_the_lab(story: Story) -> None:
     pillar = yaml.safe_load(json.loads(done.stdout)["pillar"])["kvmha"]
     assert pillar["nodes"] == story.spec["nodes"]
     assert pillar["fencing"]["sbd"] == {"devices": sbd["devices"], "watchdog_module": "softdog"}
-    assert pillar["storage"]["filesystems"] == [{"type": "ocfs2"} | store | {"max_nodes": 8}]
+    proposed = "gfs2" if story.lab.spec.release.startswith("sles") else "ocfs2"
+    assert pillar["storage"]["filesystems"] == [{"type": proposed} | store | {"max_nodes": 8}]
 
 
 def test_pillar_with_mistakes_is_refused_before_any_node_is_asked(story: Story) -> None:

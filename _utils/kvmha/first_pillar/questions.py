@@ -179,7 +179,7 @@ def _disk(dialogue: Dialogue, draft: Draft) -> Draft:
 
 
 def _filesystem(dialogue: Dialogue, draft: Draft) -> Draft:
-    kinds = inventory.common([_FILESYSTEMS, *(host.filesystems for host in draft.hosts.values())])
+    kinds = inventory.common([*(host.filesystems for host in draft.hosts.values()), _FILESYSTEMS])
     if not kinds:
         raise KvmhaError("the hosts have no common cluster filesystem", hint="specify disk=none")
     choices = {kind: _FILESYSTEMS[kind] for kind in kinds}

@@ -26,6 +26,7 @@ class Platform:
     ``cluster_exporter`` is the service of ha_cluster_exporter, empty where there is no package;
     ``textfiles`` is the folder of node_exporter's textfiles. ``corosync`` is the major version of
     the package; an installed one is asked instead. ``sources`` say where the names are from.
+    ``kvmha.init`` proposes the first of the ``filesystems``.
     """
 
     name: str
@@ -107,7 +108,8 @@ SLES_15 = Platform(
     sources=(
         "the repository SLE-Product-HA15-SP7-Pool, as listed in crmsh/report/constants.py of crmsh",
         "SUSE's Administration Guide for High Availability 15 SP7, chapters OCFS2 and GFS2",
-        "the same guide for 15 SP6 (GFS2 is supported read-only)",
+        "its chapter GFS2 for 15 SP4 to SP6 (GFS2 is supported read-only)",
+        "https://github.com/SUSE/doc-sleha/pull/435 (SP7 fully supports GFS2, deprecates OCFS2)",
         "SUSE's spec file of libvirt 10 (modular daemons)",
     ),
 )
@@ -115,7 +117,7 @@ SLES_15 = Platform(
 SLES_15_SP6 = replace(
     SLES_15, libvirt_service="virtqemud", optional={**SLES_15.optional, **_SPLIT_LOCKD}
 )
-SLES_15_SP7 = replace(SLES_15_SP6, filesystems=Platform.filesystems, gfs2_from="")
+SLES_15_SP7 = replace(SLES_15_SP6, filesystems=("gfs2", "ocfs2", "xfs", "ext4"), gfs2_from="")
 LEAP_15 = replace(
     SLES_15,
     name="openSUSE Leap 15",
@@ -125,7 +127,7 @@ LEAP_15 = replace(
     sources=("the package names of SLES 15, on which Leap 15 is based",),
 )
 LEAP_15_6 = replace(
-    SLES_15_SP7, name=LEAP_15.name, packages=LEAP_15.packages, sources=LEAP_15.sources
+    LEAP_15, libvirt_service=SLES_15_SP6.libvirt_service, optional=SLES_15_SP6.optional
 )
 SLES_16 = replace(
     SLES_15_SP7,
@@ -150,7 +152,7 @@ SLES_16 = replace(
     },
     split_agents=True,
     sources=(
-        "SUSE's comparison of SUSE Linux 16 with 15 (GFS2 replaces OCFS2)",
+        "SUSE's release notes for High Availability 16.0 (GFS2 replaces OCFS2)",
         "SUSE's kernel updates for SLES 16.0 (dlm-kmp-default, gfs2-kmp-default)",
         "https://github.com/ClusterLabs/crmsh/pull/1462 (fence_sbd in place of external/sbd)",
     ),

@@ -17,8 +17,10 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError
+from kvmha.corosync import validate_version
 from kvmha.first_pillar import inventory
 from kvmha.first_pillar import system_master as system_init
+from kvmha.host import platforms
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_world import SaltWorld
@@ -234,6 +236,20 @@ def test_three_hosts_with_hardware_watchdogs_and_without_ocfs2(init, reports):
     assert (node.name, node.minion, node.links) == ("no", "no.example.com", ("192.168.56.103",))
     assert (spec.fencing.sbd.devices, spec.fencing.sbd.watchdog_module) == ((), "iTCO_wdt")
     assert spec.storage.filesystems[0].type == "gfs2"
+
+
+@pytest.mark.parametrize(
+    ("releases", "proposed"),
+    [("15.6 15.6", "ocfs2"), ("15.7 15.6", "ocfs2"), ("15.7 15.7", "gfs2"), ("16.0 16.0", "gfs2")],
+)
+def test_gfs2_is_proposed_where_suse_supports_writing_to_it(init, reports, releases, proposed):
+    for report, release in zip(reports.values(), releases.split(), strict=True):
+        grains = {"os_family": "Suse", "osmajorrelease": release[:2], "osrelease": release}
+        platform = platforms.for_grains(grains)
+        report.update(filesystems=list(platform.filesystems), corosync=platform.corosync)
+    spec = spec_of(init())
+    assert spec.storage.filesystems[0].type == proposed
+    assert validate_version.fitted(spec, platforms.SLES_16.corosync).corosync.transport == "knet"
 
 
 def test_all_obstacles_are_reported_at_once(init, reports):
