@@ -11,7 +11,7 @@ from kvmha.calls import system_node_calls as node_calls
 from kvmha.config_backup import objects as backup
 from kvmha.config_backup import system, system_node
 from kvmha.config_backup.system_seal import Keys
-from kvmha.config_backup.system_store import Store
+from kvmha.config_backup.system_store import Store, names_in
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
@@ -19,11 +19,19 @@ from kvmha.core.unknown import Unknown
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.salt_adapter.modules import own_path
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.spec.cluster import ClusterSpec
+
+_FOLDER = "backups"
 
 
-def store_of(master: Master) -> Store:
-    """Return the backups of the master's cluster."""
-    folder = master.folder_of(master.cluster(None)[1]) / "backups"
+def has_backups(master: Master, cluster: ClusterSpec) -> bool:
+    """Return True if there is a backup, which shows that Pacemaker has run. Needs no keys."""
+    return bool(names_in(master.folder_of(cluster) / _FOLDER))
+
+
+def store_of(master: Master, cluster: ClusterSpec | None = None) -> Store:
+    """Return the backups of ``cluster``, by default the master's."""
+    folder = master.folder_of(cluster or master.cluster(None)[1]) / _FOLDER
     return Store(folder, Keys.of_master(master.opts), master.opts.get("user", ""))
 
 

@@ -42,7 +42,7 @@ class Store:
 
     def names(self) -> list[str]:
         """Return the names of all backups, oldest first."""
-        return sorted(filter(_time_of, (path.stem for path in self.folder.glob("*Z.json"))))
+        return names_in(self.folder)
 
     def reason(self, name: str) -> str:
         """Return why the backup ``name`` was taken, or why it cannot be read."""
@@ -100,6 +100,11 @@ class Store:
         if backup := records.parse(_Backup, files.read(path), path, hint=_OTHER):
             return backup
         raise KvmhaError(f"{path} does not exist", hint=_LIST)
+
+
+def names_in(folder: Path) -> list[str]:
+    """Return the names of the backups in ``folder``, oldest first."""
+    return sorted(filter(_time_of, (path.stem for path in folder.glob("*Z.json"))))
 
 
 def _time_of(name: str) -> int:

@@ -15,6 +15,7 @@ from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_
 from kvmha.deployment import preflight as deployment_preflight
 from kvmha.deployment import system_failover as failover
 from kvmha.deployment import system_qdevice as qdevice
+from kvmha.deployment import system_reinstalled as reinstalled
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.due import due, everything
 from kvmha.deployment.node_steps import DOMAIN, MEMORY
@@ -69,9 +70,11 @@ def plan(
     pillar, cluster = master.cluster(spec)
     decided = master.run.deployment = Deployment()
     master.run.out = ()
-    listed, seen = steps(cluster), preflight.observe(master, cluster, pillar)
+    seen, unwanted = reinstalled.recognise(
+        master, cluster, preflight.observe(master, cluster, pillar)
+    )
     cluster_key.refuse_other_key(master, cluster, seen.answers)
-    snapshot = seen.snapshot
+    listed, snapshot = steps(cluster), seen.snapshot
     incidents.remember(master, snapshot)
     dead = [name for name in absence.dead(snapshot) if name not in snapshot.out_of_service]
     out = master.run.out = (*snapshot.out_of_service, *(dead if skip_dead else ()))
@@ -133,6 +136,7 @@ def plan(
         problems=[
             *unready,
             *unfit,
+            *unwanted,
             *obstacles,
             # The steps' own plans report a host or a disk that cannot be read.
             *(

@@ -38,10 +38,14 @@ def put(owner: Any, tag: str, name: str, value: str | None) -> str | None:
     return old
 
 
+def is_stopped(element: Any) -> bool:
+    """Return True if the target role of a resource is Stopped."""
+    return {role.get("value", "").lower() for role in element.xpath(_ROLE)} == {"stopped"}
+
+
 def mark_stopped(element: Any) -> bool:
     """Set the target role of a resource to Stopped; return False if it was so already."""
-    roles = element.xpath(_ROLE)
-    if roles and all(role.get("value", "").lower() == "stopped" for role in roles):
+    if is_stopped(element):
         return False
     put(element, "meta_attributes", "target-role", "Stopped")
     return True
