@@ -9,12 +9,13 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from types import TracebackType
 from typing import Any
 
 from kvmha.core import files
-from lab import control, evidence, needs, recipe, saltmaster, shell
+from lab import control, evidence, images, needs, recipe, saltmaster, shell
 from lab.build import build
 from lab.errors import LabError
 from lab.model import CHECKOUT, MAX_NODES, STATE_ROOT, LabSpec, check_name, paths_of
@@ -244,6 +245,21 @@ class Lab:
         """Replace a node by a new machine of the same name; wait until ssh answers."""
         self.ask("power", node=node, to="reinstall")
         self.on(node)
+
+    def reinstall_all(self, release: str) -> None:
+        """Replace all nodes by bare machines with ``release``; wait until ssh answers."""
+        image = images.image("bare", release, Path(self.spec.kernel))
+        spec = replace(
+            self.spec, release=release, kind="bare", image=str(image),
+            repository=str(images.roots(release) / "apt"),
+        )  # fmt: skip
+        spec.save()
+        shell.write_ssh_config(spec)
+        for node in spec.node_names:
+            self.ask("power", node=node, to="reinstall")
+            self.on(node, wait=False)
+        for node in spec.node_names:
+            self.node(node).wait()
 
     def freeze(self, node: str) -> None:
         """Stop a node in its tracks; it neither answers nor resets its connections."""

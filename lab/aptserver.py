@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import threading
-from functools import partial
+from collections.abc import Callable
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 from lab.model import MASTER_ADDRESS
@@ -24,7 +24,7 @@ class _Server(ThreadingHTTPServer):
     daemon_threads = True
 
 
-def serve_repository(folder: str) -> None:
-    """Serve ``folder`` as ``http://192.168.56.1/apt`` from a thread."""
-    server = _Server((MASTER_ADDRESS, 80), partial(_Quiet, directory=folder))
+def serve_repository(folder: Callable[[], str]) -> None:
+    """Serve the current ``folder()`` as ``http://192.168.56.1/apt`` from a thread."""
+    server = _Server((MASTER_ADDRESS, 80), lambda *request: _Quiet(*request, directory=folder()))
     threading.Thread(target=server.serve_forever, name="apt", daemon=True).start()

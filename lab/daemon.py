@@ -35,7 +35,7 @@ class Daemon:
         self._held = True
         network.create(map(node_number, spec.machines))
         create_disks(spec)
-        serve_repository(spec.repository)
+        serve_repository(lambda: LabSpec.read(spec.name).repository)
         saltmaster.write(spec)
         if spec.bmc:
             bmc.start(spec)

@@ -56,8 +56,9 @@ class Supervisor:
             self._changed.wait_for(lambda: self._process is None, timeout=10)
 
     def reinstall(self) -> None:
-        """Cut the power, and give the node a root disk as it was before its first boot."""
+        """Cut the power, and give the node a new root disk from the lab's current image."""
         self.off()
+        self._spec = LabSpec.read(self._spec.name)
         files.remove(self._spec.paths.cow(self.name))
 
     def kill(self) -> None:

@@ -9,10 +9,14 @@ from pathlib import Path
 import pytest
 from traces import eventually
 
-from lab import cache, chroot, images, needs, recipe, sources
+from kvmha.host import platforms
+from kvmha.host.desired_packages import packages_for
+from kvmha.pillar import load
+from lab import cache, chroot, images, needs, recipe, sources, suse
 from lab.api import Lab
 from lab.errors import LabError
 from lab.progress import Builds, shown
+from tests.pieces import pillars
 
 # What a system needs to be entered.
 FOLDERS = ("dev", "etc/ssl/certs", "home", "mnt", "proc", "run", "sys", "tmp", "usr")
@@ -22,6 +26,14 @@ FOLDERS = ("dev", "etc/ssl/certs", "home", "mnt", "proc", "run", "sys", "tmp", "
 def cached(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setenv("KVMHA_CACHE", str(tmp_path))
     return tmp_path
+
+
+@pytest.mark.parametrize("platform", [platforms.SLES_15_SP7, platforms.SLES_16])
+def test_the_stand_ins_for_sles_have_the_packages_of_their_pieces(platform) -> None:
+    offered = {suse.NAMES.get(name, name) for name in recipe.CLUSTER_PACKAGES}
+    offered |= {*suse.EMPTY, *(f"patterns-ha-{name}" for name in suse.PATTERNS)}
+    for pillar in (pillars.demo(), pillars.ready_for_sles_16()):
+        assert set(packages_for(platform, load(pillar["kvmha"]), ["virtlockd"])) <= offered
 
 
 def test_a_thing_is_made_once(cached: Path) -> None:

@@ -76,6 +76,9 @@ FURTHER = (
     Piece("sles-15", "the main job", _MAIN_JOB, replace(_BARE, release="sles-15")),
     Piece("sles-16", "the main job", _MAIN_JOB,
           replace(_BARE, release="sles-16", pillar=pillars.demo("gfs2", validate=_PROVEN))),
+    Piece("sles-15-to-16", "the hosts are reinstalled with the stand-in for SLES 16, by the manual",
+          live(sles_16=REST),
+          Site(pillars.ready_for_sles_16(), nodes=2, release="sles-15", becomes="sles-16")),
     *(Piece(f"from-{name}", f"the main job, installed from {source}",
             {"long/test_installed_main_job.py": [f"{name}]"]}, replace(_BARE, image="prepared"))
       for name, source in {"wheel": "the wheel", "git": "Git", "rpm": "the RPM"}.items()),

@@ -28,7 +28,8 @@ class Site:
     deployed: False leaves the first deployment to the tests. binding: the nodes get
     libvirt-python, so kvmha does not call virsh. booted: False leaves even the boot to the tests.
     uplinks: the nodes get the network of ``tests.cluster.uplinks``. nas: the protocol by which
-    each node mounts ``lab.nas``. namespaces: the lab is a ``NamespaceLab``.
+    each node mounts ``lab.nas``. namespaces: the lab is a ``NamespaceLab``. becomes: the release
+    with which the tests reinstall the nodes.
     """
 
     pillar: dict[str, Any] | Path
@@ -45,6 +46,7 @@ class Site:
     deployed: bool = True
     booted: bool = True
     namespaces: bool = False
+    becomes: str = ""
 
     @contextmanager
     def opened(self, name: str) -> Iterator[Story]:

@@ -159,6 +159,16 @@ def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) 
     return cluster(3, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=cib)
 
 
+def ready_for_sles_16() -> Pillar:
+    """Return two nodes with the Linux guest on GFS2, and db1 on a shared volume."""
+    group = {"name": "vg", "devices": [f"{DISK}lvm"], "access": "shared"}
+    groups = [group | {"volumes": [{"name": "db1", "size": "32MiB"}]}]
+    storage = {"filesystems": [_STORE | {"type": "gfs2"}], "lvm": _LVM, "volume_groups": groups}
+    db1 = _boot_sector("db1", {"volume": "vg/db1", "size": "32MiB"})
+    vms = [_linux("web1", 1) | {"migrate": True}, db1]
+    return cluster(2, storage=storage, libvirt=_LIBVIRT, vms=vms)
+
+
 def _san(alias: str) -> Pillar:
     """Return the lab's iSCSI target, whose first disk is ``alias`` and queues without a path."""
     target = {"iqn": san.TARGET, "portals": list(san.PORTALS), "user": san.USER, "secret": "san"}

@@ -54,7 +54,7 @@ def _unwanted_starts(master: Master, cluster: ClusterSpec) -> list[Problem]:
     try:
         root = cib.parse(f"<cib>{store.load(last)['cib']}</cib>")
     except KvmhaError as error:
-        text = f"cannot tell which VMs were stopped on purpose: {error.message}"
+        text = f"cannot check which VMs were stopped on purpose: {error.message}"
         hint = "set stopped: true for those VMs, and move that file away"
         return [Problem("", text, hint, REFUSED)]
     stopped = {it.get("id") for it in root.iter("primitive") if is_stopped(it)}
