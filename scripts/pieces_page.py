@@ -31,13 +31,18 @@ pieces. The core pieces, in bold, together show each promise of the [README](../
 
 def passes_in(text: str) -> Passes:
     """Return the passes that the page ``text`` records."""
-    rows = re.findall(r"^\| \**([\w-]+)\** \|.*\| (\S+) \| (\d+) \|$", text, re.MULTILINE)
+    rows = re.findall(r"^\| \**([\w.-]+)\** \|.*\| (\S+) \| (\d+) \|$", text, re.MULTILINE)
     return {name: (commit, int(minutes)) for name, commit, minutes in rows}
+
+
+def recorded() -> Passes:
+    """Return the passes that the checkout's page records."""
+    return passes_in((CHECKOUT / PATH).read_text(encoding="utf-8"))
 
 
 def page(new: Passes | None = None) -> str:
     """Return the page with its recorded passes, of which ``new`` replaces some."""
-    passes = {**passes_in((CHECKOUT / PATH).read_text(encoding="utf-8")), **(new or {})}
+    passes = {**recorded(), **(new or {})}
     return _HEAD + "".join(f"| {' | '.join(_row(piece, passes))} |\n" for piece in catalog.LONG)
 
 

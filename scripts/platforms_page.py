@@ -9,7 +9,7 @@ from pathlib import Path
 from kvmha.host import platforms
 from kvmha.host.platforms import Platform
 from kvmha.storage.schema import SHARED
-from scripts import tried_platforms
+from scripts import pieces_page, tried_platforms
 
 _TESTS = Path(__file__).resolve().parent.parent / "tests"
 
@@ -49,7 +49,7 @@ extension, whose repository provides the pattern and the kernel modules.
 | --- | --- | --- | --- | --- | --- |"""
 _LIBVIRT = """
 The column *libvirt* names the default daemon. If a host runs or has enabled the other one, kvmha
-uses that, and never starts both."""
+uses that, and never starts both. `kvmha.init` proposes the first of the cluster filesystems."""
 _SELINUX = """
 ## SELinux
 
@@ -69,7 +69,8 @@ def page() -> str:
     """Return the page, in Markdown."""
     known = {release.name: release.platform for release in platforms.RELEASES}
     lines = [_INTRODUCTION, *(_row(name, platform) for name, platform in known.items())]
-    lines += [_LIBVIRT, *tried_platforms.table(known, tried_platforms.marked(_TESTS)), _SELINUX]
+    tried = tried_platforms.table(known, tried_platforms.marked(_TESTS), pieces_page.recorded())
+    lines += [_LIBVIRT, *tried, _SELINUX]
     lines += ["", "## Required packages", ""]
     lines += [f"* {names}: {packages}" for names, packages in _alike(known, _always)]
     lines += ["", "## Packages for optional features", ""]

@@ -44,6 +44,8 @@ def run(piece: Piece) -> int:
             hint = f"python3 -m lab down --name {up[0]}"
             raise LabError(f"lab '{up[0]}' is up, and {piece.name} needs the machine", hint)
         build(site.image, site.release, SALT, site.kernel, lambda line: print(line, flush=True))
+        if site.becomes:
+            build("bare", site.becomes, SALT, site.kernel, lambda line: print(line, flush=True))
     pytest = [f"{piece.venv}/bin/python", "-m", "pytest"]
     if piece.chroot:
         pytest = ["./check", "--release", piece.chroot]
@@ -54,7 +56,8 @@ def run(piece: Piece) -> int:
         return status if status > 0 else 128 - status
     minutes = math.ceil((time.monotonic() - began) / 60)
     files.write(pieces_page.PATH, pieces_page.page({piece.name: (commit, minutes)}))
-    print(f"\n== {piece.name} passed on {commit} in {minutes} min. Commit {pieces_page.PATH}.")
+    print(f"\n== {piece.name} passed on {commit} in {minutes} min.")
+    print(f"Run scripts/generate, and commit {pieces_page.PATH} and the table of platforms.")
     if minutes > BUDGET:
         print(f"That is over the budget of {BUDGET}: split it in tests/pieces/catalog.py.")
     return 0
@@ -73,7 +76,8 @@ def _commit() -> str:
     def git(*words: str) -> str:
         return subprocess.check_output(["git", *words], text=True).strip()
 
-    changes = git("status", "--porcelain", "--", f":!{pieces_page.PATH}")
+    tables = (pieces_page.PATH, "docs/reference/platforms.md")
+    changes = git("status", "--porcelain", "--", *(f":!{path}" for path in tables))
     return git("rev-parse", "--short=8", "HEAD") + ("+" if changes else "")
 
 

@@ -12,15 +12,25 @@ from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+from tests.pieces import catalog
+from tests.pieces.piece import Piece
+
+_OF_CHECK = "Debian 12"
+_RELEASES = {
+    _OF_CHECK: "bookworm", "Debian 13": "trixie", "SLES 15 SP7": "sles-15", "SLES 16": "sles-16",
+}  # fmt: skip
 PARTS = ("grains", "packages", "corosync", "Pacemaker", "libvirt", "deployment")
 INTRODUCTION = """
 ## Test coverage by platform
 
+A test is listed if `./check` runs it, or if the [table of pieces](../../tests/pieces/README.md)
+records its pass on that platform. No test has run on real SLES: its pieces use stand-ins.
 *Deployment* means building a cluster from bare hosts and recovering a VM after a host loses
 power. Untested parts are based on the sources listed at the end of this page.
 
-| platform | tested with the real software | tested with a stand-in | not tested |
-| --- | --- | --- | --- |"""
+| platform | tested with the real software | tested with a stand-in | no such test has passed \
+| pieces that have passed |
+| --- | --- | --- | --- | --- |"""
 
 
 class Trial(NamedTuple):
@@ -33,18 +43,37 @@ class Trial(NamedTuple):
     test: str
 
 
-def table(platforms: Collection[str], trials: Collection[Trial]) -> Iterator[str]:
-    """Yield the section's lines. ValueError for a mark that names no platform or part."""
+def table(
+    platforms: Collection[str], trials: Collection[Trial], passed: Collection[str]
+) -> Iterator[str]:
+    """Yield the section's lines, given the names of the pieces that have ``passed``.
+
+    Raises ValueError for a mark that names no platform or part.
+    """
     for trial in trials:
         if trial.part not in PARTS or not set(trial.platforms) <= set(platforms):
             raise ValueError(f"{trial.test} tries {trial.part} on {trial.platforms}: unknown")
     yield INTRODUCTION
     for platform in platforms:
         own = [trial for part in PARTS for trial in trials if trial.part == part]
-        own = [trial for trial in own if platform in trial.platforms]
+        pieces = [it for it in catalog.LONG if it.name in passed and _runs_on(it, platform)]
+        own = [it for it in own if platform in it.platforms and _has_passed(it, platform, pieces)]
         rest = [part for part in PARTS if part not in {trial.part for trial in own}]
         cells = [_cell(own, is_real=True), _cell(own, is_real=False), ", ".join(rest)]
-        yield f"| {platform} | {' | '.join(cells)} |"
+        yield f"| {platform} | {' | '.join(cells)} | {', '.join(it.name for it in pieces)} |"
+
+
+def _runs_on(piece: Piece, platform: str) -> bool:
+    if site := piece.site:
+        return _RELEASES.get(platform) in (site.release, site.becomes)
+    return _RELEASES.get(platform) == (piece.chroot or _RELEASES[_OF_CHECK])
+
+
+def _has_passed(trial: Trial, platform: str, pieces: Collection[Piece]) -> bool:
+    """``./check`` has the programs and the lab of one platform, and the other stand-ins."""
+    needs_platform = trial.is_real or trial.test.startswith("tests/cluster/")
+    is_checked = platform == _OF_CHECK or not needs_platform
+    return is_checked or any(piece.takes(trial.test, catalog.ALL) for piece in pieces)
 
 
 def marked(tests: Path) -> list[Trial]:
