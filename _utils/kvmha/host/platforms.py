@@ -10,7 +10,6 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from kvmha.core.errors import KvmhaError
-from kvmha.spec.cluster import ClusterSpec
 
 
 @dataclass(frozen=True)
@@ -311,19 +310,6 @@ def _system(grains: Mapping[str, Any]) -> str:
         return "Ubuntu"
     families = {"Suse": "SLES", "Debian": "Debian", "RedHat": "RHEL"}
     return families.get(str(grains.get("os_family")), "")
-
-
-def libvirt_sockets(service: str, spec: ClusterSpec) -> tuple[str, ...]:
-    """Return the sockets on which libvirt's daemons are asked for what ``spec`` has.
-
-    ``service`` is the daemon for domains. The daemons end when idle and come back when asked.
-    Modular ones are one for domains, one for networks, one for pools.
-    """
-    names = [service]
-    if service != "libvirtd":
-        names += ["virtnetworkd"] if spec.libvirt.networks else []
-        names += ["virtstoraged"] if spec.libvirt.pools else []
-    return tuple(f"{name}.socket" for name in names)
 
 
 def _number(text: object) -> int:

@@ -84,7 +84,7 @@ def show(runner: Runner, names: Sequence[str]) -> dict[str, tuple[str, str, str]
 
 def properties(runner: Runner, names: Sequence[str], wanted: str) -> list[dict[str, str]]:
     """Return the properties ``wanted``, a list with commas, of each unit; with one systemctl."""
-    units = [name if "." in name else f"{name}.service" for name in names]
+    units = [_with_suffix(name) for name in names]
     output = runner.run(["systemctl", "show", f"--property={wanted}", *units], ok=None).stdout
     found = [values.pairs(block) for block in output.strip().split("\n\n")]
     return [*found, *({} for _ in units)][: len(units)]
@@ -95,9 +95,13 @@ def is_active(runner: Runner, unit: str) -> bool:
     return runner.run(["systemctl", "--quiet", "is-active", unit], ok=None).returncode == 0
 
 
-def is_masked(service: str) -> bool:
-    """Tell whether a service is masked; starts no program."""
-    return link(Path(UNIT_FOLDER, f"{service}.service")) == "/dev/null"
+def is_masked(unit: str) -> bool:
+    """Tell whether a unit is masked; starts no program."""
+    return link(Path(UNIT_FOLDER, _with_suffix(unit))) == "/dev/null"
+
+
+def _with_suffix(unit: str) -> str:
+    return unit if "." in unit else f"{unit}.service"
 
 
 def _changes(unit: Unit, state: tuple[str, str, str]) -> list[Change]:

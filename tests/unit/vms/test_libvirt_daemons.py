@@ -33,6 +33,8 @@ def both_installed(tmp_path, monkeypatch):
     for name in ("libvirtd", "virtqemud"):
         (tmp_path / f"{name}.service").touch()
     monkeypatch.setattr(daemons, "UNITS", (tmp_path,))
+    (tmp_path / "etc").mkdir()
+    monkeypatch.setattr(daemons.services, "UNIT_FOLDER", tmp_path / "etc")
 
 
 @pytest.mark.parametrize(
@@ -55,6 +57,25 @@ def test_the_daemon_in_use_wins_over_that_of_the_platform(release, units, expect
 def test_no_modular_socket_is_started_beside_libvirtd(example):
     spec, host = load(example("networks_pools")), Systemd({"libvirtd.service": RUNS})
     assert daemons.sockets(host, spec, sles("15.6")) == ("libvirtd.socket",)
+
+
+@pytest.mark.parametrize(
+    ("pillar", "installed", "masked", "expected"),
+    [
+        ("lab", "qemu network nwfilter secret proxy", "", "qemu network nwfilter secret"),
+        ("lab", "qemu network nodedev secret", "networkd.socket secretd.service", "qemu nodedev"),
+        ("networks_pools", "qemu", "", "qemu network storage"),
+        ("lab", "", "", "qemu network nodedev nwfilter secret storage"),
+    ],
+)
+def test_each_driver_gets_its_socket(pillar, installed, masked, expected, *, example, tmp_path):
+    (tmp_path / "virtqemud.service").unlink()
+    for driver in installed.split():
+        (tmp_path / f"virt{driver}d.service").touch()
+    for unit in masked.split():
+        (tmp_path / f"etc/virt{unit}").symlink_to("/dev/null")
+    sockets = daemons.sockets(Systemd({}), load(example(pillar)), sles("15.6"))
+    assert sockets == tuple(f"virt{driver}d.socket" for driver in expected.split())
 
 
 def test_systemd_is_not_asked_where_there_is_no_choice(tmp_path):

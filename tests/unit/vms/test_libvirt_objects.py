@@ -142,15 +142,6 @@ def test_a_pool_stands_before_its_volumes_and_what_leaves_comes_last(example):
     assert of_node(load(example("lab")))["libvirt"] == []
 
 
-def test_modular_daemons_are_asked_by_sockets_of_their_own(example):
-    spec, without = load(example("networks_pools")), load(example("lab"))
-    listed = platforms.libvirt_sockets
-    assert listed("libvirtd", spec) == ("libvirtd.socket",)
-    modular = ("virtqemud.socket", "virtnetworkd.socket", "virtstoraged.socket")
-    assert listed("virtqemud", spec) == modular
-    assert listed("virtqemud", without) == ("virtqemud.socket",)
-
-
 def test_a_network_in_which_libvirt_answers_needs_dnsmasq(example, changed):
     spec = load(example("networks_pools"))
     more = packages_for(platforms.DEBIAN, spec)[len(platforms.DEBIAN.packages) :]

@@ -17,6 +17,8 @@ from kvmha.spec.cluster import ClusterSpec
 
 UNITS = (Path("/usr/lib/systemd/system"), Path("/lib/systemd/system"))
 _OTHER = {"libvirtd": "virtqemud", "virtqemud": "libvirtd"}
+# virtqemud asks these for a domain's networks, host devices, filters, secrets and volumes.
+_DRIVERS = ("virtnetworkd", "virtnodedevd", "virtnwfilterd", "virtsecretd", "virtstoraged")
 
 
 def service(runner: Runner, grains: Mapping[str, Any]) -> str:
@@ -26,7 +28,7 @@ def service(runner: Runner, grains: Mapping[str, Any]) -> str:
     """
     usual = platforms.for_grains(grains).libvirt_service
     names = (usual, _OTHER[usual])
-    if not any((folder / f"{names[1]}.service").exists() for folder in UNITS):
+    if not _is_installed(names[1]):
         return usual
     units = services.show(runner, [unit for name in names for unit in (name, f"{name}.socket")])
 
@@ -39,5 +41,21 @@ def service(runner: Runner, grains: Mapping[str, Any]) -> str:
 
 
 def sockets(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the sockets on which this host's daemons are asked for what ``spec`` has."""
-    return platforms.libvirt_sockets(service(runner, grains), spec)
+    """Return the sockets of the daemons that ``spec`` needs, and of each unmasked driver.
+
+    SUSE's packages start none of them. Until libvirt is installed, all drivers are expected.
+    """
+    names = [service(runner, grains)]
+    if names == ["virtqemud"]:
+        needed = {"virtnetworkd": spec.libvirt.networks, "virtstoraged": spec.libvirt.pools}
+        is_bare = not _is_installed("virtqemud")
+        names += [name for name in _DRIVERS if is_bare or needed.get(name) or _is_usable(name)]
+    return tuple(f"{name}.socket" for name in names)
+
+
+def _is_usable(daemon: str) -> bool:
+    return _is_installed(daemon) and not any(map(services.is_masked, (daemon, f"{daemon}.socket")))
+
+
+def _is_installed(daemon: str) -> bool:
+    return any((folder / f"{daemon}.service").exists() for folder in UNITS)
