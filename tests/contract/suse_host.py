@@ -16,9 +16,12 @@ from typing import Any
 import salt.config
 import salt.loader
 
+from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.host import system_zypper as zypper
+from kvmha.operations.patch import system_node
+from kvmha.pillar import load
 
 ROOT = Path(__file__).parents[2]
 OS_RELEASE = """\
@@ -90,7 +93,15 @@ class Host:
         for name in {*names, *REQUIRES.values()}:
             required = [other for part, other in REQUIRES.items() if part in name]
             spec.append(PACKAGE.format(name, "".join(f"Requires: {other}" for other in required)))
-        self.write("all.spec", "".join(spec))
+        self._build("".join(spec))
+
+    def offer_update(self, name: str, script: str) -> None:
+        """Add a newer package to the repository, which runs ``script`` once it is installed."""
+        newer = SPEC.format(name).replace("Version: 1", "Version: 2")
+        self._build(f"{newer}%files\n%post\n{script}\n")
+
+    def _build(self, spec: str) -> None:
+        self.write("all.spec", spec)
         places = {"_rpmdir": self.folder / "packages", "_topdir": self.folder / "build"}
         defined = [f"--define={name} {path}" for name, path in places.items()]
         subprocess.run(
@@ -122,6 +133,10 @@ class Host:
         """Return why zypper cannot install ``missing`` at this moment, or nothing."""
         return self._python("prepare", missing)
 
+    def patch(self, pillar: dict[str, Any]) -> str:
+        """Plan and install the updates; return the error, or nothing."""
+        return self._python("patch", pillar)
+
     def _python(self, *arguments: Any) -> Any:
         self.write("arguments", json.dumps([str(self.folder), *arguments]))
         paths = f"PYTHONPATH={ROOT}:{ROOT / '_utils'}"
@@ -131,14 +146,34 @@ class Host:
         return json.loads(done.stdout.splitlines()[-1])
 
 
-def state(folder: str, pillar: dict[str, Any], test: bool) -> dict[str, Any]:
-    """Return what Salt's state for the cluster's packages returns; this is inside the host."""
+def _options(folder: str, pillar: dict[str, Any], test: bool) -> dict[str, Any]:
     opts = dict(salt.config.minion_config(None)) | {
         "id": "ha-host1", "test": test, "file_client": "local", "module_dirs": [str(ROOT)],
         "cachedir": f"{folder}/cache", "root_dir": folder, "extension_modules": "",
         "pillar": {"kvmha": pillar},
     }  # fmt: skip
     opts["grains"] = salt.loader.grains(opts)
+    return opts
+
+
+def patch(folder: str, pillar: dict[str, Any]) -> str:
+    """Run the node's part of ``kvmha.patch``; this is inside the host, which has no cluster."""
+    opts = _options(folder, pillar, False)
+    modules = salt.loader.minion_mods(opts, utils=salt.loader.utils(opts))
+    minion = Minion(grains=opts["grains"], salt=modules)
+    here = NodeContext(Runner(), load(pillar), "ha-host1", minion=minion)
+    system_node.refuse_in_service = lambda *_: None
+    try:
+        system_node.plan_updates(here)
+        system_node.update(here)
+    except KvmhaError as error:
+        return str(error)
+    return ""
+
+
+def state(folder: str, pillar: dict[str, Any], test: bool) -> dict[str, Any]:
+    """Return what Salt's state for the cluster's packages returns; this is inside the host."""
+    opts = _options(folder, pillar, test)
     utils = salt.loader.utils(opts)
     modules = salt.loader.minion_mods(opts, utils=utils)
     states = salt.loader.states(opts, modules, utils, {})
@@ -156,4 +191,4 @@ def prepare(_: str, missing: list[str]) -> str:
 
 if __name__ == "__main__":
     place, what, *given = json.loads(Path(sys.argv[1]).read_text())
-    print(json.dumps({"state": state, "prepare": prepare}[what](place, *given)))
+    print(json.dumps({"state": state, "prepare": prepare, "patch": patch}[what](place, *given)))

@@ -20,11 +20,6 @@ pytestmark = pytest.mark.tries(
     on=["SLES 15 SP7", "SLES 16"],
 )
 
-# As the real one it installs below a read-only /usr; ours has no snapshot to boot into.
-TRANSACTIONAL = (
-    '#!/bin/sh\n[ "$1 $2" = "--non-interactive pkg" ] && shift 2 && exec zypper -n "$@"\n'
-)
-
 
 @pytest.fixture(name="pillar")
 def example_pillar(example):
@@ -67,17 +62,16 @@ def test_each_refusal_names_the_command_that_leads_on(pillar, tmp_path):
         assert refused["comment"].startswith("locked packages: sbd (")
         assert way_out(refused) == "zypper removelock 'sb*'"
         host.run(way_out(refused))
+        assert host.install(pillar)["result"] is True
 
-        host.write("usr/sbin/transactional-update", TRANSACTIONAL, 0o755)
+
+@pytest.mark.slow
+def test_an_immutable_host_is_refused_even_with_all_packages(pillar, tmp_path):
+    with make_host(tmp_path, pillar) as host:
+        host.run("rpm -U --force --noscripts packages/*/*.rpm")
+        host.write("usr/sbin/transactional-update", "")  # a stand-in
         host.run("mount -t overlay -o lowerdir=$PWD/usr:/usr overlay /usr")  # read-only
-        refused = host.install(pillar, test=True)
-        assert refused["comment"].startswith(
-            "packages are missing on this immutable host: patterns-ha-ha_sles"
-        )
-        command, _, reboot = way_out(refused).partition(" && ")
-        assert reboot == "systemctl reboot"
-        host.run(command)
-        assert host.install(pillar)["changes"] == {}
+        assert "writable root filesystem" in way_out(host.install(pillar, test=True))
 
 
 def test_the_plan_names_a_kernel_that_a_module_package_brings(pillar, tmp_path):
@@ -95,6 +89,18 @@ def test_a_broken_repository_stops_nothing_that_others_have(pillar, tmp_path):
         host.write("etc/zypp/repos.d/broken.repo", BROKEN)
         installed = host.install(pillar)
         assert installed["result"] is True, installed["comment"]
+
+
+@pytest.mark.slow
+def test_an_update_explains_a_broken_repository_and_a_failed_script(pillar, tmp_path):
+    with make_host(tmp_path, pillar) as host:
+        host.run("rpm -i packages/*/sbd-*.rpm")
+        host.offer_update("sbd", script="exit 1")
+        host.write("etc/zypp/repos.d/broken.repo", BROKEN)
+        assert "cannot refresh all repositories: broken (" in host.patch(pillar)
+        host.run("zypper modifyrepo --disable broken")
+        assert "updated 1 package(s), but the script of a package failed" in host.patch(pillar)
+        assert host.patch(pillar) == ""
 
 
 def test_who_has_the_repository_is_told(pillar, tmp_path):

@@ -14,8 +14,8 @@ from kvmha.host import system_zypper as zypper
 
 def plan(needed: Iterable[str], present: Collection[str], modules: list[str]) -> Plan:
     """Return what to install; with nothing, refuse while the kernel ``modules`` await a reboot."""
+    zypper.refuse_immutable()
     todo = packages.plan(needed, present)
-    zypper.refuse_immutable(packages.missing(todo))
     if not todo:
         kernel.refuse_until_reboot(modules)
     return todo

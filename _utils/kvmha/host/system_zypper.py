@@ -1,4 +1,4 @@
-"""Installing packages on SUSE: what stops zypper, found before Salt calls it, with the way out.
+"""Installing and updating packages on SUSE: what stops zypper, with the way out.
 
 Salt's own module waits for a locked package manager for ever, and repeats zypper's words.
 """
@@ -10,6 +10,7 @@ import platform
 import re
 import shlex
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from fnmatch import fnmatchcase
 from pathlib import Path
 
@@ -26,6 +27,10 @@ _INSTALL = ("install", "--dry-run", "--auto-agree-with-licenses", "--name")
 # zypper(8), EXIT CODES: 100 to 103 are news, 106 and 107 warnings, as of a repository that was
 # skipped; 7 is a lock.
 _FINE, _LOCKED = (0, 100, 101, 102, 103, 106, 107), 7
+_WARNINGS = {
+    106: ("it skipped a repository that it cannot read", "find it with `zypper refresh`"),
+    107: ("the script of a package failed", "read its output in /var/log/zypp/history"),
+}
 _MANAGED_BY = re.compile(r"locked by the application with pid (\d+) \((.*)\)")
 _HELD = re.compile(r"remove lock to allow \w+ of (\S+)-[^-\s]+-[^-\s]+")
 _NOT_OFFERED = re.compile(r"(?:Package '|No provider of ')(.+?)(?:' not found|' found)\.")
@@ -36,14 +41,38 @@ _KERNEL = re.compile(r"kernel-(?:default|64kb|azure|kvmsmall|rt)(?:-base)?(?:-\d
 _NO_PROGRAMS = re.compile(r"debug|source", re.IGNORECASE)
 
 
-def refuse_immutable(missing: Sequence[str]) -> None:
-    """Raise KvmhaError where packages are installed into a new snapshot, for the next boot."""
-    if missing and Path(TRANSACTIONAL).exists() and os.statvfs("/usr").f_flag & os.ST_RDONLY:
+def refuse_immutable() -> None:
+    """Raise KvmhaError on a host whose /usr changes only with a new snapshot."""
+    if Path(TRANSACTIONAL).exists() and os.statvfs("/usr").f_flag & os.ST_RDONLY:
         raise KvmhaError(
-            f"packages are missing on this immutable host: {', '.join(missing)}",
-            hint=f"transactional-update --non-interactive pkg install {shlex.join(missing)}"
-            " && systemctl reboot",
+            "this host is immutable, but kvmha must write its resource agents to /usr/lib/ocf",
+            hint="install the host with a writable root filesystem, not as a transactional server",
         )
+
+
+def refresh_for_updates(runner: Runner, seconds: float) -> None:
+    """Refresh the repositories; raise KvmhaError if the updates of one would be missed."""
+    refreshed = _refresh(runner, min(seconds, 600), seconds)
+    if refreshed.returncode:
+        cause = ", ".join(_UNREADABLE.findall(refreshed.output)) or refreshed.output
+        hint = "`zypper refresh` shows why; repair the repository, or disable it"
+        raise KvmhaError(f"zypper cannot refresh all repositories: {cause}", hint=hint)
+
+
+@contextmanager
+def explaining_warnings() -> Iterator[None]:
+    """Explain the warnings of zypper, for which ``pkg.upgrade`` raises as if it had failed."""
+    try:
+        yield
+    except Exception as error:  # Salt's CommandExecutionError: the library loads without Salt
+        match getattr(error, "info", None):
+            case {"result": {"retcode": status}, "changes": changes} if status in _WARNINGS:
+                cause, step = _WARNINGS[status]
+                raise KvmhaError(
+                    f"zypper has updated {len(changes)} package(s), but {cause}",
+                    hint=f"{step}; the host stays in maintenance until you repeat the command",
+                ) from None
+        raise
 
 
 def prepare(

@@ -15,6 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.host import system_packages as packages
 from kvmha.host import system_services as services
+from kvmha.host import system_zypper as zypper
 from kvmha.vms.libvirt.system_client import Libvirt
 
 REBOOT = "host:reboot"
@@ -60,7 +61,9 @@ def refuse_in_service(runner: Runner, name: str) -> None:
 def plan_updates(here: NodeContext) -> Plan:
     """Refresh the package lists, and return the updates."""
     salt, limit = here.minion.salt, here.cluster.deadlines.packages
-    offered = packages.in_time(limit, lambda: salt["pkg.list_upgrades"](refresh=True))
+    if is_suse := here.minion.grains["os_family"] == "Suse":
+        zypper.refresh_for_updates(here.runner, limit / 1000)
+    offered = packages.in_time(limit, lambda: salt["pkg.list_upgrades"](refresh=not is_suse))
     return plan(salt["pkg.list_pkgs"](), offered)
 
 
@@ -72,7 +75,8 @@ def update(here: NodeContext) -> Updated:
     if here.minion.grains["os_family"] == "Debian":
         packages.mend_dpkg(here.runner)
         options["dist_upgrade"] = True  # a new kernel is a new package there
-    changed = packages.in_time(limit, lambda: salt["pkg.upgrade"](refresh=False, **options))
+    with zypper.explaining_warnings():
+        changed = packages.in_time(limit, lambda: salt["pkg.upgrade"](refresh=False, **options))
     return Updated(len(changed), needs_reboot=bool(plan({}, {})))
 
 
