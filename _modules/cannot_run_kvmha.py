@@ -37,7 +37,7 @@ def _reason() -> str:
         version = "{}.{}".format(*sys.version_info)
         return f"kvmha needs Python 3.10 or newer, and Salt has {version} here: {_newer_python()}"
     try:
-        import lxml  # noqa: F401, PLC0415
+        import lxml.etree  # noqa: F401, PLC0415
     except ImportError:
         return f"kvmha needs lxml in Salt's Python: {_install_lxml()}"
     try:
@@ -86,6 +86,13 @@ def _newer_python() -> str:
 
 
 def _install_lxml() -> str:
+    if _ON_SERVER:  # its container has no repositories, and gets a new /usr with each update
+        download = "pip download --only-binary :all: --python-version {}.{} lxml"
+        return (
+            f"run `{download.format(*sys.version_info)}` on another machine, copy that file to "
+            f"/root/lxml.whl on the server, run `{sys.executable} -m zipfile -e /root/lxml.whl "
+            "/srv/salt/kvmha-lxml/_utils` there, then restart Salt"
+        )
     if _is_packaged():
         for program, command in _PACKAGES.items():
             if which(program):

@@ -8,12 +8,15 @@ from __future__ import annotations
 import ast
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
+import lxml
 import pytest
+import yaml
 
 from kvmha import __version__
 from tests.salt.conftest import ROOT
@@ -188,3 +191,28 @@ def test_nothing_is_synced_or_replaced_on_a_server_of_suse_multi_linux_manager(t
     assert "reinstall the package kvmha-formula" in line
     (line,) = answers(tmp_path, f"{ONLY.format('zypper')}; {OLD}; sys.prefix = '/usr'", code)
     assert "server versions 5.1 and later include it" in line
+
+
+@pytest.mark.slow
+def test_a_server_gets_its_lxml_on_a_volume(tmp_path):
+    """Stand-ins: a Python with all our packages but lxml, and our lxml as the wheel."""
+    subprocess.run([ROOT / "packaging/install", tmp_path], check=True)
+    settings = yaml.safe_load((tmp_path / "etc/salt/master.d/zz-kvmha.conf").read_text())
+    site, others = Path(lxml.__file__).parents[1], tmp_path / "site"
+    others.mkdir()
+    for package in set(site.iterdir()) - {site / "lxml"}:
+        (others / package.name).symlink_to(package)
+    server = f"""
+sys.path[sys.path.index("{site}")] = "{others}"
+opts["module_dirs"] = {[f"{tmp_path}{folder}" for folder in settings["module_dirs"]]}
+"""
+    (line,) = answers(tmp_path, server)
+    *program, _, folder = re.findall("`(.*?)`", line)[-1].split()
+    wheel = shutil.make_archive(tmp_path / "lxml", "zip", site, "lxml")
+    subprocess.run([*program, wheel, f"{tmp_path}{folder}"], check=True)
+    (answer,) = answers(tmp_path, f"{server}names = [('_runners', 'kvmha.validate_pillar')]")
+    assert "a name" in answer
+
+    (compiled,) = Path(f"{tmp_path}{folder}").glob("lxml/etree.*.so")
+    compiled.unlink()  # as for a server whose update has brought another Python
+    assert answers(tmp_path, server) == {line}

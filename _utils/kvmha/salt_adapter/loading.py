@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
-import lxml  # noqa: F401 - all modules import this file: without lxml none is loaded
+import lxml.etree  # noqa: F401 - all modules import this file: without lxml none is loaded
 
 import kvmha
 
