@@ -10,6 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+import salt.loader
+import yaml
 
 from tests.salt import managed
 
@@ -72,3 +74,9 @@ def test_salt_run_takes_the_cluster_from_its_form(server):
     assert f"minion={NODES[0]} (alpha) or minion=b1 (beta)" in problem
     status = run("status", f"minion={NODES[1]}", "drift=False", "silent=120")
     assert [node["answered"] for node in status["snapshot"]["nodes"]] == [True, True, True]
+
+
+def test_the_top_file_matches_no_minion_and_logs_no_error(make_opts, caplog):
+    (target,) = yaml.safe_load((managed.ROOT / "packaging/top.sls").read_text())["kvmha"]
+    assert not salt.loader.matchers(make_opts(OTHER, {}))["compound_match.match"](target)
+    assert target not in "".join(it.message for it in caplog.records if it.levelname == "ERROR")
