@@ -43,6 +43,11 @@ class Filesystem:
     )
 
     @property
+    def shares_labels(self) -> bool:
+        """True if other hosts see at once when one changes the SELinux label of a file."""
+        return self.type == "gfs2" and ",context=" not in f",{self.options}"
+
+    @property
     def is_shared(self) -> bool:
         """Whether all nodes mount it at once."""
         return self.type in SHARED

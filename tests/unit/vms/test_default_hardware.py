@@ -12,7 +12,7 @@ from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import generation
 from kvmha.vms.domain import live as domain_live
-from kvmha.vms.domain.hardware import Offer
+from kvmha.vms.domain.hardware import Offer, offer
 from kvmha.vms.format_image import Image
 from tests.conftest import ROOT
 
@@ -228,3 +228,35 @@ def test_an_older_windows_gets_socket_and_generation_id_only_on_request(changed)
     spec = load(changed(pillar, {"vms[0].vcpus": 4, "vms[0].domain": both}))
     text = build.desired_xml(spec, spec.vms[0], observed)
     assert (genid(text), topology(text)) == (FIRST_ID, [1, 4, 1])
+
+
+SECMODEL = """<capabilities><host><secmodel><model>{}</model><doi>0</doi>
+<baselabel type='kvm'>{}</baselabel></secmodel></host></capabilities>"""
+SELINUX = {"ha-host1": offer(SECMODEL.format("selinux", "system_u:system_r:svirt_t:s0"), {})}
+ONLY_DAC = {"ha-host2": offer(SECMODEL.format("dac", "+107:+107"), {})}
+ON_GFS2 = {"storage.filesystems[0].type": "gfs2", "vms[0].migrate": True}
+
+
+def test_a_new_vm_that_migrates_on_gfs2_keeps_a_static_label_of_its_own(stored):
+    text = stored(ON_GFS2, offers=SELINUX)
+    label = domain.parse(text).findtext("seclabel[@type='static'][@relabel='yes']/label")
+    assert label == "system_u:system_r:svirt_t:s0:c727,c774"
+    assert label not in stored(ON_GFS2 | {"vms[0].name": "db2"}, offers=SELINUX)
+    assert stored(ON_GFS2, text, {}) == text
+    replaced = domain.parse(stored(ON_GFS2 | {"vms[0].domain.seclabels": [{"type": "none"}]}, text))
+    assert [(it.attrib, len(it)) for it in replaced.iter("seclabel")] == [({"type": "none"}, 0)]
+
+
+@pytest.mark.parametrize(
+    ("changes", "offers"),
+    [
+        ({}, ONLY_DAC),
+        ({}, SELINUX | ONLY_DAC),
+        ({"vms[0].migrate": False}, SELINUX),
+        ({"storage.filesystems[0].type": "ocfs2"}, SELINUX),
+        ({"libvirt.qemu_conf": {"security_default_confined": 0}}, SELINUX),
+    ],
+)
+def test_no_other_vm_gets_a_label_then_or_later(stored, changes, offers):
+    text = stored(ON_GFS2 | changes, offers=offers)
+    assert "seclabel" not in text + stored(ON_GFS2 | {"vms[0].vcpus": 4}, text, SELINUX)

@@ -19,7 +19,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import desired_monitor
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import desired_hardware, generation, overlays, pci
+from kvmha.vms.domain import desired_hardware, desired_label, generation, overlays, pci
 from kvmha.vms.domain import desired_xml as domain_desired_xml
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
@@ -152,6 +152,7 @@ def complete(
     hardware = desired_hardware.choose(spec, vm, result, stored, offers)
     if hardware:
         desired_hardware.add(root, named, hardware, stored, _console_log(spec, vm))
+        desired_label.add(root, spec, vm, stored, offers or {})
         result = _with_settings(root, vm)
     generation.keep(result, stored, is_preview=offers is None)
     if stored is None:

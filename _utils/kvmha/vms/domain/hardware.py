@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields
 
 from lxml import etree
 
@@ -56,10 +56,11 @@ class Hardware:
 
 @dataclass(frozen=True)
 class Offer:
-    """What one host can run: machine types, and CPU models for each hypervisor."""
+    """What one host can run: machine types, and CPU models and SELinux label by hypervisor."""
 
     machines: Sequence[str]
     cpus: Mapping[str, Sequence[str]]
+    labels: Mapping[str, str] = field(default_factory=dict)
 
 
 # The offer of each host that may run a VM; None for a host that has recorded none.
@@ -75,6 +76,10 @@ def offer(capabilities: str, by_hypervisor: Mapping[str, str]) -> Offer:
         cpus={
             kind: sorted(map(str, xml_text.parse(text, "virsh domcapabilities").xpath(usable)))
             for kind, text in by_hypervisor.items()
+        },
+        labels={
+            label.get("type"): label.text
+            for label in host.xpath("host/secmodel[model='selinux']/baselabel[@type][text()]")
         },
     )
 
@@ -125,7 +130,7 @@ def recorded(root: Element | None) -> Hardware | None:
     element = None if root is None else root.find(f"metadata/{_RECORD}")
     if element is None:
         return None
-    return Hardware(*(element.get(field.name, "") for field in fields(Hardware)))
+    return Hardware(*(element.get(item.name, "") for item in fields(Hardware)))
 
 
 def record(root: Element, hardware: Hardware) -> None:

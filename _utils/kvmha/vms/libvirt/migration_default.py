@@ -78,8 +78,7 @@ def _shares_storage(spec: ClusterSpec, vm: Vm, root: Any) -> bool:
     shared = [
         item
         for item in spec.storage.filesystems
-        if item.is_shared
-        and (item.type != "gfs2" or keeps_label or ",context=" in f",{item.options}")
+        if item.is_shared and (keeps_label or not item.shares_labels)
     ]
     mounts = tuple(f"{item.mount}/" for item in shared)
     files = [] if root is None else root.xpath(f"{_WRITABLE}/source/@file")

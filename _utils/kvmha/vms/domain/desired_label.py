@@ -1,0 +1,46 @@
+"""The static SELinux label with which a new VM can migrate on GFS2.
+
+With a dynamic one, the target would relabel the disks while the guest still runs on the source.
+libvirt does not start a domain with an SELinux label on a host without SELinux.
+"""
+
+from __future__ import annotations
+
+import zlib
+
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.format import Element
+from kvmha.vms.domain.hardware import Offers
+from kvmha.vms.schema import Vm
+
+_CATEGORIES = 1024
+
+
+def add(root: Element, spec: ClusterSpec, vm: Vm, stored: Element | None, offers: Offers) -> None:
+    """Label a new VM that needs it, and keep that label until the pillar has ``seclabels``."""
+    if vm.domain and vm.domain.seclabels:
+        return
+    categories, label = _categories(f"{spec.cluster.first_name}/{vm.name}"), ""
+    if stored is None:
+        bases = {host.labels.get(vm.type) for host in offers.values() if host}
+        if len(bases) == 1 and all(bases) and _is_needed(spec, vm):
+            label = f"{bases.pop()}{categories}"
+    elif stored.get("type") == vm.type:  # emulation needs another type of label
+        label = stored.findtext("seclabel[@type='static']/label", "")
+    if label.endswith(categories):
+        element = domain.add(root, "seclabel", type="static", model="selinux", relabel="yes")
+        domain.add(element, "label", label)
+
+
+def _is_needed(spec: ClusterSpec, vm: Vm) -> bool:
+    used = filter(None, (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)))
+    is_confined = spec.libvirt.qemu_conf.get("security_default_confined", 1)
+    return bool(vm.migrate and is_confined) and any(item.shares_labels for item in used)
+
+
+def _categories(name: str) -> str:
+    """Return two different categories for ``name``, as the end of a label."""
+    rest, first = divmod(zlib.crc32(name.encode()), _CATEGORIES)
+    second = (first + 1 + rest % (_CATEGORIES - 1)) % _CATEGORIES
+    return f":c{min(first, second)},c{max(first, second)}"
