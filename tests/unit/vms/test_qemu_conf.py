@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import pytest
+import yaml
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Disruption
+from kvmha.pillar import load
 from kvmha.vms.libvirt import format_conf as qemu_conf
+from kvmha.vms.libvirt.desired import Observed, desired_qemu_conf, plan
+from tests.conftest import ROOT
 
 SHIPPED = """\
 # Master configuration file for the QEMU driver.
@@ -103,3 +107,13 @@ def test_the_last_of_equal_keys_is_the_one_that_counts():
 def test_what_libvirt_would_not_read_is_refused_with_its_line(text, message):
     with pytest.raises(KvmhaError, match=message):
         qemu_conf.parse(text)
+
+
+def test_guests_on_suse_are_confined_only_by_the_setting_of_the_manual(example):
+    section = (ROOT / "docs/how-to/selinux.md").read_text().partition("## AppArmor")[2]
+    setting = yaml.safe_load(section.split("```")[1].removeprefix("yaml"))["kvmha"]
+    host = Observed("#security_default_confined = 1\n", running=["web1"])
+    assert desired_qemu_conf(load(example("lab") | {"libvirt": {}}), host) is None
+    spec = load(example("lab") | setting)
+    assert qemu_conf.parse(desired_qemu_conf(spec, host)) == {"security_default_confined": 1}
+    assert plan(spec, "virtqemud", host).disruption == Disruption.RELOAD
