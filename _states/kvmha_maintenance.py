@@ -1,10 +1,11 @@
-"""Remove nodes, set up the qdevice and apply cluster-wide changes in a running cluster."""
+"""Remove nodes and filesystems, set up the qdevice and apply cluster-wide changes."""
 
 from collections.abc import Callable
 from typing import Any
 
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.operations.cluster_wide import system_master as cluster_wide
+from kvmha.operations.filesystem_removal import system_master as filesystem_removal
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import converged, when_due
@@ -72,3 +73,18 @@ def changed_together(name: str, allow: str = "reload") -> dict[str, Any]:
           kvmha_maintenance.changed_together: []
     """
     return cluster_wide.as_state(Master.of_state(__opts__, __pillar__, __context__), name, allow)
+
+
+@when_due
+def filesystems_removed(name: str, allow: str = "reload") -> dict[str, Any]:
+    """Unmount the filesystems that have left the pillar, and keep their data. Runs on the master.
+
+    Needs *resource_restart*. A filesystem that is in use is refused.
+
+    .. code-block:: yaml
+
+        Filesystems that left the pillar are unmounted:
+          kvmha_maintenance.filesystems_removed: []
+    """
+    master = Master.of_state(__opts__, __pillar__, __context__)
+    return master.converged(name, filesystem_removal.plan, filesystem_removal.apply, allow=allow)

@@ -28,3 +28,19 @@ def lockspace_made(
           virtlockd.lockspace_made: []
     """
     return converged(__salt__, __opts__, name, "virtlockd.lockspace_plan", spec, allow=allow)
+
+
+def leases_moved(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
+    """Ensure that this host and its running VMs use the lockspace, after that has moved.
+
+    :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
+    :param str allow: Highest permitted impact. Default: ``reload``.
+
+    .. code-block:: yaml
+
+        Move the leases:
+          virtlockd.leases_moved: []
+    """
+    return converged(__salt__, __opts__, name, "virtlockd.leases_plan", spec, allow=allow)

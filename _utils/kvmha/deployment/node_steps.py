@@ -91,6 +91,12 @@ DISKS = Step(
     reads_storage=True,
     due_with=("libvirt_disk.current", "libvirt_disk.rescanned", *VOLUMES.due_with, RUNNING_VM),
 )
+LEASES = Step(
+    "The host's disk leases are in the lockspace",
+    "virtlockd.leases_moved",
+    "virtlockd.leases_plan",
+    reads_storage=True,
+)
 RUNNING_VMS = Step(
     "Running VMs have the changes that need no restart",
     "libvirt_domain.running_updated",

@@ -135,6 +135,10 @@ def _fencing() -> _Rows:
 def _storage(spec: ClusterSpec) -> _Rows:
     is_empty = not (spec.storage.filesystems or spec.storage.volume_groups or spec.vms)
     return (
+        MasterStep(
+            "Filesystems that left the pillar are unmounted",
+            "kvmha_maintenance.filesystems_removed",
+        ),
         NodeSls(
             "Shared filesystems are in the cluster",
             "storage",
@@ -203,7 +207,7 @@ def _vms(spec: ClusterSpec) -> _Rows:
         NodeSls(
             "Running VMs are changed",
             "live",
-            (node_steps.RUNNING_VMS,),
+            (node_steps.LEASES, node_steps.RUNNING_VMS),
             needs=("running", VMS_RUN),
             is_foreseen=not spec.vms,
         ),

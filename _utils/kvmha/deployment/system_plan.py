@@ -41,6 +41,7 @@ from kvmha.observing.problems.grouping import by_node
 from kvmha.observing.problems.status import combined
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
+from kvmha.operations.filesystem_removal import system_master as filesystem_removal
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.salt_adapter.master_pillar import doubtful
@@ -161,7 +162,7 @@ def plan(
                 if skip_dead
             ),
         ],
-        kept=kept.lines(address for answer in planned.values() for address in answer.kept),
+        kept=_kept(planned, whole.whole),
         pending=[vm for vm, _ in waiting],
         running=[
             *(line.text(planned) for line in cluster_plan.joined([restarts], Allowance()).lines),
@@ -171,6 +172,12 @@ def plan(
         health=[*broken, *(_health(cluster, seen, names) if is_up else ())],
         cluster=cluster,
     )
+
+
+def _kept(planned: Answers, todo: Plan) -> list[str]:
+    """Return the lines for what is not in the pillar, unless a step of the master removes it."""
+    changed = {change.address for change in todo.changes}
+    return kept.lines(it for answer in planned.values() for it in answer.kept if it not in changed)
 
 
 def _ignores_memory(snapshot: Snapshot) -> bool:
@@ -297,6 +304,8 @@ class _MasterSteps:
                 part = self._part(lambda: Plan.from_dict(cluster_wide_master.plan(master)))
             case "kvmha.restarted":
                 part = self._part(lambda: restart.of_nodes(master, pillar, cluster, of_nodes.plans))
+            case "kvmha_maintenance.filesystems_removed":
+                part = self._part(lambda: filesystem_removal.of_job(job))
             case "kvmha.migration_keys_known" if has_all:
                 part = self._keys(lambda: migration.of_answers(master, cluster, self.planned))
             case "kvmha.failover_proven":

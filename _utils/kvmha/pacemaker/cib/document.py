@@ -32,6 +32,7 @@ KEPT = "kvmha-kept"
 SECRET = "kvmha-secret"
 
 KEEP = "location-keep-vms"  # keeps a VM on its host after a failed migration
+LEASE_TIES = ("order-leases-", "colocation-leases-")  # exist while the disk leases move
 UPLINK = "location-uplink-"  # begins the ids of the rules that draw VMs to hosts with their uplinks
 
 

@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.pacemaker.cib import thresholds
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.cib.document import DesiredCib
+from kvmha.pacemaker.cib.document import LEASE_TIES, DesiredCib
 from kvmha.pacemaker.cib.edits import Edits
 from kvmha.pacemaker.cib.ids import REFERENCES
 from kvmha.pacemaker.cib.match import (
@@ -62,6 +62,8 @@ class Removal(Edits):
         """Tell whether a resource, or what is said of nothing but such, is left to another step."""
         if element.tag == "expression":
             return element.get("attribute") in self.desired.aside
+        if element.get("id", "").startswith(LEASE_TIES) and not self.goes_with_another(element):
+            return True
         ids = {element.get("id")} if element.tag in RESOURCES else dependents(element)
         return bool(ids) and ids <= self.desired.aside
 

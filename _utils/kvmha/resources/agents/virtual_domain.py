@@ -222,8 +222,17 @@ await_guest() { # until second $1 of this action, while QEMU lives
     done
 }
 
+# Completes `forward` in vms/leases/system_lockspace.py, if its host has died between two renames.
+mend_lockspace() {
+    local text pattern=$'\nfile_lockspace_dir = "([^"]+)"'
+    read -rd '' text < /etc/libvirt/qemu-lockd.conf
+    [[ $'\n'$text =~ $pattern && ! -e ${BASH_REMATCH[1]} ]] &&
+        mv -T "${BASH_REMATCH[1]}-next" "${BASH_REMATCH[1]}"
+} 2> /dev/null
+
 # The stock agent deals with a domain that libvirt has already, and waits for an absent libvirt.
 create() {
+    mend_lockspace
     if has_order && ! needs_stock && [[ ! -e $running && ! -e $defined && -r $shared_xml ]]; then
         within $((limit - SECONDS - 3)) virsh --quiet --connect "$uri" create "$shared_xml"
         local status=$? pattern='connect to the hypervisor|domain .* already'

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.schema import Filesystem
 from kvmha.vms.libvirt import desired_shutdown, format_conf
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
 
@@ -80,6 +81,20 @@ def lockspace(mount: str) -> str:
     return f"{mount}/.virtlockd"
 
 
+def former_lockspace(spec: ClusterSpec, observed: Observed) -> Filesystem | None:
+    """Return the filesystem that this host's leases have yet to leave: see ``vms.leases``."""
+    if spec.lockspace is None or not uses_virtlockd(observed.qemu_conf or ""):
+        return None
+    folder = format_conf.parse(observed.lockd_conf or "").get("file_lockspace_dir")
+    others = (it for it in spec.storage.lease_filesystems if it != spec.lockspace)
+    return next((it for it in others if lockspace(it.mount) == folder), None)
+
+
+def _lockd_for_now(spec: ClusterSpec, observed: Observed) -> _Settings:
+    """A host that changed its lockspace alone would not see the leases of the others."""
+    return {} if former_lockspace(spec, observed) else lockd_settings(spec)
+
+
 def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") -> Plan:
     """Return what has to change on the node of ``minion``, whose libvirt daemon is ``service``.
 
@@ -125,14 +140,15 @@ def desired_qemu_conf(spec: ClusterSpec, observed: Observed, minion: str = "") -
 
 def desired_lockd_conf(spec: ClusterSpec, observed: Observed) -> str | None:
     """Return the text that qemu-lockd.conf must get, None where it is in the desired state."""
-    text, desired = observed.lockd_conf or "", lockd_settings(spec)
+    text, desired = observed.lockd_conf or "", _lockd_for_now(spec, observed)
     return format_conf.edit(text, desired) if format_conf.diff(text, desired) else None
 
 
 def _conf_changes(spec: ClusterSpec, minion: str, observed: Observed) -> list[Change]:
     text = observed.qemu_conf or ""
     changes = format_conf.diff(text, _with_locking_off(spec, minion, text))
-    changes += format_conf.diff(observed.lockd_conf or "", lockd_settings(spec), "qemu-lockd.conf")
+    lockd = _lockd_for_now(spec, observed)
+    changes += format_conf.diff(observed.lockd_conf or "", lockd, "qemu-lockd.conf")
     return [
         replace(change, disruption=Disruption.RESOURCE_RESTART)
         if _is_locking(change) and observed.running

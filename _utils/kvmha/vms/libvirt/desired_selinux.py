@@ -155,5 +155,7 @@ def _rules(types: Types) -> Iterator[str]:
         yield f"(optional kvmha_{daemon}"
         yield from (f"  (allow {daemon} {kind} (dir (getattr search)))" for kind in types.above)
         yield f"  (allow {daemon} {types.images} {_WRITE_IN})"
+        for kind in (types.images, types.leases):  # while the leases move
+            yield f"  (allow {daemon} {kind} (lnk_file (getattr read unlink)))"
         yield f'  (typetransition {daemon} {types.images} dir ".virtlockd" {types.leases}))'
     yield f'(typetransition virtlogd_t {types.images} file "serial.log" {types.logs})'

@@ -120,6 +120,13 @@ def migration_blockers(root: Element) -> Iterator[str]:
             )
 
 
+def label_beneath(runner: Runner, mount: str) -> None:
+    """Label the folder that ``mount`` hides: virtlockd writes there at boot."""
+    if is_enabled():
+        script = 'umount --lazy --internal-only --no-mtab "$0" && restorecon "$0"'
+        runner.run(["unshare", "--mount", "--propagation=private", "sh", "-c", script, mount])
+
+
 def _types(runner: Runner, spec: ClusterSpec) -> Types | None:
     """Return the types of this host's policy; None if there is nothing to label."""
     if not is_enabled() or "libvirt" in spec.as_found or not (mounts := _mounts(spec)):

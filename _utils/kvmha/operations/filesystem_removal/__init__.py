@@ -1,0 +1,1 @@
+"""Taking a filesystem that has left the pillar out of the cluster."""

@@ -1,0 +1,1 @@
+"""Disk leases, and their move to another filesystem. See ADR 83."""

@@ -1,0 +1,162 @@
+"""The two steps of a move of the leases: one node moves the lockspace, then each host follows.
+
+In between, the folder ``moving`` in the new lockspace has a file for each host that has yet to.
+"""
+
+from __future__ import annotations
+
+import fcntl
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.host import system as host
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib.document import LEASE_TIES, parse
+from kvmha.pacemaker.schema import Cib
+from kvmha.resources import migration_time
+from kvmha.resources import system as resources
+from kvmha.resources.desired import of_words
+from kvmha.resources.parts import after
+from kvmha.resources.transition.system import plain, transition
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.schema import Filesystem
+from kvmha.vms.leases import system_lockspace as lockspace
+from kvmha.vms.leases import system_virtlockd as virtlockd
+from kvmha.vms.libvirt import desired, format_conf
+from kvmha.vms.libvirt import system as libvirt
+from kvmha.vms.libvirt import system_selinux as selinux
+from kvmha.vms.libvirt.system_client import SYSTEM
+from kvmha.vms.libvirt.system_virsh import Virsh
+
+
+def plan_lockspace(spec: ClusterSpec) -> Plan:
+    """Return the creation or the move of the lockspace; Refused while another move is under way."""
+    if (new := spec.lockspace) is None:
+        return Plan()
+    old = _to_forward(spec)
+    for filesystem in old:
+        if _moving(filesystem).exists():
+            hint = f"finish that first: set libvirt.lockspace: {filesystem.name}, and run {DEPLOY}"
+            raise Refused(f"the disk leases are still moving to {filesystem.name}", hint=hint)
+    if old:
+        mounts = ", ".join(filesystem.mount for filesystem in old)
+        return Plan((Change.between("leases:filesystem", mounts, new.mount, Disruption.RELOAD),))
+    if _is_mounted(new) and lockspace.is_in_use(_folder(new)):
+        return Plan()
+    return Plan((Change(Action.CREATE, f"folder:{_folder(new)}", None, "for virtlockd's leases"),))
+
+
+def apply_lockspace(runner: Runner, spec: ClusterSpec) -> None:
+    """Create the lockspace, and let a former one lead to it."""
+    if (new := spec.lockspace) is None:
+        return
+    if not _is_mounted(new):
+        raise KvmhaError(
+            f"cannot create the lockspace: {new.mount} is not mounted here",
+            hint=f"check that resource fs-{new.name} is started: crm_mon -1r",
+        )
+    lockspace.make(_folder(new))
+    selinux.apply_labels(runner, spec)
+    for old in _to_forward(spec):
+        for node in spec.nodes:
+            files.write(_moving(new) / node.name, "")
+        _tie(runner, spec, old, new)
+        lockspace.forward(_folder(old), _folder(new))
+
+
+def plan_host(spec: ClusterSpec, node: str) -> Plan:
+    """Return what is left of a move on this host, which is ``node``."""
+    if (new := spec.lockspace) is None or "libvirt" in spec.as_found:
+        return Plan()
+    if old := _configured(spec):
+        is_due = _is_mounted(old)
+    elif _is_mounted(new) and _moving(new).exists():
+        is_behind = any(path.parent != _folder(new) for path in virtlockd.held())
+        is_due = is_behind or node in _awaited(spec, new) or _is_complete(spec, new)
+    else:
+        is_due = bool(_to_forward(spec)) and bool(files.read(desired.LOCKD_CONF))
+    text = f"move the disk leases to {new.mount}; libvirt restarts, and VMs keep running"
+    change = Change(Action.RUN, "leases:host", None, text, Disruption.RELOAD)
+    return Plan((change,) if is_due else ())
+
+
+def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> None:
+    """Have libvirt's daemon ``service`` and the running guests use the new lockspace."""
+    if (new := spec.lockspace) is None:
+        return
+    folder = _folder(new)
+    if _to_forward(spec) or not (_is_mounted(new) and lockspace.is_in_use(folder)):
+        hint = f"{DEPLOY}, or repeat the highstate on all nodes"
+        raise KvmhaError(f"the lockspace has not moved to {new.mount} yet", hint=hint)
+    files.write(_moving(new) / node, "")
+    pacemaker.settle(runner, migration_time.to_settle(spec))
+    selinux.label_beneath(runner, new.mount)
+    text = files.read(desired.LOCKD_CONF) or ""
+    files.write(desired.LOCKD_CONF, format_conf.edit(text, desired.lockd_settings(spec)))
+    libvirt.restart(runner, service)
+    Virsh(runner, SYSTEM).run("list", timeout=300)  # by now, it has told virtlockd of the folder
+    old = [_folder(other) for other in _others(spec) if _folder(other).is_symlink()]
+    virtlockd.retake(old, folder)
+    with files.opened(folder / "lock", "append") as stream:
+        fcntl.flock(stream, fcntl.LOCK_EX)  # so that one of the hosts is the last
+        lockspace.prune(folder)
+        if _is_complete(spec, new, but=node):
+            transition(runner, plain(runner, "end the move of the disk leases", _untie))
+            for former in old:
+                lockspace.forget(former)
+            files.remove_folder(_moving(new))
+        files.remove(_moving(new) / node)
+
+
+def _tie(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:
+    """Let VMs run only where both filesystems are mounted: a host may need either."""
+    known = set(parse(pacemaker.require_cib(runner)).xpath("configuration//primitive/@id"))
+    vms = sorted(known.intersection(f"vm-{vm.name}" for vm in spec.vms))
+    pairs = (after(vm, it.resource, f"leases-{it.name}") for vm in vms for it in filesystems)
+    ties = Cib(constraints=tuple(tie for pair in pairs for tie in pair))
+    resources.apply(runner, of_words(ties, unmanaged="keep"), allow="reload")
+
+
+def _untie(root: Any) -> None:
+    for constraint in root.findall("configuration/constraints/*"):
+        if constraint.get("id").startswith(LEASE_TIES):
+            constraint.getparent().remove(constraint)
+
+
+def _configured(spec: ClusterSpec) -> Filesystem | None:
+    texts = files.read(desired.QEMU_CONF), files.read(desired.LOCKD_CONF)
+    return desired.former_lockspace(spec, desired.Observed(*texts))
+
+
+def _is_complete(spec: ClusterSpec, new: Filesystem, but: str = "") -> bool:
+    is_awaited = _awaited(spec, new) - {but} or lockspace.has_old_leases(_folder(new))
+    return not is_awaited and _moving(new).exists()  # another host may just have ended the move
+
+
+def _awaited(spec: ClusterSpec, new: Filesystem) -> set[str]:
+    return {node.name for node in spec.nodes if (_moving(new) / node.name).exists()}
+
+
+def _to_forward(spec: ClusterSpec) -> list[Filesystem]:
+    others = [] if "libvirt" in spec.as_found else _others(spec)
+    return [other for other in others if lockspace.is_in_use(_folder(other))]
+
+
+def _others(spec: ClusterSpec) -> list[Filesystem]:
+    return [it for it in spec.storage.lease_filesystems if it != spec.lockspace and _is_mounted(it)]
+
+
+def _folder(filesystem: Filesystem) -> Path:
+    return Path(desired.lockspace(filesystem.mount))
+
+
+def _moving(filesystem: Filesystem) -> Path:
+    return _folder(filesystem) / "moving"
+
+
+def _is_mounted(filesystem: Filesystem) -> bool:
+    return host.type_at(filesystem.mount) == filesystem.type

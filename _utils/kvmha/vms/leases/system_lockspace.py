@@ -1,0 +1,95 @@
+"""The folders of disk leases on the shared filesystems. During a move, all lead to the new one.
+
+virtlockd opens a lease by its path, follows links, and deletes that path when it releases it.
+"""
+
+from __future__ import annotations
+
+import fcntl
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from kvmha.core import files
+
+
+def is_in_use(folder: Path) -> bool:
+    """Return True if ``folder`` is a lockspace of its own, or ``forward`` was interrupted."""
+    return not folder.is_symlink() and (folder.is_dir() or _next(folder).is_symlink())
+
+
+def make(folder: Path) -> None:
+    """Make ``folder`` a lockspace of its own; the leases may have left it earlier."""
+    if folder.is_symlink():
+        files.remove(folder)
+    files.make_folder(folder, mode=0o700)
+
+
+def forward(old: Path, new: Path) -> None:
+    """Replace ``old`` by a link to ``new``, which gets a link to each lease that is held.
+
+    That takes two renames. If this host dies between them, the next start of a VM does the second.
+    """
+    if old.is_dir():
+        _link_leases(old, new, _held(old))
+        if not _next(old).is_symlink():
+            files.link(new, _next(old))
+        files.rename(old, _held(old))
+    _link_leases(_held(old), new, _held(old))  # those that were acquired meanwhile
+    if not old.is_symlink():
+        files.rename(_next(old), old)
+
+
+def has_old_leases(new: Path) -> bool:
+    """Return True if a VM on any host still holds a lease on the former filesystem."""
+    return any(map(_is_held, _links(new)))
+
+
+def prune(new: Path) -> None:
+    """Remove the links to leases that nobody holds, such as those of a host that has died."""
+    for link in _links(new):
+        with _locking(link) as is_free:
+            if is_free and link.is_symlink():
+                files.remove(link)
+
+
+def forget(old: Path) -> None:
+    """Remove the former lease files; the link stays."""
+    files.remove_folder(_held(old))
+
+
+def _link_leases(source: Path, new: Path, target: Path) -> None:
+    for lease in source.iterdir():
+        if not (new / lease.name).is_symlink() and _is_held(lease):
+            files.remove(new / lease.name)
+            files.link(target / lease.name, new / lease.name)
+    files.sync(new)
+
+
+def _is_held(lease: Path) -> bool:
+    with _locking(lease) as is_free:
+        return not is_free
+
+
+@contextmanager
+def _locking(lease: Path) -> Iterator[bool]:
+    """Yield whether ``lease`` has no exclusive holder; it then gets none during the block."""
+    with ExitStack() as stack:
+        try:
+            fcntl.lockf(stack.enter_context(files.reading(lease)), fcntl.LOCK_SH | fcntl.LOCK_NB)
+            is_free = True
+        except (BlockingIOError, FileNotFoundError) as error:
+            is_free = isinstance(error, FileNotFoundError)
+        yield is_free
+
+
+def _links(folder: Path) -> list[Path]:
+    return [path for path in folder.iterdir() if path.is_symlink()]
+
+
+def _held(folder: Path) -> Path:
+    return Path(f"{folder}-held")
+
+
+def _next(folder: Path) -> Path:
+    return Path(f"{folder}-next")

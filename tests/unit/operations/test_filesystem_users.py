@@ -1,0 +1,57 @@
+"""What keeps a filesystem from being removed."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+
+from kvmha.calls.system_node_calls import NodeContext
+from kvmha.core import files
+from kvmha.operations.filesystem_removal import system_node, uses
+from kvmha.pacemaker.cib import document, merge
+from kvmha.pillar import load
+from kvmha.resources.desired import build
+
+
+def test_vms_and_leases_count_and_the_storage_watch_does_not(example, changed):
+    new = {"name": "new", "device": "/dev/disk/by-id/scsi-new", "mount": "/srv/vmstore2"}
+
+    def users(home, leases):
+        libvirt = {"locking": "virtlockd", "lockspace": leases}
+        changes = {"storage.filesystems[1]": new, "vms[0].filesystem": home, "libvirt": libvirt}
+        text = merge.edit(document.EMPTY, build(load(changed(example("lab"), changes)), "sbd"))[0]
+        return set(uses.in_cib(document.parse(text), "fs-vmstore-clone", "/srv/vmstore"))
+
+    assert users("vmstore", "new") == {"resource vm-web1"}
+    assert users("new", "vmstore") == {"the disk leases"}
+    assert users("new", "new") == set()
+
+
+def test_paths_in_the_pillar_count_unless_they_are_needed_no_more():
+    pools = [{"path": "/old/a", "state": "absent"}, {"path": "/old"}, {"path": "/older"}]
+    pillar = {"libvirt": {"pools": pools}, "vms": [{"disks": [{"source": "/old/image"}]}]}
+    assert list(uses.in_pillar(pillar, "/old")) == ["the pillar's libvirt.pools[1].path"]
+
+
+def test_a_host_names_its_leases_guests_mounts_and_programs(tmp_path, monkeypatch):
+    old = tmp_path / "old"
+    old.mkdir()
+    for name in ("QEMU_CONF", "LOCKD_CONF", "RUNNING"):
+        monkeypatch.setattr(system_node, name, tmp_path / name)
+    files.write(tmp_path / "QEMU_CONF", 'lock_manager = "lockd"\n')
+    files.write(tmp_path / "LOCKD_CONF", f'file_lockspace_dir = "{old}/.virtlockd"\n')
+    for vm, part in (("uefi", "os"), ("moved", "metadata")):
+        text = f"<domstatus><domain><{part}><nvram>{old}/v</nvram></{part}></domain></domstatus>"
+        files.write(tmp_path / f"RUNNING/{vm}.xml", text)
+    table = {"/": {"device": "a"}, str(old): {"device": "b"}, "/bound": {"device": "b"}}
+    monkeypatch.setattr(system_node.host, "mounts", lambda: table)
+    with subprocess.Popen(["cat"], cwd=old, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as cat:
+        os.write(cat.stdin.fileno(), b"\n")
+        cat.stdout.readline()  # it has its name by now
+        found = system_node.users_on_host(NodeContext(None, None, "h1"), str(old))
+    assert found == [
+        "the disk leases on h1",
+        f"the running VM uefi ({old}/v) on h1",
+        "the mount /bound on h1",
+        f"cat (pid {cat.pid}) on h1",
+    ]
