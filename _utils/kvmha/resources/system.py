@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from kvmha.core import xml_text
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.core.plan import Disruption, Plan
@@ -136,6 +137,22 @@ def _apply_to_file(edit: _Edit, approved: Approval, path: str) -> Plan:
     raise KvmhaError(f"{path} was changed by others {TRIES} times", hint="repeat the command")
 
 
+def _mounted_first(base: str, new: str) -> str:
+    """Return ``new`` without the orders of existing VMs after a cluster filesystem that is new.
+
+    An earlier stage mounts it. The scheduler would see both in one step, and restart those VMs.
+    """
+    known = set(cib.view(base).xpath("configuration/resources/*/@id"))
+    mounts = "configuration/resources/clone[primitive[@provider='kvmha'][@type='Filesystem']]/@id"
+    if not (added := set(cib.view(new).xpath(mounts)) - known):
+        return new
+    root = cib.parse(new)
+    for order in root.xpath("configuration/constraints/rsc_order[starts-with(@then, 'vm-')]"):
+        if order.get("first") in added and order.get("then") in known:
+            order.getparent().remove(order)
+    return xml_text.text_of(root)
+
+
 @dataclass
 class _Edit:
     """The edit that brings a CIB to ``desired``; it remembers its last ``proposal``.
@@ -186,7 +203,8 @@ class _Edit:
             plan = plan.noted(f"{NOT_RUNNING_HERE}: planned from an empty CIB")
         elif plan:
             owners = self.desired.owners if self.is_preview or cib.anything_started(base) else None
-            proposal = with_impact(self.runner, plan, base, edited.simulated, owners)
+            new = _mounted_first(base, edited.simulated) if self.is_preview else edited.simulated
+            proposal = with_impact(self.runner, plan, base, new, owners)
             if self.desired.by_memory:
                 shortage.refuse(base, proposal, self.desired.aside)
             return proposal
