@@ -34,7 +34,7 @@ SCENARIOS = Path(__file__).with_name("scenarios")
 OUT = {"all_in_service": None, "first_out": 0, "last_out": -1}
 NAMES = sorted(path.name for path in SCENARIOS.iterdir())
 STARTS = ["all_in_service", slow("first_out"), slow("last_out")]
-SLOW_KILLS = ("cluster_wide_change", "node_removal")
+SLOW_KILLS = ("filesystem_removal", "cluster_wide_change", "node_removal")
 
 
 def _scenario(name: str) -> dict[str, Any]:
