@@ -22,6 +22,7 @@ from kvmha.host import system_boot as boot
 from kvmha.host import system_installation as installation
 from kvmha.host import system_services as services
 from kvmha.host.desired_packages import modules, packages_for, refuse_unavailable
+from kvmha.host.system_homes import housed
 from kvmha.host.system_services import Unit
 from kvmha.observing.facts import system_host
 from kvmha.observing.facts.aspects import BASIC, known
@@ -113,7 +114,9 @@ def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
     """
     cluster = load_own(__pillar__, spec)
     name = cluster.name_of_minion(__opts__["id"])
-    observed = observe(NodeContext(Runner(), cluster, name, minion=Minion(salt=__salt__)), BASIC)
+    observed = observe(
+        NodeContext(Runner(), housed(cluster), name, minion=Minion(salt=__salt__)), BASIC
+    )
     crm = known(observed.crm)
     if crm and crm.resources:
         return []

@@ -4,11 +4,16 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.compat import system_libvirt_disk
 from kvmha.compat.system_adapters import adapters
-from kvmha.core.plan import Plan
+from kvmha.core.allowance import Allowance
+from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_rescan as rescan
+from kvmha.host.system_homes import housed
+from kvmha.operations.vm_relocation import system_node as relocation
+from kvmha.operations.vm_relocation import system_plan as relocation_plan
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter import progress_events
@@ -30,7 +35,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan moving, converting and growing the disks of VMs running here. Changes nothing.
 
     Also plans moving UEFI variables and TPM state from this node to the directories of their VMs,
-    and removing seeds that have left the pillar.
+    removing seeds that have left the pillar, and moving whole VMs to another filesystem.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :return: The plan.
@@ -49,7 +54,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
     """Move, convert and grow the disks of VMs running on this node.
 
     The guest pauses briefly at the end of a move. Also moves UEFI variables and TPM state from this
-    node to the directories of their VMs, and removes seeds that have left the pillar.
+    node to the directories of their VMs, removes seeds that have left the pillar, and moves whole
+    VMs to another filesystem, with a restart if the plan says so.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.
@@ -66,13 +72,18 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
     if not todo:
         return todo.to_dict()
     tell = partial(progress_events.tell, __salt__, __opts__)
-    cluster = load_own(__pillar__, spec)
+    cluster = housed(load_own(__pillar__, spec))
     firmware.apply(runner, cluster)
     if running_disks.any_runs(cluster):
         blocks, node = Blocks(runner), cluster.name_of_minion(__opts__["id"])
         notes = running_disks.apply(runner, blocks, cluster, tell, node=node, copies=_copies())
         todo = todo.noted(*notes)
     seeds.apply(runner, cluster)
+    for change in filter(relocation_plan.is_relocation, todo.changes):
+        here = NodeContext(runner, cluster, cluster.name_of_minion(__opts__["id"]), tell)
+        shown = Allowance(Disruption.RESOURCE_RESTART).limited_to([change])
+        todo = todo.noted(*relocation.move(here, change.at.name, shown).notes)
+        firmware.apply(runner, housed(cluster))
     return todo.to_dict()
 
 
@@ -116,9 +127,12 @@ def _copies() -> bool:
 
 
 def _plan(spec: dict[str, Any] | None) -> Plan:
-    cluster = load_own(__pillar__, spec)
+    cluster = housed(load_own(__pillar__, spec))
     runs = running_disks.any_runs(cluster)
     disks = [running_disks.plan(Blocks(Runner()), cluster, copies=_copies())] if runs else []
+    if _copies() and any(relocation_plan.is_due(cluster, vm) for vm in cluster.vms):
+        node = cluster.name_of_minion(__opts__["id"])
+        disks.append(relocation_plan.plan(NodeContext(Runner(), cluster, node)))
     return Plan.joined([firmware.plan(cluster), *disks, seeds.plan(cluster)])
 
 

@@ -16,6 +16,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import REFERENCE
+from kvmha.host.system_homes import housed
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document, secret_of, with_passwords
 from kvmha.salt_adapter import progress_events
@@ -354,4 +355,4 @@ def _service() -> str:
 
 
 def _load(spec: dict[str, Any] | None) -> ClusterSpec:
-    return load_own(__pillar__, with_passwords(own_document(__pillar__, spec), __pillar__))
+    return housed(load_own(__pillar__, with_passwords(own_document(__pillar__, spec), __pillar__)))

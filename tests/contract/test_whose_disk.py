@@ -27,7 +27,7 @@ def device(tmp_path):
 def cib(tmp_path, monkeypatch):
     """Return where this node would have Pacemaker's configuration: it is a new one."""
     path = tmp_path / "cib.xml"
-    monkeypatch.setattr(host, "_CIB", str(path))
+    monkeypatch.setattr(host, "CIB", str(path))
     return path
 
 

@@ -142,6 +142,8 @@ FURTHER = (
     Piece("vm-disks", "disks grow, move and go; new passwords",
           live(vm_disks=REST, passwords=REST),
           replace(_LIVED_IN, bmc=True, iscsi=True, kernel="compiled")),
+    Piece("to-gfs2", "from OCFS2 to GFS2 with writing guests and a power cut", live(to_gfs2=REST),
+          Site(pillars.on_ocfs2())),
     Piece("vm-backups", "a clone; backups beside hanging disks and maintenance",
           live(vm_backups=REST), _BACKED_UP),
     Piece("nas", "backups, proofs and restores on NFS and SMB; a conversion", live(nas=REST), _NAS),

@@ -23,6 +23,8 @@ WEBHOOK_PORT = 8099  # in the lab's own network
 BACKUPS = f"{nas.MOUNT}/kvmha"  # does not exist at first
 DISK = "/dev/disk/by-id/scsi-lab-"
 DISK_OF = {"ocfs1": "vmstore", "gfs1": "gfs", "vol1": "lvm", "lun1": "raw"}  # see on_storage
+GFS2: Pillar = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}
+GFS2 |= {"max_nodes": 3}
 DISKLESS = {"devices": [], "watchdog_timeout": "15s", "watchdog_module": "softdog"}
 SBD = DISKLESS | {"devices": [f"{DISK}sbd"]}
 
@@ -98,8 +100,7 @@ def two_links() -> Pillar:
 
 
 def _two_filesystems(slots: int = 3) -> Pillar:
-    fast = {"name": "fast", "type": "gfs2", "device": f"{DISK}gfs", "mount": "/srv/fast"}
-    return {"filesystems": [each | {"max_nodes": slots} for each in (_STORE, fast)]}
+    return {"filesystems": [each | {"max_nodes": slots} for each in (_STORE, GFS2)]}
 
 
 def lived_in(members: int = 3, slots: int = 3, *, linux: bool = False, **more: Any) -> Pillar:
@@ -122,6 +123,13 @@ def two_linux_guests() -> Pillar:
     """Return web1 and web2 with one disk file each. GFS2 stands in for a NAS."""
     vms, backups = [_linux("web1", 1), _linux("web2", 2)], {"directory": "/srv/fast", "keep": 1}
     return cluster(storage=_two_filesystems(), libvirt=_LIBVIRT, vms=vms, vm_backups=backups)
+
+
+def on_ocfs2() -> Pillar:
+    """Return two Linux guests with disk leases; only web2 has its serial log in its folder."""
+    vms = [_linux("web1", 1) | {"heartbeat": "cpu"}, _linux("web2", 2)]
+    libvirt = {**_LIBVIRT, "locking": "virtlockd"}
+    return cluster(storage={"filesystems": [_STORE]}, libvirt=libvirt, vms=vms)
 
 
 def all_migrating() -> Pillar:

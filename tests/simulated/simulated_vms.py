@@ -47,7 +47,7 @@ class NodeWithVms(Node):
         address = f"domain:{vm}:disk[vda].file"
         return Plan(tuple(Change.between(address, _as_raw(path), path) for path in due))
 
-    def deployment__copy(self, vm: str) -> Plan:
+    def deployment__copy(self, vm: str, **_: Any) -> Plan:
         if system_lock._held:
             raise Violation("the master keeps the cluster locked while a disk is copied")
         done = self._conversions(vm)

@@ -22,6 +22,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
 from kvmha.core.unknown import Unknown
+from kvmha.host.system_homes import housed
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document, secrets_of
 from kvmha.salt_adapter.modules import refuse_options
@@ -80,7 +81,7 @@ class Minion:
     def as_node(self) -> NodeContext:
         """Return the node in the minion's own pillar: a caller's document could name any file."""
         is_validated = self.only_looks and bool(self.digest)  # by the master
-        cluster = load_own(self.pillar, self.document, rules=not is_validated)
+        cluster = housed(load_own(self.pillar, self.document, rules=not is_validated))
         node = cluster.name_of_minion(self.opts["id"])
         return NodeContext(self.runner, cluster, node, self.tell, minion=self)
 

@@ -16,6 +16,7 @@ from typing import Any, TypeVar
 
 from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core.runner import Runner
+from kvmha.host.system_homes import housed
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.modules import disruptive, user_errors
@@ -59,7 +60,7 @@ def context(salt: Salt, spec: Spec = None) -> NodeContext:
     """Return the first argument of a node function; ``spec`` replaces the minion's document."""
     minion, cluster = minion_of(salt, spec), load_own(salt["__pillar__"], spec)
     node = cluster.name_of_minion(minion.opts["id"])
-    return NodeContext(minion.runner, cluster, node, minion.tell, minion=minion)
+    return NodeContext(minion.runner, housed(cluster), node, minion.tell, minion=minion)
 
 
 def adapters(salt: Salt, module: ModuleType) -> dict[str, Callable[..., Any]]:

@@ -8,6 +8,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.host import platforms
 from kvmha.host import system as host
+from kvmha.host.system_homes import housed
 from kvmha.observing.facts import system_host
 from kvmha.pillar import load_own
 from kvmha.storage import system_marks as marks
@@ -41,7 +42,7 @@ def observe(
 
     With ``mark``, the node writes its test files first.
     """
-    cluster, functions = load_own(salt["__pillar__"], spec), salt["__salt__"]
+    cluster, functions = housed(load_own(salt["__pillar__"], spec)), salt["__salt__"]
     is_first = cluster.nodes[0].minion_id == salt["__opts__"]["id"]
 
     def heartbeat(vm: str) -> Any:

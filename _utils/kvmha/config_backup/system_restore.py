@@ -205,7 +205,7 @@ def _refuse_other_sbd(spec: ClusterSpec, text: str) -> None:
 
 
 def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
-    """Refuse outdated settings: shorter waits for fencing, disks without their mount."""
+    """Refuse outdated settings: shorter waits for fencing, unmounted disks, former folders."""
     derived = timeouts.derive(spec)
     waits = {"timeout": derived.stonith_timeout, "watchdog-timeout": derived.watchdog_fencing}
     needed = {
@@ -214,11 +214,13 @@ def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
         for item in spec.filesystems_of_disks(vm)
         for constraint in on_filesystem(vm, item)
     }
+    homes = {f"{spec.folder_of(vm)}/{vm.name}.xml" for vm in spec.vms}
     for change in changes:
         name = re.sub("^cib:property/(stonith|fencing)-", "", change.address)
         least = 0 if "fencing" in spec.as_found or change.new == "-1" else waits.get(name, 0)
         is_short = least and (duration_of(change.new) or 0) < least
-        if is_short or (change.address in needed and change.new is None):
+        has_moved = change.at.key == "param/config" and change.old in homes
+        if is_short or has_moved or (change.address in needed and change.new is None):
             hint = "restore a later backup, or single objects: only=cib/ID"
             raise Refused(f"unsafe with the current pillar: {change.text()}", hint=hint)
 

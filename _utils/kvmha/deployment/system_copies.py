@@ -1,20 +1,27 @@
-"""The last step of a deployment: it moves and converts disks, without the cluster's lock."""
+"""The last step of a deployment: it moves disks and whole VMs, without the cluster's lock."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from kvmha.calls.system_node_calls import NodeContext, lasts
 from kvmha.config_backup.system_master import around_change
+from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import DEPLOY, Plan
+from kvmha.core.plan import DEPLOY, Disruption, Plan
 from kvmha.deployment.cluster_plan import Line
+from kvmha.host.system_homes import housed
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
+from kvmha.operations.vm_relocation import system_node as relocation
+from kvmha.operations.vm_relocation import system_plan as relocation_plan
+from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms import system_running_disks as running_disks
+from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt.system_blocks import Blocks
 
 
@@ -22,7 +29,7 @@ def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
     """Keep the copies among ``lines`` for ``as_state``; return the other lines."""
     hosts, others = {}, []
     for line in lines:
-        if running_disks.is_copy(line.change):
+        if running_disks.is_copy(line.change) or relocation_plan.is_relocation(line.change):
             hosts[line.change.at.name] = line.who[0]
             master.run.deployment.unreported.discard(line.change.address)
         else:
@@ -39,10 +46,14 @@ def as_state(master: Master) -> dict[str, Any]:
     pillar, cluster = master.cluster(None)
     job, errors = Job(master, pillar, cluster, latest(master, None)), []
     done: dict[str, Plan] = {}
+    allow = master.run.deployment.limit or allowance(master.pillar)
     for vm, node in hosts.items():
         master.progress(f"disks: copying those of {vm}; other jobs can run meanwhile")
         try:
-            done[node] = Plan.joined([done.get(node, Plan()), job.task(node, copy, vm)])
+            copied = job.task(node, copy, vm, allow.to_dict())
+            done[node] = Plan.joined([done.get(node, Plan()), copied])
+            if any(map(relocation_plan.is_relocation, copied.changes)):
+                job.ask_each(master.in_service(cluster), link_tpm, vm)
         except KvmhaError as error:
             errors.append(str(error))
     whole = Plan.joined(done.values())
@@ -60,11 +71,24 @@ def as_state(master: Master) -> dict[str, Any]:
 
 
 @lasts
-def copy(here: NodeContext, vm: str) -> Plan:
-    """Move and convert the disks of ``vm``; return what was done."""
-    blocks = Blocks(here.runner, here.uri)
-    if vm not in blocks.listed():
+def copy(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
+    """Move ``vm``, or move and convert its disks; return what was done."""
+    blocks, moved = Blocks(here.runner, here.uri), Plan()
+    if relocation_plan.is_due(here.cluster, here.vm(vm)):
+        moved = relocation.move(
+            here, vm, Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow)
+        )
+        here = replace(here, cluster=housed(here.cluster))
+    elif vm not in blocks.listed():
         raise KvmhaError(f"{vm} has stopped or moved before its disks were copied", hint=DEPLOY)
-    return running_disks.copy(
+    copied = running_disks.copy(
         here.runner, blocks, here.cluster, here.vm(vm), here.tell, node=here.node
     )
+    return Plan.joined([moved, copied])
+
+
+@lasts
+def link_tpm(here: NodeContext, vm: str) -> Plan:
+    """Point this host at the TPM in the new folder of ``vm``, so that it can migrate to here."""
+    firmware.apply(here.runner, replace(here.cluster, vms=(here.vm(vm),)))
+    return Plan()

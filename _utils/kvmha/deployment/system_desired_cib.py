@@ -11,6 +11,7 @@ from kvmha.core.runner import Runner
 from kvmha.deployment import system_waiting
 from kvmha.host import platforms
 from kvmha.host import system_kernel as kernel
+from kvmha.host.system_homes import housed
 from kvmha.pacemaker.cib import masking
 from kvmha.pacemaker.cib.document import DesiredCib
 from kvmha.pacemaker.system_agents import Catalogue
@@ -41,7 +42,7 @@ def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) ->
     secrets, types = masking.values(secrets_of(pillar)), _types(cluster.agents)
     several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
     sctp = several and kernel.speaks_sctp()
-    return desired.build(cluster, agent, part, secrets, types, sctp=sctp)
+    return desired.build(housed(cluster), agent, part, secrets, types, sctp=sctp)
 
 
 def startable(

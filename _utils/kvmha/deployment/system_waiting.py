@@ -11,9 +11,10 @@ from kvmha.core import files
 from kvmha.core.address import PRIMITIVE
 from kvmha.core.errors import Refused
 from kvmha.core.in_parallel import at_once
-from kvmha.core.plan import Action, Plan
+from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.deployment.running_vms import under_tasks
+from kvmha.host.system_homes import housed
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.resources import system as resources
@@ -22,6 +23,8 @@ from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.format import is_unfinished
 from kvmha.vms.schema import Vm
+from kvmha.vms.system_folder import begun
+from kvmha.vms.tasks.record import busy, is_blocking
 
 _LOOK_SECONDS = 5.0
 
@@ -48,9 +51,19 @@ def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
 
 def spare_busy(spec: ClusterSpec, plan: Plan) -> None:
     """Raise Refused if ``plan`` disturbs a VM during a task."""
-    folders = {vm.name: spec.folder_of(vm) for vm in spec.vms}
+    folders = {vm.name: spec.folder_of(vm) for vm in housed(spec).vms}
+    if any(map(_could_undo_a_move, plan.changes)):
+        for vm, folder in folders.items():
+            if begun(folder) and is_blocking(job := lock.holder(folder)):
+                raise busy(vm, job)
     for it in under_tasks(plan, lambda vm: lock.holder(folders[vm]) if vm in folders else ""):
         raise Refused(it.message, hint=it.hint)
+
+
+def _could_undo_a_move(change: Change) -> bool:
+    """The switch of a VM that moves to another filesystem looks like an interrupted one."""
+    ends_switch = change.address == "cib:switch" and change.disruption
+    return bool(ends_switch) or change.at.key == "param/config"
 
 
 def staying(runner: Runner, desired: DesiredCib, targets: Mapping[str, str] | None) -> DesiredCib:

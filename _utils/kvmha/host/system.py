@@ -17,7 +17,7 @@ from kvmha.host import format_sysconfig as sysconfig
 from kvmha.spec.cluster import ClusterSpec
 
 HOSTS = "/etc/hosts"
-_CIB = "/var/lib/pacemaker/cib/cib.xml"
+CIB = "/var/lib/pacemaker/cib/cib.xml"
 
 
 def unwritable(*folders: str, least: int = 16 * values.MIB) -> Iterator[str]:
@@ -45,12 +45,12 @@ def unwritable(*folders: str, least: int = 16 * values.MIB) -> Iterator[str]:
 
 def was_node() -> bool:
     """Tell whether this host has been a node of a cluster: Pacemaker has run here before."""
-    return Path(_CIB).exists()
+    return Path(CIB).exists()
 
 
 def cib() -> str:
     """Return the configuration that Pacemaker starts with here, XML; empty where it never ran."""
-    return files.read(_CIB, limits.CIB) or ""
+    return files.read(CIB, limits.CIB) or ""
 
 
 def memory(kind: str = "MemTotal") -> int:

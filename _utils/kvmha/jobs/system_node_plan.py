@@ -24,6 +24,7 @@ from kvmha.fencing import system_sbd
 from kvmha.host.desired_packages import unavailable
 from kvmha.host.platforms import Platform
 from kvmha.host.system import unwritable
+from kvmha.host.system_homes import housed
 from kvmha.host.system_kernel import dlm_tcp_takes_links
 from kvmha.observing.facts import system_host
 from kvmha.observing.facts.aspects import USUAL, known
@@ -68,7 +69,7 @@ def report(
     with one_look():
         document = own_document(pillar, spec)
         document = with_locking(document, locking) if locking else document
-        cluster = load_own(pillar, document)
+        cluster = housed(load_own(pillar, document))
         name = cluster.name_of_minion(minion.opts["id"])
         here = NodeContext(minion.runner, cluster, name, minion=minion)
         return cluster, _report(here, document, only)

@@ -16,6 +16,7 @@ from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
+from kvmha.host.system_homes import housed
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, listed
@@ -79,7 +80,7 @@ def _spec(config: Path, _written: float) -> ClusterSpec:
 
 def _conditions(root: Path, node: str) -> list[Condition] | None:
     since = backup_state.scheduled_since(root)
-    spec = _spec(files.below(root, TIMER.config), since)
+    spec = housed(_spec(files.below(root, TIMER.config), since))
     histories = backup_state.histories(spec)
     mounts = {
         vm.name: it.mount for vm in spec.vms if (it := spec.filesystem_of(vm)) and it.is_shared

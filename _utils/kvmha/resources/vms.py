@@ -101,14 +101,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
 def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
     """Return where and after what the resource of ``vm`` runs."""
     resource = f"vm-{vm.name}"
-    filesystem = spec.filesystem_of(vm)
-    assert filesystem is not None  # _vm has asked for the folder on it
-    constraints = after(resource, filesystem.resource, "storage")
-    leases = spec.lockspace
-    if leases is not None and leases != filesystem:
-        constraints += after(resource, leases.resource, "lockspace")
-    for other in spec.filesystems_of_disks(vm):
-        constraints += on_filesystem(vm, other)
+    constraints = on_filesystems(spec, vm)
     for disk in vm.disks:
         base = lvm.base(spec, disk.volume) if disk.volume else None
         if base:
@@ -134,6 +127,23 @@ def keep_in_place() -> Constraint:
         rsc_pattern="^vm-.*",
         rules=(Rule(score="INFINITY", conditions=(failed,)),),
     )
+
+
+def on_filesystems(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
+    """Return the constraints for the filesystems of the folder, the leases and the disks."""
+    home, leases = spec.filesystem_of(vm), spec.lockspace
+    assert home is not None  # _vm has asked for the folder on it
+    constraints = after(f"vm-{vm.name}", home.resource, "storage")
+    if leases is not None and leases != home:
+        constraints += on_lockspace(vm, leases)
+    for other in spec.filesystems_of_disks(vm):
+        constraints += on_filesystem(vm, other)
+    return constraints
+
+
+def on_lockspace(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
+    """Return the constraints for leases on another filesystem than the folder of ``vm``."""
+    return after(f"vm-{vm.name}", filesystem.resource, "lockspace")
 
 
 def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:

@@ -256,6 +256,7 @@ class ClusterSpec:
         example=500,
     )
     former_vms: tuple[Vm, ...] = ()  # no key of the pillar
+    moving_vms: tuple[Vm, ...] = ()  # nor this: see ``system_homes.housed``
     migrate_by_default: frozenset[str] = frozenset()  # nor this: VMs that migrate without the key
 
     @property

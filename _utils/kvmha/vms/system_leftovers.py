@@ -91,11 +91,11 @@ def apply(spec: ClusterSpec, vm: str, todo: Plan) -> None:
 
 
 def refuse_shared(runner: Runner, spec: ClusterSpec, vm: str, path: str) -> None:
-    """Raise Refused if the file ``path`` of ``vm`` is a disk or a backing file of another VM."""
+    """Raise Refused if another VM needs the file or folder ``path`` of ``vm``."""
     for home in (home for home in _homes(spec) if home.name != vm):
         text = files.read(_xml(home)) or ""
         used = {Path(name).resolve() for name in _needed_by(runner, text)}
-        if Path(path).resolve() in used:
+        if any(it.is_relative_to(Path(path).resolve()) for it in used):
             hint = f"give {home.name} its own copy first"
             raise Refused(f"cannot move {path}: {home.name} uses it too", hint=hint)
 

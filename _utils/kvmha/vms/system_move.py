@@ -8,7 +8,7 @@ written. A record in the VM's folder tells the next run which two files to choos
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
@@ -22,7 +22,7 @@ from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.host import system_room as room
 from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.schema import Cib
+from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.resources import system as resources
 from kvmha.resources.desired import of_words
 from kvmha.resources.transition.system import plain, transition
@@ -208,8 +208,7 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
         files.remove(path)
     if Path(spare).parent.is_dir() and not any(Path(spare).parent.iterdir()):
         files.remove_folder(Path(spare).parent)
-    if not any(places.copies(spec, vm)):
-        _release_filesystems(runner, spec, vm)
+    release_filesystems(runner, spec, vm)
     files.remove(_record(spec, vm))
     return resumed
 
@@ -230,18 +229,29 @@ def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str, format: str) -> str
 
 def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """Tie ``vm`` to where its disks go; in a highstate, no other state may have done that yet."""
-    ties = tuple(tie for item in spec.filesystems_of_disks(vm) for tie in on_filesystem(vm, item))
+    tie(runner, [it for item in spec.filesystems_of_disks(vm) for it in on_filesystem(vm, item)])
+
+
+def tie(runner: Runner, ties: Sequence[Constraint]) -> None:
+    """Add or update the constraints ``ties``."""
     if ties and pacemaker.query(runner) is not None:
-        resources.apply(runner, of_words(Cib(constraints=ties), unmanaged="keep"), allow="reload")
+        desired = of_words(Cib(constraints=tuple(ties)), unmanaged="keep")
+        resources.apply(runner, desired, allow="reload")
 
 
-def _release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """Delete the constraints that tie ``vm`` to filesystems which its disks have left.
 
     Not before: Pacemaker could unmount one below the running guest.
     """
     left = [item for item in spec.storage.filesystems if item not in spec.filesystems_of_disks(vm)]
-    ids = {constraint.id for item in left for constraint in on_filesystem(vm, item)}
+    if not any(places.copies(spec, vm)):
+        untie(runner, vm, [it for item in left for it in on_filesystem(vm, item)])
+
+
+def untie(runner: Runner, vm: Vm, ties: Sequence[Constraint]) -> None:
+    """Delete the constraints ``ties`` of ``vm``."""
+    ids = {constraint.id for constraint in ties}
 
     def edit(root: Any) -> None:
         for constraint in root.findall("configuration/constraints/*"):

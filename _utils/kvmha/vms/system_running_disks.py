@@ -11,6 +11,7 @@ from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_io as disk_io
 from kvmha.disks.sources import path_of
+from kvmha.host import system_homes as homes
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import volumes
 from kvmha.vms import system_disks as vm_disks
@@ -46,7 +47,8 @@ def plan(blocks: Blocks, spec: ClusterSpec, *, copies: bool = True) -> Plan:
             plans.append(Plan(notes=(f"{vm.name} is busy with {job}: its disks are skipped",)))
             continue
         plans += [_unfinished(spec, vm), _growth(spec, vm, used)]
-        plans += [_copying(spec, vm, *it) for it in _misplaced(spec, vm, used)] if copies else []
+        if copies and homes.wanted(spec, vm) is vm:  # else they are a part of the VM's move
+            plans += [_copying(spec, vm, *it) for it in _misplaced(spec, vm, used)]
     whole = Plan.joined(plans)
     if any(map(is_copy, whole.changes)):
         moves.require_room(spec)
@@ -138,24 +140,29 @@ def copy(
     node: str,
 ) -> Plan:
     """Move and convert the disks of ``vm``, as one task; return what was done."""
-
-    def pending() -> list[tuple[places.Copy, Block]]:
-        return list(_misplaced(spec, vm, blocks.listed().get(vm.name, ())))
-
-    if not any(places.copies(spec, vm)) or _under_way(spec, vm) or not (listed := pending()):
+    if homes.wanted(spec, vm) is not vm or not any(places.copies(spec, vm)) or _under_way(spec, vm):
         return Plan()
-    done, subject = Plan(), ", ".join(block.target for _, block in listed)
+    listed = _misplaced(spec, vm, blocks.listed().get(vm.name, ()))
+    if not (subject := ", ".join(block.target for _, block in listed)):
+        return Plan()
     with tasks.running(spec.folder_of(vm), DISK_MOVE, node, tell, subject) as task:
-        if (begun := catalogues.read(spec, vm).begun) or moves.begun(spec, vm):
-            hint = begun.command_line(vm.name) if begun else DEPLOY
-            raise Refused(f"other work on the disks of {vm.name} was interrupted", hint=hint)
-        moves.bind_filesystems(runner, spec, vm)
-        for due, block in pending():
-            todo = _copying(spec, vm, due, block)
-            seconds = moves.move(blocks, spec, vm, block, due, task=task, runner=runner)
-            note = f"{vm.name} was paused for {seconds:.1f} s to switch to {due.new}"
-            done = Plan.joined([done, todo.noted(note)])
+        done = copy_in(task, runner, blocks, spec, vm)
         task.conclude("; ".join(done.notes))
+    return done
+
+
+def copy_in(task: tasks.Task, runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> Plan:
+    """Do the same as a part of ``task``."""
+    if (begun := catalogues.read(spec, vm).begun) or moves.begun(spec, vm):
+        hint = begun.command_line(vm.name) if begun else DEPLOY
+        raise Refused(f"other work on the disks of {vm.name} was interrupted", hint=hint)
+    moves.bind_filesystems(runner, spec, vm)
+    done = Plan()
+    for due, block in list(_misplaced(spec, vm, blocks.listed().get(vm.name, ()))):
+        todo = _copying(spec, vm, due, block)
+        seconds = moves.move(blocks, spec, vm, block, due, task=task, runner=runner)
+        note = f"{vm.name} was paused for {seconds:.1f} s to switch to {due.new}"
+        done = Plan.joined([done, todo.noted(note)])
     return done
 
 

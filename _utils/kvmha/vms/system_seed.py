@@ -1,4 +1,4 @@
-"""Removing a seed that has left the pillar: docs/adr/0044-the-seed-is-a-virtio-disk.md.
+"""Taking a seed from a running VM: docs/adr/0044-the-seed-is-a-virtio-disk.md.
 
 Only the node that runs the VM knows when the guest has let go of the file. Without it, a VM that
 still has it could not migrate.
@@ -17,7 +17,9 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import build, xml_path
-from kvmha.vms.domain.desired_disks import seed_drives, seed_path
+from kvmha.vms.domain.desired_disks import SEED, seed_drives, seed_path
+from kvmha.vms.domain.merge import owned
+from kvmha.vms.domain.overlays import target_of
 from kvmha.vms.libvirt.desired import RUNNING
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
@@ -44,8 +46,19 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
             if seed_drives(domain.parse(files.read(path) or "", where=path), spec, vm):
                 text = f"cannot delete the seed of {vm.name}: {path} still names it"
                 raise KvmhaError(text, hint=DEPLOY)
-            _take_out(Libvirt(runner), spec, vm)
+            _take_out(Libvirt(runner), vm, seed_path(spec, vm))
             vm_disks.write_seed(runner, spec, vm, {})
+
+
+def exchange(
+    libvirt: Libvirt, spec: ClusterSpec, vm: Vm, former: str, stored: domain.Element
+) -> None:
+    """Give the running ``vm`` the seed of its XML ``stored`` for that in its ``former`` folder."""
+    _take_out(libvirt, vm, f"{former}/{SEED}")
+    running = domain.parse(libvirt.xml(vm.name))
+    for drive in [] if seed_drives(running, spec, vm) else seed_drives(stored, spec, vm):
+        if f"disk[{target_of(drive)}]" in owned(running):  # else it waits for the next start
+            libvirt.change(vm.name, "attach-device", xml=xml_text.text_of(drive))
 
 
 def _with_former_seed(spec: ClusterSpec) -> list[Vm]:
@@ -59,9 +72,10 @@ def _with_former_seed(spec: ClusterSpec) -> list[Vm]:
     ]
 
 
-def _take_out(libvirt: Libvirt, spec: ClusterSpec, vm: Vm) -> None:
+def _take_out(libvirt: Libvirt, vm: Vm, path: str) -> None:
     def drives() -> list[domain.Element]:
-        return seed_drives(domain.parse(libvirt.xml(vm.name)), spec, vm)
+        root = domain.parse(libvirt.xml(vm.name))
+        return list(root.xpath("devices/disk[source/@file=$path]", path=path))
 
     try:
         for drive in drives():
@@ -73,6 +87,6 @@ def _take_out(libvirt: Libvirt, spec: ClusterSpec, vm: Vm) -> None:
         eventually(lambda: "the guest holds it" if drives() else "", timeout=_RELEASE_SECONDS)
     except (CommandFailed, TimedOut) as error:
         raise KvmhaError(
-            f"{vm.name} has not released {seed_path(spec, vm)}, so the file stays: {error.message}",
+            f"{vm.name} has not released {path}, so the file stays: {error.message}",
             hint=f"repeat the command; if it fails again, first run {restart_command(vm.name)}",
         ) from None

@@ -144,6 +144,7 @@ def apply(
     *,
     force: bool = False,
     tell: Callable[[str], None] = lambda _: None,
+    while_stopped: Callable[[], None] = lambda: None,
 ) -> Plan:
     """Carry out ``todo``, and return what happened.
 
@@ -159,6 +160,7 @@ def apply(
             cut = partial(cut_power, runner, [vm] if force else (), seconds)
             edit = plain(runner, f"stop {vm}", stop, resource)
             stopped = transition(runner, edit, approved, tell, meanwhile=cut)
+        while_stopped()
     finally:
         edit = plain(
             runner, f"start {vm}", partial(steering.let_start, resource=resource), resource

@@ -85,17 +85,23 @@ def _require_agent(runner: Runner, kind: str) -> None:
 def run(runner: Runner, desired: DesiredCib) -> None:
     """Hold, change, probe and release; do nothing if the CIB changes before that begins."""
     base = pacemaker.require_cib(runner)
-    root, edited = cib.parse(base), switch.edit(base, desired)
+    send(runner, base, switch.edit(base, desired))
+
+
+def send(runner: Runner, base: str, edited: switch.Edited) -> bool:
+    """Do the same for an edit of the CIB ``base``; return False if it is ``base`` no longer."""
+    root = cib.parse(base)
     seconds = _HOLD_SECONDS + _HOLD_SECONDS_PER_VM * len(edited.switched)
     switch.begin(root, edited, time.time() + seconds)
     arguments = [f"//meta_attributes[starts-with(@id, '{HOLD}')]"]
     for resource in edited.switched:
         arguments += [resource, switch.history(root, resource)]
     detached = ["setsid", "--fork", "--wait", "timeout", str(seconds), "sh", "-c", _SWITCH, "sh"]
-    runner.run(
+    done = runner.run(
         [*detached, *arguments],
         stdin=cib_patch.between(base, xml_text.text_of(root)),
         ok=(0, TOO_OLD),
         timeout=seconds + 10,
         hint="salt-run kvmha.deploy continues the change",
     )
+    return done.returncode == 0

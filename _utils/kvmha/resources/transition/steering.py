@@ -18,12 +18,19 @@ from kvmha.pacemaker.cib.marks import TARGETS
 
 _STOP, _STAY = "kvmha-stop-", "kvmha-stay-"
 _TARGET, _START = TARGETS
+_TIME = "%Y-%m-%d %H:%M:%SZ"
 _STRONG = "100000"  # below INFINITY, so that the pin of a failed migration wins
 
 
 def keep_stopped(root: Any, resource: str, until: float) -> None:
     """Keep ``resource`` off all nodes ``until`` an epoch time."""
     _put(root, _STOP, resource, "-INFINITY", until, operation="defined")
+
+
+def is_stopped(root: Any, resource: str, now: float) -> bool:
+    """Return True if ``keep_stopped`` still holds."""
+    end = root.xpath("string(//rsc_location[@id=$id]//@end)", id=_STOP + resource)
+    return bool(end > utc(now, _TIME))
 
 
 def let_start(root: Any, resource: str) -> None:
@@ -104,7 +111,7 @@ def _put(root: Any, prefix: str, resource: str, score: str, until: float, **node
     name = prefix + resource
     rule = E.rule(
         E.expression(id=f"{name}.node", attribute="#uname", **node),
-        E.date_expression(id=f"{name}.end", operation="lt", end=utc(until, "%Y-%m-%d %H:%M:%SZ")),
+        E.date_expression(id=f"{name}.end", operation="lt", end=utc(until, _TIME)),
         id=f"{name}.rule",
         score=score,
     )

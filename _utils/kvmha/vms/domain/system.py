@@ -14,12 +14,14 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.disks import sources as disk_sources
 from kvmha.host import system as host
+from kvmha.host import system_homes as homes
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem
 from kvmha.vms import desired_monitor
 from kvmha.vms import system_disks as vm_disks
+from kvmha.vms import system_folder as folders
 from kvmha.vms import system_images as images
 from kvmha.vms import system_places as places
 from kvmha.vms.domain import desired as domain
@@ -116,20 +118,33 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
 def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
     """Raise Refused for a VM without XML that would get empty or outdated disks."""
     if Path(domain.xml_path(cluster, vm)).exists():
+        _refuse_two_homes(cluster, vm)
         return
     if catalogues.names(cluster, vm):
         raise Refused(
             f"{domain.xml_path(cluster, vm)} is missing, and a new one would skip the snapshots",
             hint="restore it: see docs/how-to/snapshots.md#files",
         )
-    for other in cluster.storage.filesystems:
-        if Path(domain.xml_path(cluster, replace(vm, filesystem=other.name))).exists():
-            hint = (
-                f"set filesystem: {other.name} for the VM; see docs/how-to/vm-disks.md#move-a-disk"
-            )
-            raise Refused(
-                f"{vm.name} is in {other.mount}, not in {cluster.folder_of(vm)}", hint=hint
-            )
+    others = {item.mount: f"filesystem: {item.name}" for item in cluster.storage.filesystems}
+    if _home(cluster, vm)[1] and (former := homes.configured().get(vm.name)):
+        others.setdefault(former, "that filesystem again, in storage.filesystems and")
+    for mount, setting in others.items():
+        if Path(mount, vm.name, f"{vm.name}.xml").exists():
+            hint = f"set {setting} for the VM; see docs/how-to/change-filesystem.md"
+            raise Refused(f"{vm.name} is in {mount}, not in {cluster.folder_of(vm)}", hint=hint)
+
+
+def _refuse_two_homes(cluster: ClusterSpec, vm: Vm) -> None:
+    """Only its resource tells which folder of a half-moved VM is current."""
+    home = cluster.folder_of(vm)
+    record = folders.begun(home) if Path(home, folders.RECORD).exists() else None
+    if not record or not Path(record.spare(home), f"{vm.name}.xml").exists():
+        return
+    if homes.configured().get(vm.name) != str(Path(home).parent):
+        raise Refused(
+            f"an interrupted move has left {vm.name} in both {record.old} and {record.new}",
+            hint=f"delete {vm.name}.xml from the one that it has not run from last",
+        )
 
 
 def apply(

@@ -1,0 +1,85 @@
+"""Which filesystem each VM is on now: the one that its resource's ``config`` names. See ADR 82.
+
+This reads the node's own copy of the CIB, which needs neither a program nor a running Pacemaker.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from kvmha.core import files, limits
+from kvmha.core.in_parallel import at_once
+from kvmha.core.memo import once_per_look
+from kvmha.host import system as host
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.schema import Vm
+
+_CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="([^"]*)/([^"/]+)/\2\.xml"')
+_LOOK_SECONDS = 2.0
+
+
+@once_per_look
+def housed(spec: ClusterSpec) -> ClusterSpec:
+    """Return ``spec`` with each VM where it is; ``moving_vms`` are the entries that differ."""
+    shared = {item.mount: item.name for item in spec.storage.filesystems if item.is_shared}
+    if len(shared) <= 1:
+        return spec
+    text, entries = _saved_cib(), [wanted(spec, vm) for vm in spec.vms]
+    mounts, behind, looks = configured(text), {}, {}
+    for vm in entries:
+        old, new = mounts.get(vm.name, ""), spec.filesystem_of(vm)
+        if old in shared and new and new.is_shared and old != new.mount:
+            has_begun = f'id="order-disk-{new.name}-vm-{vm.name}"' in text
+            entry = _disks_ahead(spec, vm) if has_begun else vm
+            behind[vm.name] = replace(entry, filesystem=shared[old])
+            looks[vm.name] = partial(_is_moved_by_hand, vm.name, old, new.mount)
+    if not (behind or spec.moving_vms):
+        return spec
+    by_hand, _ = at_once(looks, _LOOK_SECONDS)
+    behind = {name: vm for name, vm in behind.items() if not by_hand.get(name)}
+    return replace(
+        spec,
+        vms=tuple(behind.get(vm.name, vm) for vm in entries),
+        moving_vms=tuple(vm for vm in entries if vm.name in behind),
+    )
+
+
+def under_way(spec: ClusterSpec) -> ClusterSpec:
+    """Return the ``housed`` cluster in the first part of its moves: that of the disks."""
+    ahead = {vm.name: _disks_ahead(spec, vm).disks for vm in spec.moving_vms}
+    vms = (replace(vm, disks=ahead[vm.name]) if vm.name in ahead else vm for vm in spec.vms)
+    return replace(spec, vms=tuple(vms)) if ahead else spec
+
+
+def wanted(spec: ClusterSpec, vm: Vm) -> Vm:
+    """Return the pillar's entry for a ``housed`` VM: ``vm`` itself unless it has to move."""
+    return next((entry for entry in spec.moving_vms if entry.name == vm.name), vm)
+
+
+@once_per_look
+def configured(cib: str | None = None) -> dict[str, str]:
+    """Return VM -> mount point by the text ``cib``; by default, by the CIB on this node's disk."""
+    return {vm: mount for mount, vm in _CONFIG.findall(_saved_cib() if cib is None else cib)}
+
+
+def _saved_cib() -> str:
+    with suppress(PermissionError):
+        return files.read(host.CIB, limits.CIB) or ""
+    return ""
+
+
+def _disks_ahead(spec: ClusterSpec, vm: Vm) -> Vm:
+    home = vm.filesystem or spec.storage.filesystems[0].name
+    disks = (
+        it if it.is_block else replace(it, filesystem=it.filesystem or home) for it in vm.disks
+    )
+    return replace(vm, disks=tuple(disks))
+
+
+def _is_moved_by_hand(vm: str, old: str, new: str) -> bool:
+    was, now = (Path(mount, vm, f"{vm}.xml") for mount in (old, new))
+    return bool(host.type_at(old)) and not was.exists() and now.exists()

@@ -1,0 +1,1 @@
+"""Moving a whole VM to another filesystem: ADR 82."""

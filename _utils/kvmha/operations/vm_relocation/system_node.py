@@ -1,0 +1,164 @@
+"""Moving a VM: its disks while it runs, then a copy of its folder, then its resource's ``config``.
+
+Until that one edit of the CIB the old folder is current, and after it the new one.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha.calls.system_node_calls import NodeContext
+from kvmha.core import files
+from kvmha.core.allowance import AllowanceLike
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import DEPLOY, Plan, restart_command
+from kvmha.host import system as host
+from kvmha.host import system_homes as homes
+from kvmha.operations.vm_relocation import system_plan as plans
+from kvmha.operations.vm_relocation import system_resource as resource
+from kvmha.operations.vm_restart import system_node as restart
+from kvmha.resources.transition.proposal import no_worse_than
+from kvmha.resources.transition.system import transition
+from kvmha.resources.vms import on_filesystem
+from kvmha.vm_backup.take.system_running import Running
+from kvmha.vms import system_folder as folders
+from kvmha.vms import system_move as moves
+from kvmha.vms import system_running_disks as running_disks
+from kvmha.vms import system_seed as seeds
+from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.vms.system_lock import vm_lock
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import DISK_MOVE
+
+STOPPED_SECONDS = 180.0  # after which the VM starts by itself; half of them are for the copy
+
+
+def move(here: NodeContext, name: str, allow: AllowanceLike) -> Plan:
+    """Move the VM ``name``, or clean up after its move; return what was done."""
+    machine = plans.machine_of(here, name)
+    entry = homes.wanted(machine.cluster, machine.vm)
+    old, new = str(machine.folder), machine.cluster.folder_of(entry)
+    _require_mounted(old, new)
+    with tasks.running(old, DISK_MOVE, here.node, here.tell, new) as task:
+        todo = plans.of_vm(machine)
+        todo.refuse_above(allow)
+        is_down = plans.is_half_restarted(machine)
+        if not is_down:
+            machine.running()
+        _tidy_up(here, machine)
+        if old != new:
+            with vm_lock(new, task.record.job):
+                todo = _move(here, machine, task, todo, is_down=is_down)
+        elif is_down:
+            _restart(here, name, todo)
+        task.conclude(f"{name} is in {new}")
+    return todo
+
+
+def _move(
+    here: NodeContext, machine: Machine, task: tasks.Task, todo: Plan, *, is_down: bool
+) -> Plan:
+    runner, spec, vm = here.runner, machine.cluster, machine.vm
+    entry, copier = homes.wanted(spec, vm), plans.copier_of(machine)
+    notes = _copy_ahead(here, machine, task, copier)
+    running = None if is_down else machine.running()
+
+    def check() -> None:
+        now = machine.running()
+        if (now is None) != (running is None) or (
+            now is not None and plans.held_open(machine, now)
+        ):
+            raise KvmhaError(f"{vm.name} was started or stopped during its move", hint=DEPLOY)
+        copier.require_current()
+
+    if is_down or (running is not None and plans.held_open(machine, running)):
+        task.report(f"restarting {vm.name}")
+        notes += _restart(here, vm.name, todo, lambda: _while_stopped(machine, task, copier, todo))
+    else:
+        copier.copy(runner, task)
+        point = resource.point_stopped if running is None else resource.point_running
+        point(runner, spec, vm, check)
+        machine.running()  # only its host can tell that it has released the old folder
+    arrived = replace(spec, vms=tuple(entry if it is vm else it for it in spec.vms))
+    _tidy_up(here, replace(machine, cluster=arrived, vm=entry))
+    return todo.noted(*notes)
+
+
+def _copy_ahead(
+    here: NodeContext, machine: Machine, task: tasks.Task, copier: folders.Copier
+) -> tuple[str, ...]:
+    """Do the long part, which needs no stop; return notes about the guest's pauses."""
+    runner, spec, vm = here.runner, machine.cluster, machine.vm
+    blocks, home = Blocks(runner, here.uri), spec.filesystem_of(homes.wanted(spec, vm))
+    assert home is not None
+    if (backup := Running(replace(here, cluster=spec), vm)).scratch.exists():
+        backup.clean_up()
+    if moves.begun(spec, vm):
+        moves.finish(runner, blocks, spec, vm)
+    copier.record()
+    done = running_disks.copy_in(task, runner, blocks, spec, vm)
+    moves.tie(runner, on_filesystem(vm, home))
+    copier.staying = plans.staying(machine)  # one may have been converted
+    try:
+        copier.copy(runner, task, only_large=True)
+    except KvmhaError:
+        if record := folders.begun(copier.old):  # the copy may have filled the filesystem
+            folders.discard(record, copier.old, folders.named(machine.stored(), copier.new))
+        raise
+    return done.notes
+
+
+def _restart(
+    here: NodeContext, name: str, approved: Plan, while_stopped: Callable[[], None] = lambda: None
+) -> tuple[str, ...]:
+    todo = restart.plan(here.runner, name)
+    no_worse_than(approved)(todo)
+    seconds = restart.longest(here.cluster, todo)
+    return restart.apply(
+        here.runner, name, todo, seconds, tell=here.tell, while_stopped=while_stopped
+    ).notes
+
+
+def _while_stopped(machine: Machine, task: tasks.Task, copier: folders.Copier, todo: Plan) -> None:
+    runner, name, latest = machine.runner, machine.vm.name, time.monotonic() + STOPPED_SECONDS / 2
+
+    def check() -> None:
+        if time.monotonic() > latest:
+            raise KvmhaError(f"copying {copier.old} took too long: {name} stays there", hint=DEPLOY)
+        copier.require_current()
+
+    transition(runner, resource.stop(runner, name, STOPPED_SECONDS), no_worse_than(todo))
+    copier.copy(runner, task)
+    resource.point_stopped(runner, machine.cluster, machine.vm, check)
+
+
+def _tidy_up(here: NodeContext, machine: Machine) -> None:
+    """End the move that has begun, if any: keep the VM's folder, and delete the other copy."""
+    spec, vm, home = machine.cluster, machine.vm, str(machine.folder)
+    resource.require_home(here.runner, spec, vm)
+    if not (record := folders.begun(home)):
+        return
+    spare, stored = record.spare(home), machine.stored()
+    used = folders.named(stored, spare)
+    if machine.guest.root() is not None:
+        seeds.exchange(Libvirt(here.runner, here.uri), spec, vm, spare, stored)
+        held = folders.named(machine.running(), spare) - used
+        if held := held & {f"{spare}/{name}" for name in record.files}:
+            hint = f"{restart_command(vm.name)}, then {DEPLOY}"
+            raise Refused(f"{vm.name} still uses {min(held)}", hint=hint)
+    if any(Path(spare).parent == Path(it.mount) for it in spec.storage.filesystems):
+        _require_mounted(spare)
+        folders.discard(record, home, used)
+    resource.tie_to_home(here.runner, spec, vm)
+    files.remove(machine.folder / folders.RECORD)
+
+
+def _require_mounted(*places: str) -> None:
+    for mount in (str(Path(folder).parent) for folder in places):
+        if not host.type_at(mount):
+            raise KvmhaError(f"{mount} is not mounted", hint="salt-run kvmha.status")

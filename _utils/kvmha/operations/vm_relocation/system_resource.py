@@ -1,0 +1,110 @@
+"""Pacemaker's part in the move of a VM: its ``config``, its constraints, and a short stop."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import xml_text
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.plan import DEPLOY
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.host import system_homes as homes
+from kvmha.jobs.system_vm_power import primitive
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document as cib
+from kvmha.resources import retries, storage_watch, vms
+from kvmha.resources.agents import switch, system_switch
+from kvmha.resources.transition import steering
+from kvmha.resources.transition.proposal import Edit
+from kvmha.resources.transition.system import BUSY_SECONDS, TRIES, plain, transition
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms import system_move as moves
+from kvmha.vms.schema import Vm
+
+_SAVE_SECONDS = 60
+
+
+def stop(runner: Runner, vm: str, seconds: float) -> Edit:
+    """Return the edit that keeps ``vm`` stopped for ``seconds`` from now."""
+    ban = partial(steering.keep_stopped, resource=f"vm-{vm}", until=time.time() + seconds)
+    return plain(runner, f"stop {vm}", ban, f"vm-{vm}", is_task=True)
+
+
+def point_stopped(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[], None]) -> None:
+    """Make the stopped ``vm`` start from its new folder, unless ``check`` raises."""
+
+    def edit(root: Any) -> None:
+        status = pacemaker.status(runner)
+        is_sure = status["quorate"] and not any(it["unclean"] for it in status["nodes"].values())
+        if not is_sure or any(it["active"] for it in retries.instances(status, f"vm-{vm.name}")):
+            raise Refused(f"{vm.name} may be running, and stays in its folder", hint=DEPLOY)
+        check()
+        _point(root, spec, vm)
+
+    transition(runner, plain(runner, f"move {vm.name}", edit, f"vm-{vm.name}", is_task=True))
+
+
+def point_running(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[], None]) -> None:
+    """Do the same for a running VM, without a restart."""
+    for _ in range(TRIES):
+        pacemaker.settle(runner, BUSY_SECONDS)
+        base = _between_switches(runner)
+        check()
+        _point(root := cib.parse(base), spec, vm)
+        text = xml_text.text_of(root)
+        if system_switch.send(runner, base, switch.Edited(text, text, (), (), (f"vm-{vm.name}",))):
+            return
+    raise KvmhaError(f"the CIB was changed by other clients {TRIES} times", hint=DEPLOY)
+
+
+def require_home(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+    """Raise KvmhaError unless ``vm`` starts from its folder, even after a power cut."""
+    folder = Path(spec.folder_of(vm))
+
+    def doubt(text: str | None = None) -> str:
+        is_there = homes.configured(text).get(vm.name) == str(folder.parent)
+        return "" if is_there else f"Pacemaker does not start {vm.name} from {folder}"
+
+    if reason := doubt(_between_switches(runner)):
+        raise KvmhaError(reason, hint=DEPLOY)
+    eventually(doubt, timeout=_SAVE_SECONDS, interval=0.2)
+
+
+def tie_to_home(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+    """Give ``vm`` the constraints of the filesystem that it is on now."""
+    moves.tie(runner, vms.on_filesystems(spec, vm))
+    if spec.lockspace and spec.lockspace == spec.filesystem_of(vm):
+        moves.untie(runner, vm, vms.on_lockspace(vm, spec.lockspace))
+    moves.release_filesystems(runner, spec, vm)
+
+
+def _point(root: Any, spec: ClusterSpec, vm: Vm) -> None:
+    entry = homes.wanted(spec, vm)
+    old, new = f"{spec.folder_of(vm)}/", f"{spec.folder_of(entry)}/"
+    for pair in primitive(root, vm.name).iterfind("instance_attributes/nvpair[@value]"):
+        if pair.get("name") == "storage":
+            pair.set("value", " ".join(storage_watch.needed_by(spec, entry)))
+        elif pair.get("value").startswith(old):
+            pair.set("value", new + pair.get("value").removeprefix(old))
+
+
+def _between_switches(runner: Runner) -> str:
+    """Return a CIB without the holds of a switch: the end of one would lift those of another."""
+    text = ""
+
+    def held() -> str:
+        nonlocal text
+        text = pacemaker.require_cib(runner)
+        is_held = switch.leftovers(cib.parse(text))
+        return "another change of running VMs has not finished" if is_held else ""
+
+    try:
+        eventually(held, timeout=BUSY_SECONDS, interval=1)
+    except TimedOut as error:
+        raise TimedOut(error.message, hint=DEPLOY) from None
+    return text
