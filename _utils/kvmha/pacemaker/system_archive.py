@@ -193,7 +193,7 @@ def notes(
     """
     moment = time.time() if now is None else now
     marks = _dated_marks(base, desired, live, folder, moment)
-    remaining = {*cib_marks.marks(cib.view(new), None, moment)} if marks else set()
+    remaining = {*cib_marks.marks(cib.parse(new), None, moment)} if marks else set()
     fates = {True: "left as it is", False: "this plan undoes it"}
     return [cib_marks.text(mark, since, moment, fates[mark in remaining]) for mark, since in marks]
 
@@ -218,7 +218,7 @@ def marks_as_data(
 def _dated_marks(
     base: str, desired: Any, live: bool, folder: Path | None, now: float
 ) -> list[tuple[Mark, Since | None]]:
-    root = cib.view(base)
+    root = cib.parse(base)
     marks = cib_marks.marks(root, desired, now)
     since = ages(root, base, marks, folder or FOLDER) if live and marks else {}
     return [(mark, since.get(mark)) for mark in marks]

@@ -57,7 +57,8 @@ def propose(runner: Runner, spec: ClusterSpec, name: str, memory: int, base: str
 
     A cluster without resources is new. More capacity has no price, like a host that returns.
     """
-    configuration = cib.view(base).find("configuration")
+    root = cib.parse(base)
+    configuration = root.find("configuration")
     begins = configuration.find("resources/*") is None and placement.is_measured_if_new(spec)
     is_wanted = begins or spec.placement.counts or room.is_measured(configuration)
     nodes = configuration.xpath("nodes/node[@uname=$name]", name=name)
@@ -67,8 +68,7 @@ def propose(runner: Runner, spec: ClusterSpec, name: str, memory: int, base: str
     is_declared = any(node.capacity for node in spec.nodes if node.name == name)
     if old is not None and abs(new - old) <= (0 if is_declared else old // _TOLERANCE):
         return Proposal(base)
-    root = cib.parse(base)
-    room.record(root.xpath("configuration/nodes/node[@uname=$name]", name=name)[0], new)
+    room.record(nodes[0], new)
     text, change = xml_text.text_of(root), _change(name, old, new)
     if old is None or new > old:
         return Proposal(text, Plan((change,)))

@@ -235,7 +235,7 @@ def _is_remembered(runner: Runner, name: str) -> bool:
 def _former(runner: Runner, spec: ClusterSpec) -> list[Any]:
     """Return the CIB's corosync nodes that the pillar does not name."""
     names = {node.name for node in spec.nodes} | {node.name for node in spec.cib.nodes}
-    nodes = cib.view(pacemaker.query(runner) or cib.EMPTY).iterfind("configuration/nodes/node")
+    nodes = cib.parse(pacemaker.query(runner) or cib.EMPTY).iterfind("configuration/nodes/node")
     return [
         node
         for node in nodes
