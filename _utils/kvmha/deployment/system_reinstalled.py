@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from kvmha.config_backup.system_master import has_backups, store_of
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.plan import Action
 from kvmha.deployment.cluster_plan import REFUSED
 from kvmha.deployment.node_steps import DOMAIN
 from kvmha.deployment.stages import steps
@@ -27,11 +28,21 @@ def recognise(master: Master, cluster: ClusterSpec, seen: Survey) -> tuple[Surve
 
     The hosts count as in use, so that the run fences none for a failover test.
     """
-    if not (master.run.is_new and has_backups(master, cluster)):
+    if not (master.run.is_new and has_backups(master, cluster)) or _is_blank(cluster, seen):
         return seen, []
     master.run.in_use = [f"{cluster.cluster.name} ran before they were reinstalled"]
     answers = {node: _without_guesses(cluster, answer) for node, answer in seen.answers.items()}
     return replace(seen, answers=answers), _unwanted_starts(master, cluster)
+
+
+def _is_blank(cluster: ClusterSpec, seen: Survey) -> bool:
+    """Return True if a host sees that all filesystems are gone: the name is used anew."""
+    formats = [it for it in steps(cluster) if it.state.endswith(".formatted")]
+    return not cluster.storage.volume_groups and any(
+        all(Action.CREATE in {c.action for c in answer.of(it).plan.changes} for it in formats)
+        for answer in seen.answers.values()
+        if formats
+    )
 
 
 def _without_guesses(cluster: ClusterSpec, answer: Answer) -> Answer:

@@ -10,6 +10,7 @@ import pytest
 from kvmha.config_backup.system_master import store_of
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.deployment import preview, system_failover, system_plan
+from kvmha.deployment.stages import steps
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
@@ -77,6 +78,16 @@ def test_only_what_a_bare_host_can_see_is_announced(master, nodes, spec):
     back_up(master)
     assert created() == {"master", "ocfs2"}
     assert "those that exist are kept" in preview.text(system_plan.plan(master))
+
+
+def test_a_cluster_that_is_built_again_on_blank_disks_is_new(master, nodes, example):
+    back_up(master, "Stopped")
+    master = replace(master, pillar={"kvmha": example("lab")})
+    nodes.steps = steps(load(example("lab")))
+    assert system_plan.plan(master)["problems"]
+    nodes.plans["ocfs2.plan"] = Plan((Change(Action.CREATE, "ocfs2:x", None, "new"),)).to_dict()
+    data = system_plan.plan(master)
+    assert data["impact"] and not data["problems"]
 
 
 def test_a_refusal_stays(master, nodes):
