@@ -62,7 +62,7 @@ def test_the_next_deployment_finishes_the_moves(story):
 def test_the_empty_filesystem_is_removed(story):
     with edited(story) as pillar:
         pillar["storage"]["filesystems"] = [GFS2]
-    run(story, "deploy allow=resource_restart")
+    run(story, "deploy allow='{resource_restart: [fs-vmstore]}'")
     assert not any(story.everywhere(f"findmnt {OLD}").values())
     assert story.succeeds("ha-host1", f"blkid -p {DISK}vmstore | grep ocfs2")
     assert "No drift" in run(story, "drift")

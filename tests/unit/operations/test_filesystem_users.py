@@ -55,3 +55,13 @@ def test_a_host_names_its_leases_guests_mounts_and_programs(tmp_path, monkeypatc
         "the mount /bound on h1",
         f"cat (pid {cat.pid}) on h1",
     ]
+
+
+def test_a_mount_that_was_adopted_or_left_by_version_1_0_is_never_removed(example, monkeypatch):
+    def mounts(text):
+        monkeypatch.setattr(system_node.pacemaker, "require_cib", lambda _: text)
+        return system_node.mounts(NodeContext(None, None, "h1"), ["fs-vmstore"])
+
+    text = merge.edit(document.EMPTY, build(load(example("lab")), "sbd"))[0]
+    assert mounts(text) == {"fs-vmstore-clone": "/srv/vmstore"}
+    assert not mounts(text.replace('provider="kvmha"', 'provider="heartbeat"'))
