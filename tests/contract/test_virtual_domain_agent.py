@@ -169,6 +169,21 @@ def test_a_stop_fails_while_qemu_cannot_be_ended(host, tmp_path):
     assert host.runs
 
 
+def test_no_migration_begins_with_a_dynamic_label_on_gfs2(host):
+    """A comment in the status file stands in for the label, and a script for the mount."""
+    agent, status = host.folder / "agents/VirtualDomain", host.folder / f"qemu/{host.vm.name}.xml"
+    agent.write_text(agent.read_text().replace('"$stock" migrate_to', "true"))
+    host.stand_in("getenforce", "echo Enforcing")
+    host.stand_in("findmnt", f"echo {host.folder}/vmstore rw,seclabel")
+    assert host.act("migrate_to") == 0
+    status.write_text(f"{status.read_text()}<!-- <seclabel type='dynamic' model='selinux'> -->")
+    host.stand_in("findmnt", "true")
+    assert host.act("migrate_to") == 0
+    host.stand_in("findmnt", f"echo {host.folder}/vmstore rw,seclabel")
+    assert host.act("migrate_to") == 1
+    assert "static SELinux label" in host.reason and host.runs
+
+
 def test_a_vm_that_has_lost_its_storage_does_not_migrate_and_is_powered_off(host):
     host.storage("unreachable", "lost fs-vmstore 31")
     assert host.act("migrate_to", CRM_meta_migrate_target="elsewhere") == 1

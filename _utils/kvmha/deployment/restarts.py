@@ -70,8 +70,8 @@ def takes_all(change: Change) -> bool:
 def impact(spec: ClusterSpec, node: str, active: Sequence[str]) -> tuple[str, ...]:
     """Return what a restart of the cluster services on ``node`` means for its VMs, ``active``."""
     here = [vm for vm in spec.vms if vm.name in active]
-    live = ", ".join(vm.name for vm in here if vm.migrate)
-    others = ", ".join(vm.name for vm in here if not vm.migrate)
+    live = ", ".join(vm.name for vm in here if spec.migrates(vm))
+    others = ", ".join(vm.name for vm in here if not spec.migrates(vm))
     effects = f"; live-migrated to another node: {live}" if live else ""
     effects += f"; shut down and started on another node: {others}" if others else ""
     return (f"{node}: its cluster services restart{effects or '; no VM runs there'}",)

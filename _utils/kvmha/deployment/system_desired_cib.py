@@ -21,6 +21,7 @@ from kvmha.resources import desired
 from kvmha.resources.system_agent_types import Typed
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import is_part
+from kvmha.vms.libvirt.system_migration_default import on_this_host
 
 _Data = Mapping[str, Any]
 
@@ -42,7 +43,8 @@ def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) ->
     secrets, types = masking.values(secrets_of(pillar)), _types(cluster.agents)
     several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
     sctp = several and kernel.speaks_sctp()
-    return desired.build(housed(cluster), agent, part, secrets, types, sctp=sctp)
+    cluster = on_this_host(housed(cluster)) if part == "vms" else housed(cluster)
+    return desired.build(cluster, agent, part, secrets, types, sctp=sctp)
 
 
 def startable(

@@ -25,12 +25,16 @@ from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import validate
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.jobs.system_runner import is_permitted
+from kvmha.migration.moves import NO_LABEL, restarting_vms
+from kvmha.migration.offers import Question
+from kvmha.migration.system_node import offer
 from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.system import observe
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.libvirt.migration_default import needs_label
 
 _WATCHED = LOCAL | {Aspect.FILESYSTEMS, Aspect.SERIAL, Aspect.SBD_DISKS}
 
@@ -94,7 +98,7 @@ def run(
         fencing="off" if fencing in ("off", False) else "",  # YAML takes a bare off for false
         silent=nodes.patience,
     )
-    refused = refused or _impossible(nodes, setting, snapshot)
+    refused = refused or _impossible(nodes, setting, snapshot) or _unlabelled(nodes, setting)
     if allow and not refused:
         is_permitted(preflight.disruption(setting, snapshot), allow)
     plan = [] if scenarios.lacking(cluster, drill) else _plan(setting, snapshot)
@@ -172,6 +176,16 @@ def _plan(setting: Setting, snapshot: Snapshot) -> list[str]:
         return preflight.text(setting, snapshot)
     except KvmhaError as error:  # a step that names nobody: among the refusals, too
         return [str(error)]
+
+
+def _unlabelled(nodes: Nodes, setting: Setting) -> list[str]:
+    """Return the VMs that the drill expects to migrate, but that would restart under SELinux."""
+    spec, faults = setting.spec, ("migrate", ABORT_MIGRATION)
+    named = (str(step.arguments["vm"]) for step in setting.drill.steps if step.fault in faults)
+    moved = {actions.vm_of(text, spec) for text in named} & spec.migrate_by_default
+    vms = tuple(vm.name for vm in spec.vms if vm.name in moved and needs_label(spec, vm))
+    offers = nodes.try_each(setting.names, offer, Question(vms)) if vms else {}
+    return [f"{vm}: {NO_LABEL}, or set migrate: false" for vm in sorted(restarting_vms(offers))]
 
 
 def _impossible(nodes: Nodes, setting: Setting, snapshot: Snapshot) -> list[str]:

@@ -5,10 +5,11 @@ from __future__ import annotations
 import functools
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Disruption, Plan
+from kvmha.core.printable import some
 from kvmha.core.printable import table as aligned
 from kvmha.core.values import canonical
 from kvmha.jobs.run_record import Move
@@ -31,6 +32,7 @@ Reasons = list[str]
 Matrix = dict[str, dict[str, Reasons]]
 
 _MANY = 10  # VMs
+NO_LABEL = "no live migration without a static SELinux label; see docs/how-to/selinux.md"
 _NO_TPM = "(hint: update the hosts, or set migrate: false)"
 
 
@@ -66,11 +68,11 @@ def check_moves(
     not judged: other resources may bring what it needs.
     """
     judge, problems = _Judge(spec, known(offers), parked), shortages.unanswered(offers)
-    vms = {vm.name: vm for vm in spec.vms}
+    vms, restarting = {vm.name: vm for vm in spec.vms}, restarting_vms(offers)
     for move in planned:
         if move.target not in judge.offers or judge.host_of(move.vm) == move.target:
             continue
-        if move.is_live and (host := judge.host_of(move.vm)):
+        if move.is_live and move.vm not in restarting and (host := judge.host_of(move.vm)):
             fit = judge.offers[host].running[move.vm].fit
             reasons = [*judge.live(move.vm, move.resource, move.target, after_jobs=move.after_jobs)]
             reasons += judge.unreachable([move.source], move.target)
@@ -90,8 +92,8 @@ def matrix(spec: ClusterSpec, offers: Offers) -> Matrix:
     Nodes that a VM avoids are left out, as are those that did not answer, and VMs that do not
     migrate and can start everywhere.
     """
-    judge, rows = _Judge(spec, known(offers)), {}
-    for vm in spec.vms:
+    judge, restarting, rows = _Judge(spec, known(offers)), restarting_vms(offers), {}
+    for vm in (replace(vm, migrate=False) if vm.name in restarting else vm for vm in spec.vms):
         row = {node: judge.anyhow(vm, node) for node in judge.offers if node not in vm.avoid}
         if vm.migrate or any(row.values()):
             rows[vm.name] = row
@@ -100,9 +102,10 @@ def matrix(spec: ClusterSpec, offers: Offers) -> Matrix:
 
 def table(spec: ClusterSpec, offers: Offers, *, is_brief: bool = False) -> list[str]:
     """Return the matrix as lines; of many VMs, one that ``is_brief`` lists those with a NO."""
-    rows = matrix(spec, offers)
+    rows, names = matrix(spec, offers), sorted(restarting_vms(offers))
+    notes = [f"{some(names, _MANY)}: {NO_LABEL}"] if names else []
     if not rows:
-        return ["no VM uses live migration (vms[].migrate)"]
+        return notes or ["no VM uses live migration (vms[].migrate)"]
     nodes = [node.name for node in spec.nodes]
     cells = [["vm", *nodes]]
     lists_all = not is_brief or len(rows) <= _MANY
@@ -113,7 +116,12 @@ def table(spec: ClusterSpec, offers: Offers, *, is_brief: bool = False) -> list[
     lines = aligned(cells) if shown else []
     if rest := len(rows) - len(shown):
         lines.append(f"no obstacle for {rest} of {len(rows)} VMs (salt-run kvmha.migration_matrix)")
-    return lines
+    return lines + notes
+
+
+def restarting_vms(offers: Offers) -> set[str]:
+    """Return the VMs that would migrate by default, but for their dynamic SELinux label."""
+    return {name for offer in known(offers).values() for name in offer.restarting}
 
 
 def _cell(node: str, row: Mapping[str, Reasons], runs: Mapping[str, bool]) -> str:

@@ -104,6 +104,7 @@ class Offer:
     active: tuple[str, ...] = ()  # all domains here
     uuid: str = ""
     user_ids: Mapping[str, int] = field(default_factory=dict)  # of qemu and swtpm
+    restarting: tuple[str, ...] = ()  # see ``ClusterSpec.restarting_vms``
     is_bare: bool = False
 
     def answers(self, question: Question) -> bool:

@@ -35,6 +35,7 @@ from kvmha.vms.libvirt import system_daemons as daemons
 from kvmha.vms.libvirt.desired import QEMU_CONF, RUNNING
 from kvmha.vms.libvirt.desired_migration import Identity
 from kvmha.vms.libvirt.system_migration import peers
+from kvmha.vms.libvirt.system_migration_default import on_this_host
 from kvmha.vms.libvirt.system_openssh import Ssh
 from kvmha.vms.schema import Vm
 
@@ -101,6 +102,7 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
         cpus={kind: host.cpu(kind) for kind in sorted(kinds)},
         active=tuple(sorted(path.stem for path in Path(RUNNING).glob("*.xml"))),
         uuid=host.uuid(),
+        restarting=tuple(sorted(on_this_host(replace(spec, vms=tuple(vms))).restarting_vms)),
         user_ids=_ids(host, spec),
     )
 

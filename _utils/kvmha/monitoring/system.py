@@ -38,6 +38,7 @@ from kvmha.storage import system_health as storage
 from kvmha.storage import system_marks as marks
 from kvmha.vms import system_backup_state as backups
 from kvmha.vms.libvirt import migration_default
+from kvmha.vms.libvirt.system_migration_default import on_this_host
 
 _ROOT = Path("/")
 DISK_SECONDS = 15.0  # half of the shortest time that systemd gives the service
@@ -175,7 +176,7 @@ def _cib_drift(runner: Runner, spec: ClusterSpec, agent: str) -> int | None:
         return None
     devices = tuple(replace(device, secrets={}) for device in spec.fencing.devices)
     open_spec = replace(spec, unmanaged="keep", fencing=replace(spec.fencing, devices=devices))
-    return len(cib_merge.edit(base, resources_desired.build(open_spec, agent))[1])
+    return len(cib_merge.edit(base, resources_desired.build(on_this_host(open_spec), agent))[1])
 
 
 def main(argv: list[str]) -> int:

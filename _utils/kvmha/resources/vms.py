@@ -83,7 +83,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
         ),
         meta=values(
             {
-                "allow-migrate": "true" if vm.migrate else "false",
+                "allow-migrate": "true" if spec.migrates(vm) else "false",
                 **({"target-role": "Stopped"} if vm.stopped else {}),
                 **({} if vm.priority is None else {"priority": str(vm.priority)}),
             }

@@ -258,6 +258,7 @@ class ClusterSpec:
     former_vms: tuple[Vm, ...] = ()  # no key of the pillar
     moving_vms: tuple[Vm, ...] = ()  # nor this: see ``system_homes.housed``
     migrate_by_default: frozenset[str] = frozenset()  # nor this: VMs that migrate without the key
+    restarting_vms: frozenset[str] = frozenset()  # those of them that SELinux keeps from it
 
     @property
     def allowed(self) -> dict[str, str]:
@@ -284,6 +285,10 @@ class ClusterSpec:
     def members_of(self, tier: str) -> list[Vm]:
         """Return the VMs that are members of the tier called ``tier``."""
         return [vm for vm in self.vms if vm.tier == tier and vm.present]
+
+    def migrates(self, vm: Vm) -> bool:
+        """Return True if Pacemaker may migrate ``vm``: see ``system_migration_default``."""
+        return bool(vm.migrate) and vm.name not in self.restarting_vms
 
     def filesystem_of(self, vm: Vm) -> Filesystem | None:
         """Return the filesystem that holds ``vm``, or None when there is none."""

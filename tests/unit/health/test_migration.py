@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 import yaml
 
@@ -76,6 +78,16 @@ def test_matrix_is_the_recorded_one(folder, example, changed):
             answers[node] = observed(node, changes, case.get("host", "ha-host2"))
     lines = [*migration.table(spec, answers), *texts(migration.check(spec, answers))]
     assert "\n".join(lines) + "\n" == (folder / "matrix.txt").read_text()
+
+
+def test_a_vm_that_restarts_for_its_label_is_named_and_blocks_nothing(example):
+    spec = load(example("three_node") | {"vm_defaults": {"migrate": False}})
+    offers = {node: observed(node, {"uuid": "same"}, "ha-host2") for node in NODES}
+    planned = [migration.Move("ap1", "vm-ap1", "ha-host2", "ha-host1", is_live=True)]
+    assert migration.check(spec, offers) and migration.check_moves(spec, offers, planned)
+    offers["ha-host2"] = replace(offers["ha-host2"], restarting=("ap1",))
+    assert migration.check(spec, offers) == migration.check_moves(spec, offers, planned) == []
+    assert migration.table(spec, offers)[0].startswith("ap1: no live migration without a static")
 
 
 XML = """<domain type='qemu'><name>a</name><vcpu cpuset='2-4,^2'>1</vcpu>

@@ -234,7 +234,7 @@ SECMODEL = """<capabilities><host><secmodel><model>{}</model><doi>0</doi>
 <baselabel type='kvm'>{}</baselabel></secmodel></host></capabilities>"""
 SELINUX = {"ha-host1": offer(SECMODEL.format("selinux", "system_u:system_r:svirt_t:s0"), {})}
 ONLY_DAC = {"ha-host2": offer(SECMODEL.format("dac", "+107:+107"), {})}
-ON_GFS2 = {"storage.filesystems[0].type": "gfs2", "vms[0].migrate": True}
+ON_GFS2 = {"storage.filesystems[0].type": "gfs2"}
 
 
 def test_a_new_vm_that_migrates_on_gfs2_keeps_a_static_label_of_its_own(stored):

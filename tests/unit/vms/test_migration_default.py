@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
+from kvmha.core import files
 from kvmha.core.errors import InvalidInput
 from kvmha.core.typed_values import duration_of
+from kvmha.deployment import system_desired_cib
+from kvmha.drills import scenarios
+from kvmha.drills.expectations import Setting
+from kvmha.drills.system_master import _unlabelled
+from kvmha.host import system as host
+from kvmha.migration.offers import Offer
 from kvmha.observing.problems import gates
 from kvmha.pacemaker.cib import merge
 from kvmha.pacemaker.cib.document import EMPTY, parse
 from kvmha.pillar import load
 from kvmha.resources import desired, migration_time
-from kvmha.vms.libvirt import desired_shutdown
+from kvmha.vms.libvirt import desired_shutdown, system_selinux
 
 GFS2 = {"storage.filesystems[0].type": "gfs2"}
 LABEL = {"model": "selinux", "type": "static", "label": "system_u:system_r:svirt_t:s0:c1,c2"}
@@ -56,8 +65,7 @@ def value(text, name):
         volume("shared"),
         disk(driver={"cache": "directsync"}),
         file("/srv/vmstore/more.raw"),
-        GFS2 | {"vms[0].domain": {"seclabels": [LABEL]}},
-        GFS2 | {"vm_defaults": {"migrate": True}},
+        GFS2,
     ],
 )
 def test_a_vm_migrates_by_default(spec, keys):
@@ -74,7 +82,6 @@ def test_a_vm_migrates_by_default(spec, keys):
         {"vms": [TEN[0] | {"os": "windows"}]},
         {"vms[0].domain": {"cpu": {"mode": "host-passthrough"}}},
         {"storage.filesystems[0].type": "xfs", "storage.filesystems[0].max_nodes": None},
-        GFS2,
         volume("exclusive"),
         disk(driver={"cache": "writeback"}),
         disk(driver={"type": "vmdk", "cache": "none"}, source={"file": "/srv/vmstore/a.vmdk"}),
@@ -86,6 +93,56 @@ def test_a_vm_migrates_by_default(spec, keys):
 )
 def test_a_vm_that_may_be_unable_stays_valid_and_restarts(spec, keys):
     assert spec(keys).vms[0].migrate is False
+
+
+@pytest.fixture
+def cib_on_gfs2(spec, tmp_path, monkeypatch):
+    """Return the CIB that a node wants. A file stands in for SELinux, and a folder for GFS2."""
+    monkeypatch.setattr(system_selinux, "ENFORCE", tmp_path / "enforce")
+    monkeypatch.setattr(host, "CIB", tmp_path / "cib.xml")
+    monkeypatch.setattr(system_desired_cib, "_types", lambda _: None)
+    (tmp_path / "enforce").write_text("1")
+
+    def cib(keys):
+        cluster = spec(GFS2 | {"storage.filesystems[0].mount": str(tmp_path)} | keys)
+        grains = {"os_family": "Debian", "os": "Debian", "osmajorrelease": 13, "osrelease": "13"}
+        return merge.merge(EMPTY, system_desired_cib.of_cluster({}, grains, cluster, "vms")).text
+
+    return cib
+
+
+@pytest.mark.parametrize(
+    ("label", "keys", "migrates"),
+    [
+        ("", {}, "false"),
+        ("<seclabel type='static' model='dac'/>", {}, "false"),
+        ("<seclabel type='static' model='selinux'/>", {}, "true"),
+        ("", {"vms[0].domain": {"seclabels": [LABEL]}}, "true"),
+        ("", {"vms[0].migrate": True}, "true"),
+        ("", {"storage.filesystems[0].type": "ocfs2"}, "true"),
+    ],
+)
+def test_only_selinux_makes_it_depend_on_the_label(cib_on_gfs2, tmp_path, label, keys, migrates):
+    files.write(tmp_path / "web1/web1.xml", f"<domain><name>web1</name>{label}</domain>")
+    assert value(cib_on_gfs2(keys), "allow-migrate") == migrates
+    (tmp_path / "enforce").unlink()
+    assert value(cib_on_gfs2(keys), "allow-migrate") == "true"
+
+
+def test_without_its_xml_a_new_vm_migrates_and_another_keeps_its_setting(cib_on_gfs2, tmp_path):
+    assert value(cib_on_gfs2({}), "allow-migrate") == "true"
+    files.write(tmp_path / "cib.xml", cib_on_gfs2({"vms[0].migrate": False}))
+    assert value(cib_on_gfs2({}), "allow-migrate") == "false"
+
+
+def test_no_drill_restarts_a_vm_that_it_expects_to_migrate(spec):
+    def refused(cluster):
+        stand_in = SimpleNamespace(try_each=lambda *_: {"h1": Offer(0, {}, restarting=("web1",))})
+        drills = scenarios.all_of(cluster).values()
+        return [it.name for it in drills if _unlabelled(stand_in, Setting.from_drill(cluster, it))]
+
+    assert refused(spec(GFS2)) == ["migration_storm", "abort_migration"]
+    assert not refused(spec({}))
 
 
 def test_ten_vms_of_8_gib_have_time_to_leave_on_one_gigabit(spec):

@@ -23,6 +23,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.resources import migration_time
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.libvirt.system_migration_default import on_this_host
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
@@ -34,7 +35,7 @@ def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     if not changes:
         return Plan()
     active = [domain.name for domain in Libvirt(runner).domains().values() if domain.active]
-    return Plan(changes, name, impact=restarts.impact(spec, name, active))
+    return Plan(changes, name, impact=restarts.impact(on_this_host(spec), name, active))
 
 
 def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tuple[Change, ...]:

@@ -206,6 +206,17 @@ secure_arrival() {
     pin "$target" $ARRIVING && would_complete
 }
 
+# The target would relabel the files of the running guest, and GFS2 shows that here at once.
+would_lose_its_label() {
+    local mount options
+    grep -qs "<seclabel type='dynamic' model='selinux'" "$running" || return
+    [[ $(getenforce 2> /dev/null) != Permissive ]] || return
+    while read -r mount options; do
+        [[ $mount && ,$options != *,context=* ]] && grep -qF "$mount/$name/" "$running" && return
+    done <<< "$(findmnt --raw --noheadings --types gfs2 --output TARGET,OPTIONS)"
+    return 1
+}
+
 migrate_to() {
     local reason before began epoch inputs forgotten=/nothing
     # A new DC does not know of an action under way, and may have queued a second one.
@@ -223,6 +234,8 @@ migrate_to() {
         reason="this host has lost $lost"
     elif [[ -s $held && $before == 'paused (I/O error)' ]]; then # the target would resume it
         reason="an unfinished job needs it paused; see salt-run kvmha.status"
+    elif would_lose_its_label; then
+        reason="on GFS2, it must be restarted with a static SELinux label first"
     elif abort_jobs; send; then
         if [[ $OCF_RESKEY_CRM_meta_on_fail != block ]] || secure_arrival; then
             rm -f "$migrating"

@@ -12,6 +12,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.hardware import Offers
+from kvmha.vms.libvirt.migration_default import needs_label
 from kvmha.vms.schema import Vm
 
 _CATEGORIES = 1024
@@ -24,19 +25,13 @@ def add(root: Element, spec: ClusterSpec, vm: Vm, stored: Element | None, offers
     categories, label = _categories(f"{spec.cluster.first_name}/{vm.name}"), ""
     if stored is None:
         bases = {host.labels.get(vm.type) for host in offers.values() if host}
-        if len(bases) == 1 and all(bases) and _is_needed(spec, vm):
+        if len(bases) == 1 and all(bases) and vm.migrate and needs_label(spec, vm):
             label = f"{bases.pop()}{categories}"
     elif stored.get("type") == vm.type:  # emulation needs another type of label
         label = stored.findtext("seclabel[@type='static']/label", "")
     if label.endswith(categories):
         element = domain.add(root, "seclabel", type="static", model="selinux", relabel="yes")
         domain.add(element, "label", label)
-
-
-def _is_needed(spec: ClusterSpec, vm: Vm) -> bool:
-    used = filter(None, (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)))
-    is_confined = spec.libvirt.qemu_conf.get("security_default_confined", 1)
-    return bool(vm.migrate and is_confined) and any(item.shares_labels for item in used)
 
 
 def _categories(name: str) -> str:

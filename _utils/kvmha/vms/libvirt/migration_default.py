@@ -36,6 +36,31 @@ def resolved(spec: ClusterSpec) -> ClusterSpec:
     return replace(spec, vms=vms, migrate_by_default=live)
 
 
+def needs_label(spec: ClusterSpec, vm: Vm) -> bool:
+    """Return True if ``vm`` cannot migrate under SELinux without a label that the pillar lacks."""
+    conf, root = spec.libvirt.qemu_conf, encode(vm.domain) if vm.domain else None
+    is_confined = conf.get("security_default_confined", 1) or (vm.domain and vm.domain.seclabels)
+    if not is_confined or conf.get("security_driver") in ("none", "apparmor"):
+        return False
+    if root is not None and has_fixed_label(root):
+        return False
+    used = (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm))
+    return any(
+        item in used or any(path.startswith(f"{item.mount}/") for path in _files(root))
+        for item in spec.storage.filesystems
+        if item.shares_labels
+    )
+
+
+def has_fixed_label(root: Any) -> bool:
+    """Return True if all hosts give the domain ``root`` the same SELinux label, or none."""
+    return bool(root.xpath(_STATIC_LABEL))
+
+
+def _files(root: Any) -> list[str]:
+    return [] if root is None else list(root.xpath(f"{_WRITABLE}/source/@file"))
+
+
 def _has_transport(spec: ClusterSpec) -> bool:
     """Return True if kvmha may connect the hosts. No default opens a port without a password."""
     migration = spec.libvirt.migration
@@ -71,20 +96,12 @@ def _is_able(spec: ClusterSpec, vm: Vm) -> bool:
 
 
 def _shares_storage(spec: ClusterSpec, vm: Vm, root: Any) -> bool:
-    """Return True if two hosts can use all storage of ``vm`` at once, even with SELinux."""
-    keeps_label = spec.libvirt.qemu_conf.get("security_driver") in ("none", "apparmor") or (
-        root is not None and root.xpath(_STATIC_LABEL)
-    )
-    shared = [
-        item
-        for item in spec.storage.filesystems
-        if item.is_shared and (keeps_label or not item.shares_labels)
-    ]
+    """Return True if two hosts can use all storage of ``vm`` at once."""
+    shared = [item for item in spec.storage.filesystems if item.is_shared]
     mounts = tuple(f"{item.mount}/" for item in shared)
-    files = [] if root is None else root.xpath(f"{_WRITABLE}/source/@file")
     volumes = (lookup(spec, disk.volume) for disk in vm.disks)
     return (
         all(item in shared for item in (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)))
-        and all(path.startswith(mounts) for path in files)
+        and all(path.startswith(mounts) for path in _files(root))
         and all(volume.shared for volume in volumes if volume)
     )
