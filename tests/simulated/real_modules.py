@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from unittest.mock import patch
 
 from kvmha.core import files
+from kvmha.core.limits import Limit
 from kvmha.core.plan import Plan
 from kvmha.deployment import system_desired_cib
 from kvmha.host import system as host
@@ -63,9 +64,9 @@ def shared_storage(node: Node) -> Iterator[None]:
     mounts = {item.mount: {"device": item.device, "type": item.type} for item in filesystems}
     read, is_dir = files.read, Path.is_dir
 
-    def read_shared(path: str | Path) -> str | None:
+    def read_shared(path: str | Path, *limit: Limit) -> str | None:
         if not str(path).startswith(_SHARED):
-            return read(path)
+            return read(path, *limit)
         return "" if str(path) in paths else None
 
     def is_shared_dir(path: Path) -> bool:
