@@ -36,6 +36,8 @@ readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
 readonly run=${KVMHA_RUN:-/run/kvmha}
 name=${OCF_RESKEY_config##*/}
 name=${name%.xml}
+# The stop of a deleted resource has no parameters if Pacemaker has probed it since its start.
+name=${name:-${OCF_RESOURCE_INSTANCE#vm-}}
 readonly limit=$((${OCF_RESKEY_CRM_meta_timeout:-90000} / 1000))
 grace=${OCF_RESKEY_shutdown_timeout:-$((limit > 120 ? limit - 60 : limit / 2))}
 ((grace <= limit - 15)) || grace=$((limit - 15))
