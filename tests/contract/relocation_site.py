@@ -112,6 +112,7 @@ class Site:
         """Replace web1 by a new VM that runs."""
         self.pillar["vms"] = []
         self._configure()
+        assert not self.qemu()
         for folder in self.folders:
             shutil.rmtree(folder, ignore_errors=True)
         self.pillar["vms"] = [_VM | keys]

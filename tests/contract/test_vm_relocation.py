@@ -3,22 +3,31 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.wait import eventually
 from kvmha.host import system_room as room
 from kvmha.jobs import system_vm_power as power
 from kvmha.operations.vm_snapshot import system_node as snapshots
+from kvmha.salt_adapter.states import converged
 from kvmha.vm_backup.restore import system_node as restores
 from kvmha.vm_backup.restore.system_survey import Request
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.take.system import back_up
 from kvmha.vms.domain import system as vm_files
-from tests.contract.relocation_site import MINION, RESTART, opened
+from lab import linux_guest
+from tests.conftest import ROOT
+from tests.contract.relocation_site import MINION, NODE, RESTART, opened
 
-pytestmark = [pytest.mark.timeout(3600), pytest.mark.filterwarnings("ignore:.*fork")]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.timeout(3600),
+    pytest.mark.filterwarnings("ignore:.*fork"),
+]
 SEED = {"user_data": "#cloud-config\n"}
 TPM = {"tpms": [{"model": "tpm-tis", "backend": {"type": "emulator", "version": "2.0"}}]}
 
@@ -48,7 +57,6 @@ def test_a_vm_with_a_seed_and_a_snapshot_keeps_running(site):
     assert f"{site.home}/seed.iso" in site.blocks.run("domblklist", "web1")
 
 
-@pytest.mark.slow
 def test_uefi_and_tpm_need_one_permitted_restart(site):
     site.create(
         domain={"os": {"firmware": "efi"}, "devices": TPM},
@@ -73,7 +81,6 @@ def test_uefi_and_tpm_need_one_permitted_restart(site):
     site.assert_done()
 
 
-@pytest.mark.slow
 def test_a_stopped_vm_keeps_its_backups(site):
     site.create()
     power.stop(site.here, ("web1",))
@@ -96,7 +103,6 @@ def test_a_stopped_vm_keeps_its_backups(site):
         site.assert_current(its_byte)
 
 
-@pytest.mark.slow
 def test_a_disk_that_names_the_old_filesystem_stays(site):
     old = site.folders[0]
     disk = {"file": "disk0.qcow2", "size": "1MiB", "bus": "ide", "filesystem": old.parent.name}
@@ -108,7 +114,6 @@ def test_a_disk_that_names_the_old_filesystem_stays(site):
     assert f"order-disk-{old.parent.name}" in site.runner.run(["cibadmin", "--query"]).stdout
 
 
-@pytest.mark.slow
 def test_obstacles_are_refused_and_no_empty_disk_is_made(site, monkeypatch):
     site.create()
     site.edit()
@@ -130,7 +135,6 @@ def test_obstacles_are_refused_and_no_empty_disk_is_made(site, monkeypatch):
         vm_files.plan(site.runner, MINION, site.here.cluster, site.here.vm("web1"), live=False)
 
 
-@pytest.mark.slow
 def test_a_vm_that_has_run_during_its_copy_stays(site, monkeypatch):
     def run_briefly(step):
         if step == "cp disk0.qcow2":
@@ -147,7 +151,6 @@ def test_a_vm_that_has_run_during_its_copy_stays(site, monkeypatch):
     site.assert_current()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["stopped", "live", "restarting"])
 def test_a_move_is_killed_after_each_step_and_loses_no_write(site, kind):
     """Each run continues the last one, up to the first step that none has reached."""
@@ -167,7 +170,6 @@ def test_a_move_is_killed_after_each_step_and_loses_no_write(site, kind):
     assert len(seen) > 10 and site.qemu() == (str(int(qemu) + 1) if allow else qemu)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("step", ["--pivot", "write .*/web1.xml", "setsid"])
 def test_a_half_moved_vm_starts_again_and_the_edit_can_be_undone(site, step):
     site.create()
@@ -179,3 +181,40 @@ def test_a_half_moved_vm_starts_again_and_the_edit_can_be_undone(site, step):
     site.edit()
     site.deploy()
     site.assert_done()
+
+
+def test_the_state_of_a_highstate_moves_a_vm_with_the_pillars_permission(site):
+    site.create(heartbeat="serial")
+    site.edit()
+    opts = {"id": NODE, "test": False}
+    module = {"__opts__": opts, "__salt__": {}}
+    module["__name__"] = "libvirt_disk"
+    exec((ROOT / "_modules/libvirt_disk.py").read_text(), module)
+    module["Runner"] = lambda: site.runner
+    salt = {f"libvirt_disk.{name}": module[name] for name in ("plan", "apply")}
+    for allow, result in (("none", False), ("resource_restart", True)):
+        module["__pillar__"] = {"kvmha": site.pillar | {"allow": allow}}
+        state = converged(salt, opts, "disks", "libvirt_disk.plan", None, allow="reload")
+        assert state["result"] is result, state["comment"]
+    site.assert_done()
+
+
+def test_a_linux_guest_takes_its_virtio_seed_from_the_new_folder(site, monkeypatch):
+    def silent() -> str:
+        return (
+            ""
+            if "boot kvmha" in log.read_text(errors="replace")
+            else f"no boot: {log.read_bytes()[-250:]}"
+        )
+
+    monkeypatch.setattr(site, "write", lambda: None)  # this guest writes by itself
+    disk = {"file": "disk0.raw", "size": "32MiB", "source": str(linux_guest.image())}
+    site.create(disks=[disk], seed=SEED, memory="160MiB")
+    log = Path(f"/proc/{site.runner.pid}/root/var/log/libvirt/qemu/web1-serial.log")
+    eventually(silent, timeout=600)
+    qemu = site.qemu()
+    site.edit()
+    site.deploy()
+    assert site.qemu() == qemu and not site.folders[1].exists()
+    assert f"{site.home}/seed.iso" in site.blocks.run("domblklist", "web1")
+    assert not vm_files.pending(site.runner, site.here.cluster)
