@@ -15,9 +15,9 @@ from typing import NamedTuple
 from tests.pieces import catalog
 from tests.pieces.piece import Piece
 
-_OF_CHECK = "Debian 12"
+_OF_CHECK = "bookworm"
 _RELEASES = {
-    _OF_CHECK: "bookworm", "Debian 13": "trixie", "SLES 15 SP7": "sles-15", "SLES 16": "sles-16",
+    "Debian 12": "bookworm", "Debian 13": "trixie", "SLES 15 SP7": "sles-15", "SLES 16": "sles-16",
 }  # fmt: skip
 PARTS = ("grains", "packages", "corosync", "Pacemaker", "libvirt", "deployment")
 INTRODUCTION = """
@@ -66,13 +66,13 @@ def table(
 def _runs_on(piece: Piece, platform: str) -> bool:
     if site := piece.site:
         return _RELEASES.get(platform) in (site.release, site.becomes)
-    return _RELEASES.get(platform) == (piece.chroot or _RELEASES[_OF_CHECK])
+    return _RELEASES.get(platform) == (piece.chroot or _OF_CHECK)
 
 
 def _has_passed(trial: Trial, platform: str, pieces: Collection[Piece]) -> bool:
     """``./check`` has the programs and the lab of one platform, and the other stand-ins."""
     needs_platform = trial.is_real or trial.test.startswith("tests/cluster/")
-    is_checked = platform == _OF_CHECK or not needs_platform
+    is_checked = _RELEASES.get(platform) == _OF_CHECK or not needs_platform
     return is_checked or any(piece.takes(trial.test, catalog.ALL) for piece in pieces)
 
 

@@ -19,6 +19,7 @@ from tests.conftest import ROOT
 VALUES = {
     "not predicted",  # a verdict in the records of drills
     *("shut off", "paused (user)", "paused (I/O error)"),  # states of libvirt's
+    " (deleted)",  # the kernel's, after the target of a link in /proc
     "unknown data",  # a type of signature, beside those that blkid names
     " and ",  # between the hosts of a sample in the records of drills
     " on ",  # between kind and node in the lock of a VM, which is a stored format

@@ -24,7 +24,6 @@ from tests.conftest import ROOT
 from tests.contract.relocation_site import MINION, NODE, RESTART, opened
 
 pytestmark = [
-    pytest.mark.slow,
     pytest.mark.timeout(3600),
     pytest.mark.filterwarnings("ignore:.*fork"),
 ]
@@ -57,6 +56,7 @@ def test_a_vm_with_a_seed_and_a_snapshot_keeps_running(site):
     assert f"{site.home}/seed.iso" in site.blocks.run("domblklist", "web1")
 
 
+@pytest.mark.slow
 def test_uefi_and_tpm_need_one_permitted_restart(site):
     site.create(
         domain={"os": {"firmware": "efi"}, "devices": TPM},
@@ -81,6 +81,7 @@ def test_uefi_and_tpm_need_one_permitted_restart(site):
     site.assert_done()
 
 
+@pytest.mark.slow
 def test_a_stopped_vm_keeps_its_backups(site):
     site.create()
     power.stop(site.here, ("web1",))
@@ -103,6 +104,7 @@ def test_a_stopped_vm_keeps_its_backups(site):
         site.assert_current(its_byte)
 
 
+@pytest.mark.slow
 def test_a_disk_that_names_the_old_filesystem_stays(site):
     old = site.folders[0]
     disk = {"file": "disk0.qcow2", "size": "1MiB", "bus": "ide", "filesystem": old.parent.name}
@@ -114,6 +116,7 @@ def test_a_disk_that_names_the_old_filesystem_stays(site):
     assert f"order-disk-{old.parent.name}" in site.runner.run(["cibadmin", "--query"]).stdout
 
 
+@pytest.mark.slow
 def test_obstacles_are_refused_and_no_empty_disk_is_made(site, monkeypatch):
     site.create()
     site.edit()
@@ -135,6 +138,7 @@ def test_obstacles_are_refused_and_no_empty_disk_is_made(site, monkeypatch):
         vm_files.plan(site.runner, MINION, site.here.cluster, site.here.vm("web1"), live=False)
 
 
+@pytest.mark.slow
 def test_a_vm_that_has_run_during_its_copy_stays(site, monkeypatch):
     def run_briefly(step):
         if step == "cp disk0.qcow2":
@@ -152,6 +156,7 @@ def test_a_vm_that_has_run_during_its_copy_stays(site, monkeypatch):
 
 
 @pytest.mark.parametrize("kind", ["stopped", "live", "restarting"])
+@pytest.mark.slow
 def test_a_move_is_killed_after_each_step_and_loses_no_write(site, kind):
     """Each run continues the last one, up to the first step that none has reached."""
     site.create(**{"live": {"seed": SEED}, "restarting": {"heartbeat": "serial"}}.get(kind, {}))
@@ -171,6 +176,7 @@ def test_a_move_is_killed_after_each_step_and_loses_no_write(site, kind):
 
 
 @pytest.mark.parametrize("step", ["--pivot", "write .*/web1.xml", "setsid"])
+@pytest.mark.slow
 def test_a_half_moved_vm_starts_again_and_the_edit_can_be_undone(site, step):
     site.create()
     site.edit()
@@ -183,6 +189,7 @@ def test_a_half_moved_vm_starts_again_and_the_edit_can_be_undone(site, step):
     site.assert_done()
 
 
+@pytest.mark.slow
 def test_the_state_of_a_highstate_moves_a_vm_with_the_pillars_permission(site):
     site.create(heartbeat="serial")
     site.edit()
@@ -199,6 +206,7 @@ def test_the_state_of_a_highstate_moves_a_vm_with_the_pillars_permission(site):
     site.assert_done()
 
 
+@pytest.mark.slow
 def test_a_linux_guest_takes_its_virtio_seed_from_the_new_folder(site, monkeypatch):
     def silent() -> str:
         return (
