@@ -28,7 +28,6 @@ from kvmha.pacemaker.cib.merge import edit
 from kvmha.pillar import load
 from kvmha.resources import desired as pacemaker
 from kvmha.storage import system_answers
-from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
@@ -36,8 +35,8 @@ from kvmha.vms.libvirt import desired as libvirt_host
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_guest
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_disk_leases import VIRTLOCKD
+from tests.contract.libvirtd import QEMU_CONF
+from tests.contract.test_disk_leases import with_leases
 from tests.contract.test_vm_leaves import Reading
 
 
@@ -119,12 +118,11 @@ def opened(pillar: dict[str, Any], folder: Path) -> Iterator[Site]:
     (folder / "qemu-lockd.conf").write_text(libvirt_host.desired_lockd_conf(spec, bare))
     (folder / "vmstore").mkdir()
     conf = QEMU_CONF + libvirt_host.desired_qemu_conf(spec, bare)
-    with pytest.MonkeyPatch.context() as patch, private(folder, conf, VIRTLOCKD) as uri:
+    with pytest.MonkeyPatch.context() as patch, with_leases(folder, conf) as uri:
         patch.setattr(host, "type_at", lambda _: "ocfs2")
         patch.setattr(system_answers, "before_reading", lambda *_: None)
         patch.setattr(system_guest, "LOCKD_CONF", folder / "qemu-lockd.conf")
-        for module in (system_guest, moves):
-            patch.setattr(module, "QEMU_CONF", folder / "qemu.conf")
+        patch.setattr(system_guest, "QEMU_CONF", folder / "qemu.conf")
         site = Site(pillar, folder, uri)
         patch.setattr(power, "start", site.start)
         patch.setattr(power, "stop", site.stop)

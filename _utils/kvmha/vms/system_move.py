@@ -35,7 +35,7 @@ from kvmha.vms import system_places as places
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
-from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
+from kvmha.vms.leases import system_virtlockd as virtlockd
 from kvmha.vms.libvirt.format_virsh import Block
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.schema import Vm
@@ -152,9 +152,10 @@ def move(
         files.sync(Path(new).parent)
         # Written now, so that a full filesystem cannot keep the guest paused.
         files.write(_draft(spec, vm), _xml_with(spec, vm, block.path, new, copy.format), mode=0o600)
-        has_leases = uses_virtlockd(files.read(QEMU_CONF) or "")
+        # A pause would keep the copy's lease, and the resume would fail to acquire it again.
+        virtlockd.release(vm.name, new)
         paused = time.monotonic()
-        blocks.pivot(vm.name, block.target, has_leases=has_leases)
+        blocks.pivot(vm.name, block.target)
     finally:
         resumed = finish(runner, blocks, spec, vm)
     if not Path(new).exists():

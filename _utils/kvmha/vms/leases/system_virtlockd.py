@@ -1,7 +1,7 @@
 """Has this host's virtlockd release the leases of running guests, and acquire them elsewhere.
 
-No command of libvirt releases a lease in a former lockspace, so these are the requests of its own
-plugin: src/locking/lock_protocol.x.
+No command of libvirt releases a lease in a former lockspace, or that of a disk's copy. So these are
+the requests of its own plugin: src/locking/lock_protocol.x.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ RUN = Path("/run/libvirt")
 _PROGRAM, _VERSION = 0xEA7BEEF, 1
 _REGISTER, _ACQUIRE, _RELEASE = 1, 6, 7
 _SHARED, _CREATE = 1, 2
+_KEY = re.compile("[0-9a-f]{64}")  # without a lockspace, a disk's file is its own lease
 _HEADER = struct.Struct(">7I")  # length, program, version, procedure, type, serial, status
 _SECONDS = 600  # a lock waits until a dead host is fenced
 _HINT = f"see journalctl -u virtlockd, then repeat {DEPLOY}"
@@ -41,9 +42,14 @@ class _Guest:
 
 def held() -> list[Path]:
     """Return the lease files that virtlockd has open."""
-    daemons = (process for process in processes() if name(process) == "virtlockd")
-    paths = (Path(link(it).removesuffix(" (deleted)")) for of in daemons for it in handles(of))
-    return [path for path in paths if re.fullmatch("[0-9a-f]{64}", path.name)]
+    return [path for path in _open_files() if _KEY.fullmatch(path.name)]
+
+
+def release(vm: str, path: str) -> None:
+    """Release the lease that ``vm`` has on the file ``path``, if there is one."""
+    for lease in (it for it in _open_files() if it.name == _key(path) or it == Path(path)):
+        if not any(_request(guest, _RELEASE, lease, 0) for guest in _guests() if guest.name == vm):
+            raise KvmhaError(f"virtlockd does not release the lease of {vm} on {path}", hint=_HINT)
 
 
 def retake(old: Sequence[Path], new: Path) -> None:
@@ -79,7 +85,7 @@ def _guests() -> Iterator[_Guest]:
         if domain is None or not Path(f"/proc/{pid}").exists():
             continue
         disks = {
-            hashlib.sha256(source.encode()).hexdigest(): _SHARED if disk.xpath("shareable") else 0
+            _key(source): _SHARED if disk.xpath("shareable") else 0
             for disk in domain.xpath("devices/disk[not(readonly)]")
             for source in disk.xpath("source/@file | source/@dev")
         }
@@ -88,9 +94,19 @@ def _guests() -> Iterator[_Guest]:
         yield _Guest(path.stem, owner, status.get("state"), disks)
 
 
+def _open_files() -> list[Path]:
+    daemons = (process for process in processes() if name(process) == "virtlockd")
+    return [Path(link(it).removesuffix(" (deleted)")) for of in daemons for it in handles(of)]
+
+
+def _key(path: str) -> str:
+    return hashlib.sha256(path.encode()).hexdigest()
+
+
 def _request(guest: _Guest, procedure: int, lease: Path, flags: int) -> bool:
     """Return True if virtlockd has done it. A lease belongs to QEMU, and outlasts our call."""
-    arguments = _string(str(lease.parent)) + _string(lease.name) + struct.pack(">I", flags)
+    space, key = (str(lease.parent), lease.name) if _KEY.fullmatch(lease.name) else ("", str(lease))
+    arguments = _string(space) + _string(key) + struct.pack(">I", flags)
     try:
         with socket.socket(socket.AF_UNIX) as daemon:
             daemon.settimeout(_SECONDS)

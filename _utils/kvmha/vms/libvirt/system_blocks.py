@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -83,23 +82,12 @@ class Blocks(Virsh):
         found = re.search(r"cur=(\d+)\s+end=(\d+)", job)
         return (int(found[1]), int(found[2])) if found else None
 
-    def pivot(self, name: str, target: str, *, has_leases: bool = False) -> None:
-        """Pause the guest, and have it use the copy. Both files are equal until ``resume``.
-
-        With disk leases the pause comes right after the switch, in the same process. A pause
-        before it would not release the copy's lease, and the guest could never be resumed.
-        """
-        suspend, switch = ("suspend", name), ("blockjob", name, target, "--pivot")
+    def pivot(self, name: str, target: str) -> None:
+        """Pause the guest, and have it use the copy. Both files are equal until ``resume``."""
         stalls.begin(name)
         stalls.hold(name)
-        if not has_leases:
-            self.run(*suspend)
-            self.run(*switch)
-            return
-        self.run(f"{shlex.join(switch)}; {shlex.join(suspend)}")
-        if self._is_mirrored(name, target):  # virsh returns the status of its last command
-            hint = f"see: /var/log/libvirt/qemu/{name}.log"
-            raise KvmhaError(f"{name} did not switch to the copy of disk {target}", hint=hint)
+        self.run("suspend", name)
+        self.run("blockjob", name, target, "--pivot")
 
     def end_mirror(self, name: str, target: str) -> domain.Element | None:
         """Give up a copy that is under way, if any; return the domain, unless it has gone."""
