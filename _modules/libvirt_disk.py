@@ -55,7 +55,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
     The guest pauses briefly at the end of a move. Also moves UEFI variables and TPM state from this
     node to the directories of their VMs, removes seeds that have left the pillar, and moves whole
-    VMs to another filesystem, with a restart if the plan says so.
+    VMs to another filesystem, with a restart if the plan announces one.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.

@@ -23,7 +23,7 @@ PARTS = ("grains", "packages", "corosync", "Pacemaker", "libvirt", "deployment")
 INTRODUCTION = """
 ## Test coverage by platform
 
-A test is listed if `./check` runs it, or if the [table of pieces](../../tests/pieces/README.md)
+A test is listed if `./check` runs it, or if the table in `tests/pieces/README.md`
 records its pass on that platform. No test has run on real SLES: its pieces use stand-ins.
 *Deployment* means building a cluster from bare hosts and recovering a VM after a host loses
 power. Untested parts are based on the sources listed at the end of this page.
