@@ -26,6 +26,7 @@ from kvmha.vms.leases import system as leases
 from kvmha.vms.leases import system_virtlockd as virtlockd
 from kvmha.vms.libvirt import desired
 from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.vms.system_lock import vm_lock
 from tests.contract.libvirtd import QEMU_CONF, _unreachable, private
 from tests.contract.test_disk_leases import VIRTLOCKD, domain
 
@@ -156,6 +157,22 @@ def test_at_each_step_a_guest_runs_once_and_can_change_its_host(site):
     second.run("destroy", "b")
     eventually(lambda: "held" * (site.on(1) and len(virtlockd.held()) > 1), timeout=60)
     site.start(0, "b")
+
+
+@pytest.mark.slow
+def test_a_host_does_not_follow_while_a_job_may_pause_one_of_its_guests(site, monkeypatch):
+    monkeypatch.setattr("kvmha.vms.system_lock._WAIT_SECONDS", 0)
+    site.start(0, "web1")
+    site.choose("new")
+    leases.apply_lockspace(Runner(), site.spec)
+    files.make_folder(folder := site.spec.folder_of(site.spec.vms[0]))
+    with vm_lock(folder, "a snapshot"):
+        with pytest.raises(Refused, match="web1 is busy with a snapshot"):
+            leases.plan_host(site.spec, site.on(0))
+        with pytest.raises(Refused, match="web1 is busy with a snapshot"):
+            leases.apply_host(Runner(), site.spec, site.on(0), "libvirtd")
+        site.follow(1)
+    site.follow(0)
 
 
 @pytest.mark.slow

@@ -31,6 +31,7 @@ from kvmha.vms.libvirt import system as libvirt
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.libvirt.system_virsh import Virsh
+from kvmha.vms.system_lock import refuse_busy, vm_locks
 
 
 def plan_lockspace(spec: ClusterSpec) -> Plan:
@@ -79,9 +80,12 @@ def plan_host(spec: ClusterSpec, node: str) -> Plan:
         is_due = is_behind or node in _awaited(spec, new) or _is_complete(spec, new)
     else:
         is_due = bool(_to_forward(spec)) and bool(files.read(desired.LOCKD_CONF))
+    if not is_due:
+        return Plan()
     text = f"move the disk leases to {new.mount}; libvirt restarts, and VMs keep running"
     change = Change(Action.RUN, "leases:host", None, text, Disruption.RELOAD)
-    return Plan((change,) if is_due else ())
+    cancelled = (line for folder in _folders_of_guests(spec) for line in refuse_busy(folder))
+    return Plan((change,), impact=tuple(cancelled))
 
 
 def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> None:
@@ -95,12 +99,14 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
     files.write(_moving(new) / node, "")
     pacemaker.settle(runner, migration_time.to_settle(spec))
     selinux.label_beneath(runner, new.mount)
-    text = files.read(desired.LOCKD_CONF) or ""
-    files.write(desired.LOCKD_CONF, format_conf.edit(text, desired.lockd_settings(spec)))
-    libvirt.restart(runner, service)
-    Virsh(runner, SYSTEM).run("list", timeout=300)  # by now, it has told virtlockd of the folder
     old = [_folder(other) for other in _others(spec) if _folder(other).is_symlink()]
-    virtlockd.retake(old, folder)
+    # A guest that gets a lease while a snapshot has paused it cannot resume.
+    with vm_locks(_folders_of_guests(spec), "a move of the disk leases"):
+        text = files.read(desired.LOCKD_CONF) or ""
+        files.write(desired.LOCKD_CONF, format_conf.edit(text, desired.lockd_settings(spec)))
+        libvirt.restart(runner, service)
+        Virsh(runner, SYSTEM).run("list", timeout=300)  # it has now told virtlockd of the folder
+        virtlockd.retake(old, folder)
     with files.opened(folder / "lock", "append") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)  # so that one of the hosts is the last
         lockspace.prune(folder)
@@ -110,6 +116,11 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
                 lockspace.forget(former)
             files.remove_folder(_moving(new))
         files.remove(_moving(new) / node)
+
+
+def _folders_of_guests(spec: ClusterSpec) -> list[str]:
+    running = virtlockd.guest_names()
+    return [spec.folder_of(vm) for vm in spec.vms if vm.name in running]
 
 
 def _tie(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:

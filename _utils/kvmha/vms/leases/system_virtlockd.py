@@ -45,6 +45,11 @@ def held() -> list[Path]:
     return [path for path in _open_files() if _KEY.fullmatch(path.name)]
 
 
+def guest_names() -> set[str]:
+    """Return the guests of this host, even while libvirt is down."""
+    return {guest.name for guest in _guests()}
+
+
 def release(vm: str, path: str) -> None:
     """Release the lease that ``vm`` has on the file ``path``, if there is one."""
     for lease in (it for it in _open_files() if it.name == _key(path) or it == Path(path)):
