@@ -14,6 +14,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
+from kvmha.host.system_homes import housed
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import LEASE_TIES, parse
 from kvmha.pacemaker.schema import Cib
@@ -120,7 +121,7 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
 
 def _folders_of_guests(spec: ClusterSpec) -> list[str]:
     running = virtlockd.guest_names()
-    return [spec.folder_of(vm) for vm in spec.vms if vm.name in running]
+    return [spec.folder_of(vm) for vm in housed(spec).vms if vm.name in running]
 
 
 def _tie(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:
