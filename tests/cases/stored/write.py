@@ -82,17 +82,20 @@ def of_all(release):
     disks._note(spec, vm, vm.disks[0], "finished")
     disks.note_install(spec, vm, "finished")
 
-    history = library("view.ledger", "health.fencing_history")
+    history = library("view.ledger", "health.fencing_history", "observing.facts.fencing_history")
     kind = getattr(history, "NodeFencing", None) or history.Proof
     fenced = kind("ha-host2", ("sbd",), TIME, "reboot", "ha-host1", proven={"sbd": TIME})
-    ledger = library("tools.ledger", "health.system_fencing_history")
+    ledger = library(
+        "tools.ledger", "health.system_fencing_history", "observing.views.system_fencing_history"
+    )
     ledger.write(release.tree / "ledger.json", {"ha-host2": fenced})
 
-    result = library("proof", "health.failover_result")
+    result = library("proof", "health.failover_result", "observing.facts.failover_result")
     kind = getattr(result, "FailoverResult", None) or result.Proof
     proof = kind("ha-host1", "ha-host2", 31.0, 4.0, 20.0, 7.0, result.fingerprint(release.spec))
     marks = library("tools.marks", "storage.system_marks")
     marks._proof = lambda _, name: Path(f"failover-{name}.json")
+    marks._proofs = lambda *_: {"web1": "failover-web1.json"}
     marks.write_proof(release.spec, "web1", vars(proof))
 
     record = importlib.import_module("tests.drill_records").interrupted()
@@ -140,15 +143,19 @@ def since_71ad376a(release):
 
     wide = library("master.system_cluster_wide", "operations.cluster_wide.system_master")
     stop = wide._Stop(TIME, ("dlm:protocol",), ("web1",), "cluster alpha", "pillar:1")
-    master.keep(spec, "stop.json", wide.serialize.to_dict(stop))
+    master.keep(spec, "stop.json", library("core.serialize").to_dict(stop))
     master.keep(spec, wide._TIMES, {stop.kind: 142})
     master.keep(spec, "retired_ids.json", {"4": "ha-host4"})
-    drift = library("master.system_drift", "status.system_drift")
+    drift = library("master.system_drift", "status.system_drift", "observing.views.system_drift")
     drift.note_deployment(master)
     master.keep(spec, drift._SEEN, {"~ corosync.conf:totem.token": "2026-12-23T04:26:40Z"})
 
-    keys = library("backup.system_seal").Keys.of_master({"pki_dir": str(HERE)})
-    store = library("backup.system_store").Store(master.folder_of(spec) / "backups", keys)
+    keys = library("backup.system_seal", "config_backup.system_seal").Keys.of_master(
+        {"pki_dir": str(HERE)}
+    )
+    store = library("backup.system_store", "config_backup.system_store").Store(
+        master.folder_of(spec) / "backups", keys
+    )
     store.add({"corosync.conf/ha-host1": "totem {\n}\n"}, "before a deployment", None)
 
     blockdev = library("disks.system_blockdev", "disks.system")
@@ -194,7 +201,10 @@ def since_2c047a10(release):
     catalogue = snapshots.Catalogue((snapshots.Saved("before-update", 1, TIME),))
     library("vms.snapshots.system_catalogue").write(spec, vm, catalogue)
 
-    kinds, store = library("vm_backup.format_records"), library("vm_backup.system_store")
+    kinds, store = (
+        library("vm_backup.format_records"),
+        library("vm_backup.system_store", "vm_backup.store.system"),
+    )
     name, disk = "20261223T042640Z", kinds.SavedDisk("vda", 1 << 30, "raw")
     store.record_attempt(spec, vm, kinds.BACKUP, kinds.Attempt(TIME, name))
     store.write(Path(store.MANIFEST), kinds.Manifest("alpha", "web1", name, TIME, (disk,), {}))
@@ -204,7 +214,7 @@ def since_2c047a10(release):
 
     imports = library("operations.vm_import.system_node")
     imports._write(Path("web1"), imports.Record("/srv/import/web1.ova", "0123456789ab"))
-    restore = library("operations.vm_restore.system_survey")
+    restore = library("operations.vm_restore.system_survey", "vm_backup.restore.system_survey")
     release.write(restore.record_path(Path()), records.text_of(restore.Record(starts=True)))
 
     desired, outbox = library("notifications.desired"), library("notifications.system_outbox")
@@ -223,10 +233,28 @@ def since_2c047a10(release):
         watcher.watch(None, Path("/"))
 
 
+def since_a41c84b5(release):
+    master, records = release.master(), library("core.records")
+    excused = library("jobs.run_record").Excused("patch", "pillar:1", TIME, ("vm-web1",))
+    master.keep(release.spec, "excused.json", excused)
+    shutdown = library("operations.shutdown.system_master")
+    master.keep(release.spec, shutdown.ABSENT, shutdown.Absent(("ha-host2",)))
+
+    task = library("vms.tasks.record").Record("web1", "merge", "ha-host1", TIME, "one", "done")
+    release.write("task.json", records.text_of(task))
+    changes = library("vm_backup.take.system_changes")
+    saved = changes.Saved("kvmha-20261223T042640Z", {"vda 8388608": ((0, 65536),)})
+    release.write(changes._FILE, records.text_of(saved))
+    library("vms.system_folder").Copier("/srv/vmstore/web1", "/srv/vms/web1", ()).record(
+        ["web1.xml"]
+    )
+
+
 WRITERS = {
     "6571236": (of_all, only_6571236),
     "71ad376a": (of_all, since_71ad376a),
     "2c047a10": (of_all, since_71ad376a, since_2c047a10),
+    "a41c84b5": (of_all, since_71ad376a, since_2c047a10, since_a41c84b5),
 }
 
 
