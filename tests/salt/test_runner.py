@@ -51,6 +51,7 @@ def test_all_examples_are_valid_at_once(runner):
 def test_an_argument_of_another_type_is_a_problem_in_words(runner, name):
     answer = runner(name, silent="soon")
     assert answer == {"retcode": 1, "problems": ["silent must be a number"]}
+    assert runner(name, silent=-1)["problems"] == ["silent must not be negative"]
 
 
 def test_a_failure_has_an_exit_status_that_salt_does_not_print(make_opts, tmp_path):

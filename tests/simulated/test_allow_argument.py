@@ -40,3 +40,8 @@ def test_only_the_commands_own_allow_replaces_confirm(site_with, words, stops):
     site.document = site.document | {"allow": "resource_restart"}
     assert (site.type(f"stop_vm db1 {words}").status == 0) is stops
     assert any("db1" in host.domains for host in site.cluster.hosts.values()) is not stops
+
+
+def test_a_refusal_proposes_the_least_permission(site_with):
+    (problem,) = site_with().type("stop_vm db1 allow='{resource_restart: [web1]}'").problems
+    assert problem.endswith("with allow='{resource_restart: [db1]}')")

@@ -81,7 +81,16 @@ AllowanceLike = str | Disruption | Mapping[str, Any] | Allowance
 
 def permission(refused: Sequence[Change], command: str = DEPLOY) -> str:
     """Return what to type to permit ``refused``; nothing else, where it is known whom it hits."""
-    worst = _needed(refused)
+    text = narrowest(refused)
+    return (  # the names come from nodes, and the command is pasted into root's shell
+        f"allow it for one run: {command} allow={shlex.quote(text)}; or permanently, in the "
+        f"pillar under kvmha: allow: {text}"
+    )
+
+
+def narrowest(changes: Sequence[Change]) -> str:
+    """Return the least ``allow`` that covers ``changes``, as YAML."""
+    worst = _needed(changes)
     levels = {
         level: [name for name, cost in worst.items() if cost is level]
         for level in sorted(set(worst.values()))
@@ -90,13 +99,7 @@ def permission(refused: Sequence[Change], command: str = DEPLOY) -> str:
         f"{level.pillar_name}: [{', '.join(map(_in_yaml, names))}]"
         for level, names in levels.items()
     )
-    text = f"{{{', '.join(listed)}}}"
-    if [*worst] == ["all"]:
-        text = worst["all"].pillar_name
-    return (  # the names come from nodes, and the command is pasted into root's shell
-        f"allow it for one run: {command} allow={shlex.quote(text)}; or permanently, in the "
-        f"pillar under kvmha: allow: {text}"
-    )
+    return worst["all"].pillar_name if [*worst] == ["all"] else f"{{{', '.join(listed)}}}"
 
 
 def _in_yaml(name: str) -> str:

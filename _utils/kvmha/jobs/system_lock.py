@@ -47,8 +47,8 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
     if not is_ours:
         raise Refused(
             f"cluster {name} is busy with {_job(path)}; nothing was changed",
-            hint="repeat the command when that job has finished, or as soon as salt-run "
-            "kvmha.tasks lists it; salt-run kvmha.watch shows the cluster meanwhile",
+            hint="repeat the command when that job has finished, or has begun a long copy that "
+            "salt-run kvmha.tasks lists; salt-run kvmha.watch shows the cluster meanwhile",
         )
 
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
-from kvmha.core.allowance import Allowance, AllowanceLike, permission
+from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.jobs import system_incidents as incidents
@@ -179,7 +179,8 @@ def is_permitted(todo: Plan, allow: AllowanceLike) -> bool:
     """
     allowed = Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow)
     if above := Plan(tuple(change for change in todo.changes if not allowed.covers(change))):
-        hint = f"repeat the command with allow={above.disruption.pillar_name}"
+        needed = narrowest([it for it in todo.changes if it.disruption > Disruption.RELOAD])
+        hint = f"repeat the command with allow={shlex.quote(needed)}"
         raise Refused(f"{above.text()}\nrefused, because this needs permission", hint=hint)
     return Disruption.RELOAD < todo.disruption < Disruption.DATA_LOSS
 
