@@ -49,6 +49,9 @@ def site(three, spec):
         yield made
         three.release_all()
     assert not made.db1.ran_twice() and not made.ap1.ran_twice(), made.db1.log()
+    for log in three.shared.glob("*/var-log/pacemaker/pacemaker.log"):
+        is_rejected = b"Invalid expression" in log.read_bytes()
+        assert not is_rejected, f"an agent takes a rejected XPath for no match; see {log}"
 
 
 class Site:

@@ -30,7 +30,8 @@ ask() { within 10 virsh --quiet --connect "$uri" "$@"; }
 
 state() { ask domstate --reason "$name" 2> /dev/null; }
 
-cib_has() { within 10 cibadmin --query --xpath "$1" &> /dev/null; }
+# Pacemaker 2 rejects an XPath with a line break.
+cib_has() { within 10 cibadmin --query --xpath "${1//$'\n'/ }" &> /dev/null; }
 
 attribute() { [[ $2 ]] && within 10 attrd_updater --name "$1$resource" --node "$2" "${@:3}"; }
 
