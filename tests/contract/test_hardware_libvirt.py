@@ -134,7 +134,7 @@ def test_linux_boots_on_the_default_hardware_and_loses_the_right_disk(site):
 
     def sectors():
         lines = [line.split() for line in site.read("/proc/partitions").splitlines()[2:]]
-        return sorted(int(line[2]) for line in lines)
+        return sorted(int(line[2]) for line in lines if line[3].startswith("vd"))
 
     eventually(lambda: "" if sectors() == [2048, 3072, 32768] else str(sectors()), timeout=120)
 

@@ -91,6 +91,7 @@
         </instance_attributes>
         <meta_attributes id="vm-web1-meta_attributes">
           <nvpair id="vm-web1-meta_attributes-allow-migrate" name="allow-migrate" value="true"/>
+          <nvpair id="vm-web1-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <operations>
           <op id="vm-web1-start-0s" name="start" interval="0s" timeout="120s"/>
@@ -100,6 +101,37 @@
           <op id="vm-web1-migrate_from-0s" name="migrate_from" interval="0s" timeout="120s"/>
         </operations>
       </primitive>
+      <clone id="kvmha-retry-clone">
+        <meta_attributes id="kvmha-retry-clone-meta_attributes">
+          <nvpair id="kvmha-retry-clone-meta_attributes-interleave" name="interleave" value="true"/>
+        </meta_attributes>
+        <primitive id="kvmha-retry" class="ocf" provider="kvmha" type="Retry">
+          <meta_attributes id="kvmha-retry-meta_attributes">
+            <nvpair id="kvmha-retry-meta_attributes-failure-timeout" name="failure-timeout" value="120s"/>
+          </meta_attributes>
+          <operations>
+            <op id="kvmha-retry-start-0s" name="start" interval="0s" timeout="60s"/>
+            <op id="kvmha-retry-stop-0s" name="stop" interval="0s" timeout="60s"/>
+            <op id="kvmha-retry-monitor-15s" name="monitor" interval="15s" timeout="60s"/>
+          </operations>
+        </primitive>
+      </clone>
+      <clone id="uplink-watch-clone">
+        <meta_attributes id="uplink-watch-clone-meta_attributes">
+          <nvpair id="uplink-watch-clone-meta_attributes-interleave" name="interleave" value="true"/>
+        </meta_attributes>
+        <primitive id="uplink-watch" class="ocf" provider="kvmha" type="UplinkWatch">
+          <instance_attributes id="uplink-watch-instance_attributes">
+            <nvpair id="uplink-watch-instance_attributes-networks" name="networks" value="br0=br0"/>
+            <nvpair id="uplink-watch-instance_attributes-timeout" name="timeout" value="30"/>
+          </instance_attributes>
+          <operations>
+            <op id="uplink-watch-start-0s" name="start" interval="0s" timeout="120s"/>
+            <op id="uplink-watch-stop-0s" name="stop" interval="0s" timeout="120s"/>
+            <op id="uplink-watch-monitor-5s" name="monitor" interval="5s" timeout="120s"/>
+          </operations>
+        </primitive>
+      </clone>
     </resources>
     <constraints>
       <rsc_order id="order-locking-fs-vmstore-clone" first="dlm-clone" then="fs-vmstore-clone"/>
@@ -110,6 +142,11 @@
       <rsc_location id="location-keep-vms" rsc-pattern="^vm-.*">
         <rule id="location-keep-vms-rule" score="INFINITY">
           <expression id="location-keep-vms-rule-expression" attribute="kvmha-keep-%0" operation="defined"/>
+        </rule>
+      </rsc_location>
+      <rsc_location id="location-uplink-br0" rsc-pattern="^vm-(web1)$">
+        <rule id="location-uplink-br0-rule" score="10490">
+          <expression id="location-uplink-br0-rule-expression" attribute="kvmha-has-uplink-br0" operation="defined"/>
         </rule>
       </rsc_location>
     </constraints>

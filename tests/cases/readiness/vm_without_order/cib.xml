@@ -87,6 +87,7 @@
         </instance_attributes>
         <meta_attributes id="vm-web1-meta_attributes">
           <nvpair id="vm-web1-meta_attributes-allow-migrate" name="allow-migrate" value="false"/>
+          <nvpair id="vm-web1-default-threshold" name="migration-threshold" value="3"/>
         </meta_attributes>
         <operations>
           <op id="vm-web1-start-0s" name="start" interval="0s" timeout="120s"/>
@@ -94,6 +95,21 @@
           <op id="vm-web1-monitor-20s" name="monitor" interval="20s" timeout="60s"/>
         </operations>
       </primitive>
+      <clone id="kvmha-retry-clone">
+        <meta_attributes id="kvmha-retry-clone-meta_attributes">
+          <nvpair id="kvmha-retry-clone-meta_attributes-interleave" name="interleave" value="true"/>
+        </meta_attributes>
+        <primitive id="kvmha-retry" class="ocf" provider="kvmha" type="Retry">
+          <meta_attributes id="kvmha-retry-meta_attributes">
+            <nvpair id="kvmha-retry-meta_attributes-failure-timeout" name="failure-timeout" value="120s"/>
+          </meta_attributes>
+          <operations>
+            <op id="kvmha-retry-start-0s" name="start" interval="0s" timeout="60s"/>
+            <op id="kvmha-retry-stop-0s" name="stop" interval="0s" timeout="60s"/>
+            <op id="kvmha-retry-monitor-15s" name="monitor" interval="15s" timeout="60s"/>
+          </operations>
+        </primitive>
+      </clone>
     </resources>
     <constraints>
       <rsc_order id="order-locking-fs-vmstore-clone" first="dlm-clone" then="fs-vmstore-clone"/>
