@@ -222,7 +222,8 @@ draw() { # group
         if [[ $desired != *" $host "* ]]; then
             attribute "$LINKED$1" --node "$host" --delete --delay $TOGETHER
         elif [[ $drawing != *" $host "* ]]; then
-            attribute "$LINKED$1" --node "$host" --update 1 --delay $TOGETHER
+            # With --update, Pacemaker 2.1.5 ignores the delay.
+            attribute "$LINKED$1" --node "$host" --update-both 1 --delay $TOGETHER
         fi
     done
 }
