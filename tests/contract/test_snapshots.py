@@ -142,7 +142,7 @@ def test_a_merge_needs_room_for_all_disks_together(site, monkeypatch):
         node.plan_delete(site.here, "web1", "four")
 
 
-@pytest.mark.parametrize("cause", ["cancelled", pytest.param("reserve", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("cause", ["cancelled", "reserve"])
 def test_a_merge_that_is_ended_leaves_the_guest_running_on_all_its_data(site, monkeypatch, cause):
     def never_ready(*_):
         if cause == "cancelled":
