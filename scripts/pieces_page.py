@@ -20,6 +20,7 @@ _HEAD = f"""\
 # The long tests
 
 `./check --long NAME` runs one piece, and after a pass rewrites its line here: commit that.
+Edit the line yourself after a pass on a kept lab, or once the tests that failed have passed.
 A `+` means that the checkout had uncommitted changes. The minutes are those of the last pass,
 without building images; the budget is {BUDGET} on two cores. [catalog.py](catalog.py) defines the
 pieces. The core pieces, in bold, together show each promise of the [README](../../README.md).
