@@ -76,8 +76,8 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
             return failed(str(error))
         except TypeError as error:  # salt-run would exit with 0
             return failed(f"{error} (hint: salt-run -d kvmha.{function.__name__})")
-        for name, value in given.items():  # all numbers are counts or seconds
-            if isinstance(value, int | float) and value < 0:
+        for name in ("silent", "interval"):
+            if given.get(name, 0) < 0:
                 return failed(f"{name} must not be negative")
         answer: Any = {"retcode": 1}
         with signals.noted() as received:
