@@ -17,6 +17,7 @@ FUNCTIONS = f"""
 readonly KEEP={KEEP} PROGRESS={PROGRESS} CANCEL={CANCEL} ARRIVING={ARRIVING}
 """
 FUNCTIONS += r"""readonly STALL=60 # seconds in which some memory must be sent
+readonly NO_MATCH=105 # an exit status of cibadmin
 readonly resource=$OCF_RESOURCE_INSTANCE here=$OCF_RESKEY_CRM_meta_on_node
 readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # From the beginning of a migration until it has succeeded, or Pacemaker has looked at the VM again.
@@ -32,6 +33,9 @@ state() { ask domstate --reason "$name" 2> /dev/null; }
 
 # Pacemaker 2 rejects an XPath with a line break.
 cib_has() { within 10 cibadmin --query --xpath "${1//$'\n'/ }" &> /dev/null; }
+
+# After a query: fails if it has found something, and also if it has failed.
+found_nothing() { (($? == NO_MATCH)); }
 
 attribute() { [[ $2 ]] && within 10 attrd_updater --name "$1$resource" --node "$2" "${@:3}"; }
 
@@ -200,9 +204,9 @@ depends_on_a_migration() {
 # If Pacemaker plans again before migrate_from and chooses another host, it restarts the VM. The pin
 # is set only where that may happen, since it interrupts Pacemaker's other work.
 secure_arrival() {
-    ! cib_has "$forgotten" || return
+    cib_has "$forgotten"; found_nothing || return
     would_complete && [[ $(scheduler_inputs) == "$inputs" ]] && return
-    ! depends_on_a_migration || return
+    depends_on_a_migration; found_nothing || return
     forget_old_migrations
     pin "$target" $ARRIVING && would_complete
 }
@@ -315,7 +319,10 @@ must_wait() { find_qemu && read_attribute $KEEP "$here" && ! must_go && would_le
 is_idle() { cib_has "${members}[@uname='$1']/${history}[not(*[@op-status='-1'])]"; }
 
 # Not while a probe is due: the controller of Pacemaker 3 ends if a refresh meets one.
-probe() { ! is_idle "$1" || within 20 crm_resource --refresh --force -r "$resource" --node "$1"; }
+probe() {
+    is_idle "$1" || { found_nothing; return; }
+    within 20 crm_resource --refresh --force -r "$resource" --node "$1"
+}
 
 probe_others() {
     local node nodes
@@ -333,7 +340,7 @@ runs_elsewhere() {
 runs_nowhere_else() {
     local there="status/node_state[@uname='$target'][@expected='member']"
     cib_has "/cib[not(${there}[@join!='member' or not($history/*[@rc-code='7'])])]" &&
-        ! runs_elsewhere
+        { runs_elsewhere; found_nothing; }
 }
 
 recover() { # the process of migrate_to, and the domain's state before it
