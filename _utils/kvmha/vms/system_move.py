@@ -8,12 +8,11 @@ written. A record in the VM's folder tells the next run which two files to choos
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused
@@ -21,11 +20,7 @@ from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.host import system_room as room
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.schema import Cib, Constraint
-from kvmha.resources import system as resources
-from kvmha.resources.desired import of_words
-from kvmha.resources.transition.system import plain, transition
+from kvmha.resources.system_ties import tie, untie
 from kvmha.resources.vms import on_filesystem
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
@@ -233,13 +228,6 @@ def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     tie(runner, [it for item in spec.filesystems_of_disks(vm) for it in on_filesystem(vm, item)])
 
 
-def tie(runner: Runner, ties: Sequence[Constraint]) -> None:
-    """Add or update the constraints ``ties``."""
-    if ties and pacemaker.query(runner) is not None:
-        desired = of_words(Cib(constraints=tuple(ties)), unmanaged="keep")
-        resources.apply(runner, desired, allow="reload")
-
-
 def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """Delete the constraints that tie ``vm`` to filesystems which its disks have left.
 
@@ -247,20 +235,7 @@ def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """
     left = [item for item in spec.storage.filesystems if item not in spec.filesystems_of_disks(vm)]
     if not any(places.copies(spec, vm)):
-        untie(runner, vm, [it for item in left for it in on_filesystem(vm, item)])
-
-
-def untie(runner: Runner, vm: Vm, ties: Sequence[Constraint]) -> None:
-    """Delete the constraints ``ties`` of ``vm``."""
-    ids = {constraint.id for constraint in ties}
-
-    def edit(root: Any) -> None:
-        for constraint in root.findall("configuration/constraints/*"):
-            if constraint.get("id") in ids:
-                constraint.getparent().remove(constraint)
-
-    if pacemaker.query(runner) is not None:
-        transition(runner, plain(runner, f"untie {vm.name} from former filesystems", edit))
+        untie(runner, vm.name, {it.id for item in left for it in on_filesystem(vm, item)})
 
 
 def _draft(spec: ClusterSpec, vm: Vm) -> Path:

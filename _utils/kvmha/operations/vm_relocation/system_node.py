@@ -20,6 +20,7 @@ from kvmha.host import system_homes as homes
 from kvmha.operations.vm_relocation import system_plan as plans
 from kvmha.operations.vm_relocation import system_resource as resource
 from kvmha.operations.vm_restart import system_node as restart
+from kvmha.resources.system_ties import tie
 from kvmha.resources.transition.proposal import no_worse_than
 from kvmha.resources.transition.system import transition
 from kvmha.resources.vms import on_filesystem
@@ -102,7 +103,7 @@ def _copy_ahead(
         moves.finish(runner, blocks, spec, vm)
     copier.record()
     done = running_disks.copy_in(task, runner, blocks, spec, vm)
-    moves.tie(runner, on_filesystem(vm, home))
+    tie(runner, on_filesystem(vm, home))
     copier.staying = plans.staying(machine)  # one may have been converted
     try:
         copier.copy(runner, task, only_large=True)

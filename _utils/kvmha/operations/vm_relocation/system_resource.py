@@ -19,6 +19,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.resources import retries, storage_watch, vms
 from kvmha.resources.agents import switch, system_switch
+from kvmha.resources.system_ties import tie, untie
 from kvmha.resources.transition import steering
 from kvmha.resources.transition.proposal import Edit
 from kvmha.resources.transition.system import BUSY_SECONDS, TRIES, plain, transition
@@ -77,9 +78,9 @@ def require_home(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
 
 def tie_to_home(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """Give ``vm`` the constraints of the filesystem that it is on now."""
-    moves.tie(runner, vms.on_filesystems(spec, vm))
+    tie(runner, vms.on_filesystems(spec, vm))
     if spec.lockspace and spec.lockspace == spec.filesystem_of(vm):
-        moves.untie(runner, vm, vms.on_lockspace(vm, spec.lockspace))
+        untie(runner, vm.name, {it.id for it in vms.on_lockspace(vm, spec.lockspace)})
     moves.release_filesystems(runner, spec, vm)
 
 

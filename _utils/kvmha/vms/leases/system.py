@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import fcntl
 from pathlib import Path
-from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
@@ -17,12 +16,9 @@ from kvmha.host import system as host
 from kvmha.host.system_homes import housed
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import LEASE_TIES, parse
-from kvmha.pacemaker.schema import Cib
 from kvmha.resources import migration_time
-from kvmha.resources import system as resources
-from kvmha.resources.desired import of_words
 from kvmha.resources.parts import after
-from kvmha.resources.transition.system import plain, transition
+from kvmha.resources.system_ties import tie, untie
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.leases import system_lockspace as lockspace
@@ -112,7 +108,7 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
         fcntl.flock(stream, fcntl.LOCK_EX)  # so that one of the hosts is the last
         lockspace.prune(folder)
         if _is_complete(spec, new, but=node):
-            transition(runner, plain(runner, "end the move of the disk leases", _untie))
+            untie(runner, "the VMs", _ties(runner))
             for former in old:
                 lockspace.forget(former)
             files.remove_folder(_moving(new))
@@ -129,14 +125,12 @@ def _tie(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:
     known = set(parse(pacemaker.require_cib(runner)).xpath("configuration//primitive/@id"))
     vms = sorted(known.intersection(f"vm-{vm.name}" for vm in spec.vms))
     pairs = (after(vm, it.resource, f"leases-{it.name}") for vm in vms for it in filesystems)
-    ties = Cib(constraints=tuple(tie for pair in pairs for tie in pair))
-    resources.apply(runner, of_words(ties, unmanaged="keep"), allow="reload")
+    tie(runner, [it for pair in pairs for it in pair])
 
 
-def _untie(root: Any) -> None:
-    for constraint in root.findall("configuration/constraints/*"):
-        if constraint.get("id").startswith(LEASE_TIES):
-            constraint.getparent().remove(constraint)
+def _ties(runner: Runner) -> set[str]:
+    ids = parse(pacemaker.require_cib(runner)).xpath("configuration/constraints/*/@id")
+    return {it for it in ids if it.startswith(LEASE_TIES)}
 
 
 def _configured(spec: ClusterSpec) -> Filesystem | None:
