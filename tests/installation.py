@@ -34,6 +34,17 @@ def copy_source(source: Path) -> Path:
     return source
 
 
+def install_clone(clone: Path, folder: Path) -> str:
+    """Type the commands for a clone, with ``folder`` as the root; return the master's settings."""
+
+    def below_folder(text: str) -> str:
+        return re.sub(" /(usr|srv)/", rf" {folder}/\1/", text).replace("/opt/kvmha", str(clone))
+
+    (folder / "usr/local/share").mkdir(parents=True, exist_ok=True)
+    subprocess.run(["sh", "-ec", below_folder(block("cp -RL")).replace("# ", "")], check=True)
+    return below_folder(block("- /usr/local"))
+
+
 def repository(source: Path) -> str:
     """Make ``source`` a Git repository of those files, and return its URL."""
     git = ["git", "-C", copy_source(source), "-c", "user.name=t", "-c", "user.email=t@example.com"]

@@ -23,7 +23,16 @@ from pytestshellutils.utils.ports import get_unused_localhost_port
 from kvmha.core.fingerprint import fingerprint
 from kvmha.core.wait import eventually
 from tests.conftest import ROOT
-from tests.installation import block, build_rpm, has_examples, install, install_wheel, repository
+from tests.installation import (
+    block,
+    build_rpm,
+    copy_source,
+    has_examples,
+    install,
+    install_clone,
+    install_wheel,
+    repository,
+)
 from tests.salt import managed
 from tests.salt.test_cannot_run import library_of
 
@@ -45,8 +54,12 @@ CLUSTER = {
 def served(site: Path) -> str:
     """Return the master's settings for what pip installed into ``site``."""
     assert has_examples(site / "kvmha/examples")
-    settings = block("file_roots:").replace("/opt/saltstack/salt/extras-3.10", str(site))
+    settings = block("kvmha/_salt").replace("/opt/saltstack/salt/extras-3.10", str(site))
     return settings.replace("/srv/salt", str(site.parent / "states"))
+
+
+def clone(folder: Path) -> str:
+    return install_clone(copy_source(folder / "source"), folder)
 
 
 def wheel(folder: Path) -> str:
@@ -134,7 +147,7 @@ def folder() -> Iterator[Path]:
         yield Path(name)
 
 
-@pytest.fixture(params=[wheel, pip_from_git, gitfs])
+@pytest.fixture(params=[clone, wheel, pip_from_git, gitfs])
 def installed(request, folder) -> Iterator[Path]:
     """Yield the folder of a running master with kvmha."""
     configure(folder, request.param(folder))

@@ -39,7 +39,7 @@ def serve(lab: Lab, site: Path) -> None:
     """Add ``site`` to Salt's packages, for this lab alone, and go on as the manual says."""
     (packages,) = Path(lab.spec.venv).glob("lib/*/site-packages")
     lab.master.run(f"mount -t overlay -o lowerdir={site}:{packages} overlay {packages}")
-    roots = block("file_roots:").replace("/opt/saltstack/salt/extras-3.10", str(site))
+    roots = block("kvmha/_salt").replace("/opt/saltstack/salt/extras-3.10", str(site))
     roots = roots.replace("/srv/salt", str(lab.paths.salt / "srv/salt"))
     (lab.paths.salt_etc / "master.d/kvmha.conf").write_text(roots + block("ext_pillar:"))
     restart(lab)

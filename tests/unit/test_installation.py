@@ -5,58 +5,41 @@ from __future__ import annotations
 import re
 import subprocess
 
-import pytest
 import salt.config
 import salt.fileserver
 import yaml
 
 from kvmha.pillar import load
 from tests.conftest import ROOT
-from tests.installation import block
+from tests.installation import block, copy_source, install_clone
 
 TOP = yaml.safe_load((ROOT / "pillar/top.sls").read_text(encoding="utf-8"))["base"]
 
 
-@pytest.fixture
-def install(tmp_path):
-    """Return a function that types the commands for a clone, below ``tmp_path``."""
-    commands = block("ln -s") + block("chmod 600")
-    script = re.sub(r"^[#>] ", "", commands, flags=re.MULTILINE)
-    script = re.sub(r"(?<![\w.])/(srv|etc)/", rf"{tmp_path}/\1/", script)
-    (tmp_path / "etc/salt/pki/master").mkdir(parents=True)
-
-    def run():
-        argv = ["bash", "-c", script.replace("/opt/kvmha", str(ROOT))]
-        return subprocess.run(argv, check=False, capture_output=True, text=True).stderr
-
-    return run
-
-
-def test_installing_keeps_what_a_master_has_and_can_be_repeated(install, tmp_path):
-    own = {
-        "srv/salt/_modules/ours.py": "# ours",
-        "srv/pillar/top.sls": "base: {}",
-        "srv/pillar/kvmha_secrets.sls": "kvmha_secrets: {ipmi1: x}",
-    }
-    for name, text in own.items():
-        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).write_text(text)
-    assert install() == ""
-    assert "File exists" in install()
-    assert {name: (tmp_path / name).read_text() for name in own} == own
-    assert (tmp_path / "srv/pillar/kvmha_secrets.sls").stat().st_mode & 0o777 == 0o600
-
-    settings = {"root_dir": str(tmp_path), "file_roots": {"base": [str(tmp_path / "srv/salt")]}}
-    (tmp_path / "etc/salt/master").write_text(yaml.safe_dump(settings))
-    opts = salt.config.master_config(str(tmp_path / "etc/salt/master"))
+def test_a_clone_is_served_beside_the_masters_own_files_and_can_be_upgraded(tmp_path):
+    (tmp_path / "srv/salt/_modules").mkdir(parents=True)
+    (tmp_path / "srv/salt/_modules/ours.py").write_text("# ours")
+    clone = copy_source(tmp_path / "clone")
+    (former := clone / "_modules/former.py").touch()
+    install_clone(clone, tmp_path)
+    former.unlink()
+    # SUSE's Salt follows no link out of a file root.
+    more = f"root_dir: {tmp_path}\nfileserver_ignoresymlinks: true"
+    (tmp_path / "master").write_text(install_clone(clone, tmp_path) + more)
+    opts = salt.config.master_config(str(tmp_path / "master"))
     served = salt.fileserver.Fileserver(opts).file_list({"saltenv": "base"})
-    expected = {
-        "_modules/ours.py",
-        "_modules/corosync.py",
-        "_utils/kvmha/core/plan.py",
-        "kvmha/init.sls",
-    }
-    assert expected <= set(served)
+    modules = ("_modules/ours.py", "_modules/corosync.py", "_runners/cannot_run_kvmha.py")
+    assert {*modules, "_utils/kvmha/core/plan.py", "kvmha/init.sls"} <= set(served)
+    assert "_modules/former.py" not in served
+
+
+def test_an_existing_password_file_is_kept_and_made_private(tmp_path):
+    for name in ("etc/salt/pki/master", "srv/pillar"):
+        (tmp_path / name).mkdir(parents=True)
+    (secrets := tmp_path / "srv/pillar/kvmha_secrets.sls").write_text("# ours")
+    script = re.sub("/(srv|etc)/", rf"{tmp_path}/\1/", block("chmod 600").replace("# ", ""))
+    subprocess.run(["sh", "-ec", script], check=True)
+    assert (secrets.read_text(), secrets.stat().st_mode & 0o777) == ("# ours", 0o600)
 
 
 def test_external_pillars_in_files_of_their_own_are_joined(tmp_path):
