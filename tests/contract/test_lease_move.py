@@ -20,6 +20,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker.cib import document, merge
 from kvmha.pillar import load
+from kvmha.resources import system_ties as ties
 from kvmha.resources.agents.virtual_domain import SCRIPT
 from kvmha.resources.desired import build
 from kvmha.vms.leases import system as leases
@@ -62,9 +63,10 @@ class Site:
         patch.setattr(leases.host, "type_at", lambda _: "ocfs2")
         patch.setattr(leases.pacemaker, "settle", lambda *_: None)
         patch.setattr(leases.pacemaker, "require_cib", lambda _: self.cib)
-        patch.setattr(leases.resources, "apply", lambda _, wanted, **__: self.merge(wanted))
-        patch.setattr(leases, "plain", lambda _, __, edit: edit)
-        patch.setattr(leases, "transition", self._edit)
+        patch.setattr(leases.pacemaker, "query", lambda _: self.cib)
+        patch.setattr(ties.resources, "apply", lambda _, wanted, **__: self.merge(wanted))
+        patch.setattr(ties, "plain", lambda _, __, edit: edit)
+        patch.setattr(ties, "transition", self._edit)
         patch.setattr(leases.libvirt, "restart", self._restart)
 
     def choose(self, name):
