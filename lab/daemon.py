@@ -18,7 +18,7 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
-from lab import bmc, network, saltmaster, san, shell
+from lab import bmc, network, processors, saltmaster, san, shell
 from lab.aptserver import serve_repository
 from lab.clock import Clock
 from lab.errors import LabError
@@ -47,6 +47,7 @@ class Daemon:
             node.on()
             clock = Clock(shell.ssh_words(spec, node.name))
             threading.Thread(target=clock.keep_following, daemon=True).start()
+        threading.Thread(target=processors.keep_balanced, args=[self._pids], daemon=True).start()
 
     def status(self) -> dict[str, Any]:
         """Return the state of every node, the cuts and the Salt master."""
@@ -114,6 +115,9 @@ class Daemon:
         """Remember that a disk has failed, for the node's next boot."""
         failing = self._node(node).failed_disks
         (failing.add if failed else failing.discard)(disk)
+
+    def _pids(self) -> list[int]:
+        return [pid for node in self._nodes.values() if (pid := node.pid())]
 
     def _node(self, name: str) -> Supervisor:
         try:

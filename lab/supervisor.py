@@ -90,6 +90,10 @@ class Supervisor:
             "failed_disks": sorted(self.failed_disks),
         }
 
+    def pid(self) -> int | None:
+        """Return the process of the node's kernel, if it runs."""
+        return process.pid if (process := self._process) else None
+
     def _supervise(self) -> None:
         while True:
             with self._changed:
@@ -171,7 +175,7 @@ class Supervisor:
         return argv
 
     def _processor(self) -> int:
-        """Return the processor that the node has: its kernel and its programs take turns.
+        """Return the processor on which the node boots: its kernel and its programs take turns.
 
         On two, each system call would wake a process on the other one, at ten times the cost.
         The first node, which does most for the cluster, shares with as few as possible.
