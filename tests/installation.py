@@ -41,7 +41,7 @@ def install_clone(clone: Path, folder: Path) -> str:
         return re.sub(" /(usr|srv)/", rf" {folder}/\1/", text).replace("/opt/kvmha", str(clone))
 
     (folder / "usr/local/share").mkdir(parents=True, exist_ok=True)
-    subprocess.run(["sh", "-ec", below_folder(block("cp -RL")).replace("# ", "")], check=True)
+    subprocess.run(["sh", "-c", re.sub("(?m)^[#>]", "", below_folder(block("cp -RL")))], check=True)
     return below_folder(block("- /usr/local"))
 
 
