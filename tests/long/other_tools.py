@@ -109,7 +109,7 @@ def install(story: Story, tool: str, folder) -> None:
     installed = story.nodes[0].run("cat /var/lib/dpkg/status").stdout
     places = sources.separate_apt(sources.of_suite(story.lab.spec.release), folder, installed)
     folder /= "cache/archives"
-    packages = [tool, *["csync2"] * (tool == "crmsh")]
+    packages = [tool, "csync2" if tool == "crmsh" else "fence-agents-sbd"]
     fetch = ["apt-get", "-qq", *places, "--download-only", "--no-install-recommends", "install"]
     subprocess.run([*fetch, *packages], check=True)
     subprocess.run(["ssh-keygen", "-q", "-t", "rsa", "-N", "", "-f", folder / "id_rsa"], check=True)

@@ -33,7 +33,7 @@ _MAIN_JOB = {"cluster/test_main_job.py": REST}
 _BARE = Site(pillars.demo(validate=_PROVEN), image="bare", deployed=False)
 _DEMO = Site(pillars.demo())
 _NEW = Site(pillars.one_vm(validate=_PROVEN), deployed=False)
-_TWO_HOSTS = Site(pillars.cluster(2), nodes=2, deployed=False)
+_TWO_HOSTS = Site(pillars.cluster(2), nodes=2, mem="1536M", deployed=False)  # pcsd needs a third
 _LIVED_IN = Site(pillars.lived_in())
 _LINUX = Site(pillars.lived_in(linux=True))
 _BACKED_UP = Site(pillars.lived_in(linux=True, vm_backups={"directory": MOUNT}), nas=[NFS] * 3)
