@@ -6,6 +6,7 @@
 from typing import Any
 
 from kvmha.core.errors import Refused
+from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.notifications import system as notifications
 from kvmha.notifications.desired import Settings
@@ -31,7 +32,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_notifications.plan
     """
-    return notifications.plan(Runner(), _settings(spec)).to_dict()
+    return _plan(spec).to_dict()
 
 
 @user_errors
@@ -52,8 +53,12 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
     if settings.secrets and settings.notifications != load_own(__pillar__).notifications:
         hint = "put notifications into the minion's pillar"
         raise Refused("a passed spec cannot choose where secrets are sent", hint=hint)
-    todo = notifications.plan(runner, settings)
-    return todo.carry_out(expect, lambda: notifications.apply(runner, settings)).to_dict()
+    return _plan(spec).carry_out(expect, lambda: notifications.apply(runner, settings)).to_dict()
+
+
+def _plan(spec: dict[str, Any] | None) -> Plan:
+    is_wanted = notifications.is_wanted(load_own(__pillar__, spec))
+    return notifications.plan(Runner(), _settings(spec)) if is_wanted else Plan()
 
 
 def _settings(spec: dict[str, Any] | None) -> Settings:

@@ -22,7 +22,7 @@ _PLANS = {
     "corosync": ("corosync.plan",),
     "sbd": ("sbd.plan", "sbd.device_plan"),
     "libvirt": ("libvirt_domain.host_plan",),
-    "services": ("kvmha.services_plan",),
+    "services": ("kvmha.services_plan", "kvmha_notifications.plan"),
     "fencing": ("pacemaker.plan",),
 }
 

@@ -13,6 +13,13 @@ from kvmha.host.system_services import Unit
 from kvmha.notifications import desired
 from kvmha.notifications.desired import SERVICE, SETTINGS, UNIT, WATCHER, Settings
 from kvmha.notifications.system_outbox import FOLDER, OUTBOX, ROOT
+from kvmha.spec.cluster import ClusterSpec
+
+
+def is_wanted(spec: ClusterSpec, root: Path = ROOT) -> bool:
+    """Return False while the services are ``as_found``, and nothing has asked for the watcher."""
+    is_needed = spec.vms or spec.notifications.recipients or "services" not in spec.as_found
+    return bool(is_needed) or files.below(root, SETTINGS).exists()
 
 
 def plan(runner: Runner, settings: Settings, root: Path = ROOT) -> Plan:
