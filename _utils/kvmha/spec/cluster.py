@@ -32,7 +32,7 @@ AS_FOUND = {
     "corosync": "depend neither on DNS nor on the defaults of a corosync release",
     "sbd": "keep a fenced node from rejoining before fencing has completed",
     "libvirt": "let only the cluster start and stop VMs",
-    "services": "start the cluster at boot, and disable conflicting services",
+    "services": "start the cluster at boot, keep a history, and disable conflicting services",
     "fencing": "derive fencing resources and timeouts from the fencing section",
 }
 
