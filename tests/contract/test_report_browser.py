@@ -33,6 +33,8 @@ class Browser:
             deviceScaleFactor=1,
             mobile=width == PHONE,
         )
+        # A phone's scrollbar fades, so a screenshot would depend on its moment.
+        self.cdp("Emulation.setScrollbarsHidden", hidden=width == PHONE)
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self.cdp("Emulation.setEmulatedMedia", media="", features=[scheme])
         self.cdp("Emulation.setScriptExecutionDisabled", value=not script)
