@@ -145,7 +145,7 @@ send() { # sets `reason` if it fails
     sending=$!
     # A new DC forgets actions under way. Its own would time out while they wait for this one.
     local ours="*[@operation='migrate_to'][@op-status='-1']" node="${members}[@uname='$here']"
-    cib_has "$node/$history/$ours" && forgotten="$node/${history}[not($ours)]"
+    cib_has "$node/$history/$ours"; found_nothing || forgotten="$node/${history}[not($ours)]"
     echo $sending > "$migrating.pid"
     while [[ -d /proc/$sending ]]; do
         sleep 0.2
@@ -175,7 +175,7 @@ forget_old_migrations() {
     cib_has "$old" || return 0
     # The deletion causes an election, and a new DC could repeat a start on a second host.
     local starts="$members/lrm/*/*/*[@operation='start'][@op-status='-1']"
-    while ((SECONDS < limit - 20)) && cib_has "$starts"; do sleep 1; done
+    until ((SECONDS >= limit - 20)) || { cib_has "$starts"; found_nothing; }; do sleep 1; done
     within 10 cibadmin --delete-all --force --xpath "$old"
 }
 
@@ -325,12 +325,13 @@ probe() {
 }
 
 probe_others() {
-    local node nodes
+    local node nodes status=0
     nodes=$(cibadmin --query --xpath "$members" --no-children) || return
     while [[ $nodes =~ uname=\"([^\"]*)\"(.*) ]]; do
         node=${BASH_REMATCH[1]} nodes=${BASH_REMATCH[2]}
-        [[ $node == "$here" ]] || probe "$node" || return
+        [[ $node == "$here" ]] || probe "$node" || status=1
     done
+    return $status
 }
 
 runs_elsewhere() {
