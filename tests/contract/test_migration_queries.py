@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from kvmha.resources.agents import migration
+from kvmha.agents.scripts import script as source
 
 CIB = """<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" num_updates="0">
 <configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>"""
@@ -27,7 +27,7 @@ def test_a_decision_needs_the_answer_to_each_query(decision, queries, tmp_path):
     (tmp_path / "cib.xml").write_text(CIB)
 
     def holds(fails):
-        argv = ["bash", "-c", migration.FUNCTIONS + AROUND + decision, "agent", str(fails)]
+        argv = ["bash", "-c", source('vm/migration.sh') + AROUND + decision, "agent", str(fails)]
         env = os.environ | {"CIB_file": str(tmp_path / "cib.xml")}
         return subprocess.run(argv, env=env, check=False).returncode == 0
 
@@ -40,7 +40,7 @@ def printed(script, tmp_path):
     (tmp_path / "cib.xml").write_text(CIB.replace("<status/>", f"<status>{nodes}</status>"))
     env = os.environ | {"CIB_file": str(tmp_path / "cib.xml"), "OCF_RESKEY_CRM_meta_on_node": "a"}
     (tmp_path / "vms").mkdir(exist_ok=True)
-    argv = ["bash", "-c", f"run=.\n{migration.FUNCTIONS}{script}"]
+    argv = ["bash", "-c", f"run=.\n{source('vm/migration.sh')}{script}"]
     return subprocess.check_output(argv, env=env, cwd=tmp_path, text=True).split()
 
 

@@ -1,8 +1,3 @@
-"""The part of ``ocf:kvmha:UplinkWatch`` that follows a network down to the host's cards."""
-
-from __future__ import annotations
-
-FUNCTIONS = r"""
 # -- This host -----------------------------------------------------------------------------------
 
 # The rank of a device is the highest of those below it, so a container's veth hides no dead card.
@@ -123,4 +118,3 @@ report_faults() { # a link that flaps is one fault, and one that is away for a m
         fi
     done
 }
-"""

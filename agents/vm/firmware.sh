@@ -1,8 +1,3 @@
-"""The part of ``ocf:kvmha:VirtualDomain`` that keeps UEFI and TPM state in the VM's folder."""
-
-from __future__ import annotations
-
-FUNCTIONS = r"""
 # -- UEFI variables and TPM state ----------------------------------------------------------------
 # The domain XML names the variable store in the VM's folder. libvirt's path for the TPM is a link
 # into it. State that is found on this host goes to found/, where a start takes what the VM lacks.
@@ -257,4 +252,3 @@ prepare_state() (
     virsh --quiet --connect "$uri" \
         "create --paused --autodestroy '$1'; destroy '$name'" 9>&- && take_state && has_tpm
 )
-"""

@@ -1,11 +1,3 @@
-"""The part of ``ocf:kvmha:VirtualDomain`` for a guest that an I/O error or a panic has halted.
-
-See docs/adr/0067-a-halted-guest-comes-back.md.
-"""
-
-from __future__ import annotations
-
-FUNCTIONS = r"""
 # -- I/O errors and panics -----------------------------------------------------------------------
 
 readonly RETRY=30 # seconds between attempts to resume, where monitors are rare
@@ -132,4 +124,3 @@ find_excuse() { # for a failed monitor; sets `excuse`
 }
 
 forget_guest() { rm -f "$held" "$dumping" "$run/serial-log-closed/$name"; }
-"""

@@ -1,12 +1,3 @@
-"""The part of ``ocf:kvmha:StorageWatch`` that decides whether the other hosts can take over.
-
-It asks Pacemaker and corosync only when storage is overdue. See
-docs/adr/0061-fencing-only-where-it-helps.md.
-"""
-
-from __future__ import annotations
-
-FUNCTIONS = r"""
 # -- Whether the other hosts can take over -------------------------------------------------------
 
 declare -A needs # by VM on this host: its storage
@@ -145,4 +136,3 @@ take_turn() {
     done
     turn_ends=$((now + TURN))
 }
-"""

@@ -1,0 +1,1 @@
+"""The shell programs that run unattended on the hosts, and the state that they share."""
