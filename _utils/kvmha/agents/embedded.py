@@ -1318,6 +1318,133 @@ case $1 in
 esac
 """
 
+SOURCES["controld"] = r"""#!/bin/bash
+# Runs dlm_controld with ocf:pacemaker:controld, and recovers from a stateful merge: hosts that have
+# lost each other meet again, each with its own locks. The stock monitor then has every host fence
+# itself. Here, the host with the lowest node ID survives:
+#  1. expelling: it ends corosync on the others, so that none of them carries out a fencing.
+#  2. fencing: it fences them although it has no quorum now. It keeps the record of that, so neither
+#     Pacemaker nor DLM fences them again when they return.
+# Installed by kvmha, which overwrites changes.
+source prelude.sh
+set -o noglob
+readonly stock=$OCF_ROOT/resource.d/pacemaker/controld
+readonly SETTLE=3     # seconds in which a partition that has kept quorum expels this host
+readonly PATIENCE=240 # seconds after which a merge is left to the stock agent
+readonly FENCING=400  # seconds; longer than dlm_stonith's own timeout
+declare -A dlm        # "daemon.KEY" and "NODE_ID.KEY"
+
+run_stock() { # ends the action
+    within "$action_timeout" "$stock" "$action"
+    local status=$?
+    if ((status > 124)); then fail "$stock $action hangs, or cannot be run"; fi
+    exit $status
+}
+
+# Sets `dlm`, `our_id` and `node_ids`.
+read_status() {
+    local line output section
+    capture within $((action_timeout - 10)) dlm_tool status -v || return
+    local IFS=$'\n'
+    for line in $output; do
+        if [[ $line =~ ^our_nodeid\ ([0-9]+)$ ]]; then
+            section=daemon our_id=${BASH_REMATCH[1]}
+        elif [[ $line =~ ^nodeid\ ([0-9]+)$ ]]; then
+            section=${BASH_REMATCH[1]}
+            node_ids+=("$section")
+        elif [[ $line =~ ([a-z_]+)=([0-9]+) ]]; then
+            dlm[$section.${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
+        fi
+    done
+    [[ ${dlm[daemon.stateful_merge_wait]} ]]
+}
+
+# Succeeds if the node $1 has failed, and has rejoined without a reset. It may have left again.
+has_merged() { ((dlm[$1.need_fencing] && dlm[$1.add_time] >= dlm[$1.fail_monotime])); }
+
+expel() { # node IDs; all at once, because each loss halts corosync until its token times out
+    local id
+    enter expelling "DLM cannot merge its locks with those of node $*"
+    for id; do
+        call corosync-cfgtool -k "$id" > /dev/null &
+    done
+    wait
+}
+
+# dlm_stonith does nothing if Pacemaker has fenced the node $1 since its failure.
+fence() {
+    enter fencing "node $1 has left after a stateful merge"
+    if ! within $FENCING dlm_stonith -n "$1" -t "${dlm[$1.fail_walltime]}"; then
+        enter fencing "node $1 is not fenced yet, and is tried again: see stonith_admin --history '*'"
+        return
+    fi
+    enter fenced "node $1; the locks are recovered when quorum returns"
+    call dlm_tool fence_ack "$1"
+}
+
+fence_in_background() { # node IDs
+    (
+        lift_deadline
+        # Unlike a file in /run, the agent can be locked when that is full.
+        if ! call flock --nonblock 9; then exit; fi
+        for id; do
+            fence "$id" &
+        done
+        wait
+    ) 9< "$0" < /dev/null &> /dev/null &
+}
+
+recover_from_merge() {
+    local id present=() departed=() survivor=$our_id merged_at=0
+    for id in "${node_ids[@]}"; do
+        if has_merged "$id"; then
+            if ((dlm[$id.member])); then present+=("$id"); else departed+=("$id"); fi
+            if ((dlm[$id.add_time] > merged_at)); then merged_at=${dlm[$id.add_time]}; fi
+        elif ((!dlm[$id.member])); then
+            continue
+        fi
+        if ((id < survivor)); then survivor=$id; fi
+    done
+    local age=$((dlm[daemon.monotime] - merged_at))
+
+    # With quorum and without stateful_merge_wait, dlm_controld needs no help.
+    if [[ ${present[*]} ]]; then
+        if ((!dlm[daemon.stateful_merge_wait] || age < SETTLE)); then
+            return
+        elif ((age > PATIENCE)); then
+            enter resetting "node $survivor has not resolved the stateful merge in $PATIENCE s"
+            run_stock
+        elif ((survivor == our_id)); then
+            expel "${present[@]}"
+        else
+            enter waiting "node $survivor resolves the stateful merge"
+        fi
+    elif [[ ${departed[*]} ]] && ((survivor == our_id && !dlm[daemon.quorate])); then
+        fence_in_background "${departed[@]}"
+    fi
+}
+
+monitor() {
+    read_status
+    case $? in
+        0) ;;
+        "$TIMED_OUT") fail "dlm_controld does not answer: see journalctl -t dlm_controld" ;;
+        *) run_stock ;;
+    esac
+    if ((interval > 0)); then recover_from_merge; fi
+    exit $OCF_SUCCESS
+}
+
+case $action:$OCF_RESOURCE_INSTANCE in
+    # This resource only shows that the agent is installed; the daemon belongs to another.
+    monitor:kvmha-switch-check-*) exit $OCF_NOT_RUNNING ;;
+    stop:kvmha-switch-check-*) exit $OCF_SUCCESS ;;
+    monitor:*) monitor ;;
+    start:* | stop:*) run_stock ;;
+    *) exec "$stock" "$@" ;;
+esac
+"""
+
 SOURCES["kvmha-boot"] = r"""#!/bin/bash
 # Brings this host back after a boot, however late its network and disks come.
 #   check     holds the cluster services back if they cannot start yet
@@ -1516,6 +1643,101 @@ case $1 in
     *) echo "usage: $0 check|cluster|san" >&2 && exit 2 ;;
 esac
 exit 0
+"""
+
+SOURCES["kvmha-network-work"] = r"""#!/bin/bash
+# Usage: kvmha-network-work hold MILLISECONDS
+# Keeps the token timeout of the running corosync that long until the uptime in the file
+# /run/kvmha/network-work, then restores it and exits. To end it early, delete that file.
+# The normal values are kept in corosync's own map, where a reload deletes them with all our changes.
+source prelude.sh
+readonly long_token=$2
+readonly NORMAL=totem.kvmha_normal # KEY=VALUE ..., without a value where corosync derives it
+# These must not grow with the token: the hosts do not change it at the same moment, and a lost
+# token is to be sent again as soon as the network is back.
+readonly DERIVED=(hold token_retransmit consensus)
+declare -A map
+
+read_map() {
+    local line output
+    map=()
+    capture call corosync-cmapctl totem. runtime.config.totem. || return
+    local IFS=$'\n'
+    for line in $output; do
+        if [[ $line =~ ^([^ ]+)\ \([a-z0-9]+\)\ =\ (.*) ]]; then
+            map[${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
+        fi
+    done
+    [[ ${map[runtime.config.totem.token]} ]]
+}
+
+set_totem() { # key, milliseconds or nothing
+    if [[ ${map[totem.$1]} == "$2" ]]; then
+        return 0
+    elif [[ $2 ]]; then
+        call corosync-cmapctl -s "totem.$1" u32 "$2"
+    else
+        call corosync-cmapctl -d "totem.$1"
+    fi
+}
+
+is_announced() {
+    local end
+    read -r end 2> /dev/null < "$run/network-work"
+    [[ $end =~ ^[1-9][0-9]*$ ]] && is_before "$end"
+}
+
+raise_token() {
+    local key normal="token=${map[totem.token]}"
+    if [[ ! ${map[$NORMAL]} ]]; then
+        for key in "${DERIVED[@]}"; do normal+=" $key=${map[totem.$key]}"; done
+        call corosync-cmapctl -s $NORMAL str "$normal" || return
+    fi
+    for key in "${DERIVED[@]}"; do
+        set_totem "$key" "${map[runtime.config.totem.$key]}" || return
+    done
+    set_totem token "$long_token"
+}
+
+# corosync checks five times per token timeout that it is scheduled, and drops membership messages
+# if the last check is older than half the timeout. So the timeout is halved once per check.
+lower_token() {
+    local now pair token=${map[totem.token]:-0} normal=${map[$NORMAL]%% *}
+    normal=${normal#token=}
+    if is_before "$next_step"; then return; fi
+    if ((token / 2 > ${normal:-1000})); then
+        set_totem token $((token / 2)) || return
+        read_uptime
+        next_step=$((now + token / 5000 + 2))
+        return
+    fi
+    for pair in ${map[$NORMAL]}; do
+        set_totem "${pair%=*}" "${pair#*=}" || return
+    done
+    call corosync-cmapctl -d $NORMAL
+}
+
+if [[ $action != hold || ! $long_token =~ ^[1-9][0-9]*$ ]]; then
+    echo "this program is started by: salt-run kvmha.network_work" >&2
+    exit 2
+fi
+lift_deadline
+next_step=0
+while true; do
+    if ! read_map; then
+        enter waiting "corosync does not answer"
+    elif is_announced; then
+        enter holding "the token timeout is $long_token ms"
+        raise_token
+    elif [[ ${map[$NORMAL]} ]]; then
+        enter lowering "the announced time is over"
+        lower_token
+    else
+        enter ended "the token timeout is normal"
+        exit 0
+    fi
+    pause 2
+done
 """
 
 SOURCES["lvmlockd"] = r"""#!/bin/bash
