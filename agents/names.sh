@@ -5,6 +5,7 @@ readonly KEEP=kvmha-keep-
 readonly ARRIVING=arriving
 readonly PROGRESS=kvmha-progress-
 readonly CANCEL=kvmha-cancel-
+readonly UNCHECKED=kvmha-unchecked-
 readonly STORAGE_REPORT=kvmha-storage
 readonly STORAGE_LOST=kvmha-lost-
 readonly UPLINK_REPORT=kvmha-uplinks

@@ -1784,6 +1784,7 @@ readonly KEEP=kvmha-keep-
 readonly ARRIVING=arriving
 readonly PROGRESS=kvmha-progress-
 readonly CANCEL=kvmha-cancel-
+readonly UNCHECKED=kvmha-unchecked-
 readonly STORAGE_REPORT=kvmha-storage
 readonly STORAGE_LOST=kvmha-lost-
 readonly UPLINK_REPORT=kvmha-uplinks
@@ -1892,6 +1893,25 @@ capture() {
     )
     return 126
 }
+
+# Starts a program in the background for $1 seconds at most. $! is then its process group.
+spawn() { timeout --signal=KILL "$(($1 > 1 ? $1 : 1))" "${@:2}" < /dev/null &> /dev/null & }
+
+# Runs a function that may outlive the action, also if Pacemaker kills that. Sets $! like `spawn`.
+detach() {
+    set -o monitor
+    {
+        set +o monitor
+        lift_deadline
+        "$@"
+    } < /dev/null &> /dev/null &
+    set +o monitor
+    disown
+}
+
+is_alive() { [[ $1 && -e /proc/$1/exe ]]; } # a process; a zombie is not
+
+kill_group() { if is_alive "$1"; then kill -KILL -- "-$1" "$1" 2> /dev/null; fi; }
 
 # Replaces the file $1 by the text $2 and a line break, or leaves it as it is and fails.
 write_file() {
