@@ -32,6 +32,8 @@ OUTAGES = {name: {} for name in HARMLESS} | {
     "partition3_fencing": {"hosts": 3, "vms": ["*"]},
     "kill_guest": {"vms": ["db1"]},
 }
+# That one is in test_network_loss_live.py.
+DRILLS = [each for each in scenarios.SHIPPED if each.name != "lose_network"]
 AP = ("ap1", "ap2")  # the tier that starts after the database
 # A drill by which nothing happens for a minute or so.
 QUIET = {
@@ -83,7 +85,7 @@ def announced(name: str):
     return pytest.param(name, marks=pytest.mark.disrupts(**outages))
 
 
-@pytest.mark.parametrize("name", [announced(each.name) for each in scenarios.SHIPPED])
+@pytest.mark.parametrize("name", [announced(each.name) for each in DRILLS])
 def test_shipped_drill(name: str, story: Story) -> None:
     if name in ("lose_san", "hang_san"):
         leave_db1_alone(story)

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from itertools import permutations
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.corosync import quorum
 from kvmha.corosync.quorum import Before, Cut, Graph, Outcome, Rules
-from kvmha.drills.schema import ARRAY_HANG, Step, selector
+from kvmha.drills.schema import EVERYWHERE, NETWORK_LOSS, Step, selector
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.spec.cluster import ClusterSpec
 
@@ -77,7 +78,7 @@ def resolve(step: Step, spec: ClusterSpec, snapshot: Snapshot) -> Action:
 
     Raises KvmhaError where its node cannot be told: nobody is DC, the VM runs nowhere.
     """
-    node = "" if step.fault == ARRAY_HANG else node_of(step.node, spec, snapshot)
+    node = "" if step.fault in EVERYWHERE else node_of(step.node, spec, snapshot)
     peers = tuple(node_of(peer, spec, snapshot) for peer in step.peers)
     arguments: dict[str, Any] = dict(step.arguments)
     if peers:
@@ -153,6 +154,8 @@ def outcomes(rules: Rules, standing: Standing) -> tuple[Outcome, ...]:
 def _cuts(step: Step, node: str, peers: tuple[str, ...], spec: ClusterSpec) -> tuple[Cut, ...]:
     """Return the pairs that cannot talk any more; none where a link is left to them."""
     names = [member.name for member in spec.nodes]
+    if step.fault == NETWORK_LOSS:
+        return tuple(permutations(names, 2))
     if step.fault == "cut":
         others = peers
     elif step.fault in ("isolate", "link_down"):

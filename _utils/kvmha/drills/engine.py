@@ -25,7 +25,7 @@ from kvmha.drills.record import (
     Record,
     StepRecord,
 )
-from kvmha.drills.schema import ARRAY_HANG, Step
+from kvmha.drills.schema import ARRAY_HANG, EVERYWHERE, Step
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 
@@ -48,6 +48,7 @@ class Run:
         self.standing = Standing()
         self._places: dict[str, str] = {}
         self._faults: list[Action] = []  # those that have not been healed
+        self._step_began = 0  # index of a snapshot
         self._began = backend.clock()
 
     def run(self) -> Record:
@@ -118,7 +119,10 @@ class Run:
         if action:
             self.backend.say(f"  watching the cluster's reaction (up to {limit:.0f} s)")
         first = len(self.snapshots) - 1
-        expected = Expectations(self.setting, predicted, action, self._places, healed)
+        earlier, self._step_began = self.snapshots[self._step_began : first], first
+        expected = Expectations(
+            self.setting, predicted, action, self._places, healed, earlier=earlier
+        )
 
         def missing() -> str:
             difference = expected.missing(self.snapshots[first:], self._elapsed() - began)
@@ -160,8 +164,8 @@ class Run:
 
         A node that may end by it can do so before it has answered: then it has to have ended.
         """
-        if action.fault == ARRAY_HANG:
-            self._hang_array()
+        if action.fault in EVERYWHERE:
+            self._inject_everywhere(action.fault)
             return action
         try:
             why = self.backend.inject(action.node, action.fault, action.arguments)
@@ -172,16 +176,17 @@ class Run:
         self._fail_if(f"{action.text()}: {why}" if why else "")
         return action
 
-    def _hang_array(self) -> None:
-        """Let the disks of all nodes hang; raise KvmhaError, which heals all, if one is late.
+    def _inject_everywhere(self, fault: str) -> None:
+        """Make ``fault`` on all nodes; raise KvmhaError, which heals all, if one is late.
 
         A node that still reaches the disks could have others fenced after the storage timeout.
         """
-        seconds = self.setting.timing.storage_loss / 2
-        if problems := self.backend.inject_everywhere("san_hang", seconds):
+        limits = self.setting.timing
+        seconds = limits.storage_loss / 2 if fault == ARRAY_HANG else limits.join
+        if problems := self.backend.inject_everywhere(EVERYWHERE[fault], seconds):
             reasons = "; ".join(f"{node}: {why}" for node, why in problems.items())
             raise KvmhaError(
-                f"{ARRAY_HANG} did not reach all nodes within {seconds:.0f} s: {reasons}",
+                f"{fault} did not reach all nodes within {seconds:.0f} s: {reasons}",
                 hint="the fault is undone; run the drill again when all nodes respond promptly",
             )
 
@@ -227,8 +232,8 @@ class Run:
 
     def _observe(self) -> bool:
         """Take a snapshot; tell whether it breaks an invariant."""
-        # Each look at a disk that hangs leaves a process behind, and an array may hang for long.
-        disks_hang = any(action.fault == ARRAY_HANG for action in self._faults)
+        # Each look at a disk that hangs leaves a process behind, and these faults may last long.
+        disks_hang = any(action.fault in EVERYWHERE for action in self._faults)
         snapshot = self.backend.observe(disks_hang=disks_hang)
         self.snapshots.append(snapshot)
         sample = Sample(round(self._elapsed(), 1), expectations.where(self.setting, snapshot))

@@ -12,6 +12,7 @@ from kvmha.drills import guests, invariants, timing
 from kvmha.drills.actions import STORAGE_LOSS, Action
 from kvmha.drills.faults.kinds import block_disks
 from kvmha.drills.outcome import (
+    boots_in,
     down_in,
     is_forming,
     matching,
@@ -23,7 +24,7 @@ from kvmha.drills.outcome import (
     unclean,
 )
 from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED
-from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, Drill, Step
+from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, NETWORK_LOSS, Drill, Step
 from kvmha.observing.facts.aspects import (
     Aspect,
     Host,
@@ -76,6 +77,7 @@ class Expectations:
     """The outcomes of one step, compared with one snapshot after the other.
 
     ``places`` are the hosts of the VMs before the step, ``healed`` the faults that it removes.
+    ``earlier`` are the snapshots of the previous step.
     ``failures`` are what has happened and must not have: no waiting can make up for them.
     """
 
@@ -86,7 +88,10 @@ class Expectations:
         action: Action | None,
         places: dict[str, str],
         healed: Sequence[Action] = (),
+        *,
+        earlier: Sequence[Snapshot] = (),
     ) -> None:
+        self._earlier = earlier
         self.outcomes = outcomes
         self.observations = self.matched = self.forming = self.streak = 0
         self.down: set[str] = set()
@@ -195,6 +200,8 @@ class Expectations:
     def _overdue(self, snapshots: Sequence[Snapshot]) -> list[str]:
         """Return what is left of a recovery in a snapshot that began after its deadline."""
         action = self._action
+        if self._setting.fencing and any(fault.fault == NETWORK_LOSS for fault in self._healed):
+            return self._after_network_loss(snapshots)
         if action and action.fault == ABORT_MIGRATION:
             limit = self._setting.timing.patience(action)
             why = guests.unprotected(snapshots[-1], action.arguments["vm"], action.node)
@@ -216,6 +223,23 @@ class Expectations:
         problems = [f"after {limit:.0f} s, {problem}" for problem in problems]
         is_off = not self._setting.spec.storage.failover.enabled
         return [*problems, "storage.failover.enabled is false"] if is_off else problems
+
+    def _after_network_loss(self, snapshots: Sequence[Snapshot]) -> list[str]:
+        """Return the hosts that were reset twice, and the VMs that are overdue."""
+        snapshot, seconds = snapshots[-1], snapshots[-1].time - snapshots[1].time
+        boots = {it: boots_in([*self._earlier, *snapshots], it) for it in self._setting.names}
+        twice = [f"{name} was reset {count} times" for name, count in boots.items() if count > 1]
+        absent = list(
+            filter(None, (guests.absence(snapshot, vm) for vm in self._setting.terms.vms))
+        )
+        if not any(part.quorate for part in snapshot.partitions):
+            absent.append("no partition has quorum")
+        if absent:
+            self._failovers = []
+        elif not self._failovers:
+            self._failovers = [f"all VMs ran after {seconds:.0f} s"]
+        overdue = absent if seconds >= timing.RECOVERY else []
+        return [*twice, *(f"after {timing.RECOVERY:.0f} s, {why}" for why in overdue)]
 
     def _stranded(self, action: Action, snapshots: Sequence[Snapshot]) -> Iterator[str]:
         """Yield the VMs that have lost a disk by ``action``, and have not restarted elsewhere."""
@@ -249,6 +273,8 @@ class Expectations:
         action, snapshot, terms = self._action, snapshots[-1], self._setting.terms
         if self._fault in ARRAY_FAULTS:  # they wait for their disks, and so may libvirt
             return [f"{vm} has no process" for vm in terms.vms if not guests.copies(snapshot, vm)]
+        if self._fault == NETWORK_LOSS:  # they are judged when it returns
+            return []
         problems = place_problems(snapshot, terms.vms)
         if action is None:
             recent = snapshots[-self.observations :]
@@ -269,7 +295,7 @@ class Expectations:
 
     def _storage_problems(self, snapshots: Sequence[Snapshot]) -> list[str]:
         """Return in sentences where a filesystem does not respond, or is no longer mounted."""
-        if self._fault in ARRAY_FAULTS:
+        if self._fault in (*ARRAY_FAULTS, NETWORK_LOSS):
             return []
         sick = self._action.node if self._action and self._fault in STORAGE_LOSS else ""
         shared = {fs.mount for fs in self._setting.spec.storage.filesystems if fs.is_shared}

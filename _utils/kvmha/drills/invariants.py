@@ -156,7 +156,11 @@ def _without_quorum(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Br
     for node in snapshots[-1].nodes:
         if not _is_lost(node):
             continue
-        since = _since(snapshots, [_is_lost(snapshot.node(node.name)) for snapshot in snapshots])
+        history = [snapshot.node(node.name) for snapshot in snapshots]
+        # A frozen node may have been without quorum for long before it lost corosync.
+        is_expelled = terms.policy.lower() == "freeze" and not node.runs_corosync
+        lost = [_is_lost(it) and not (is_expelled and it.runs_corosync) for it in history]
+        since = _since(snapshots, lost)
         spent = snapshots[-1].time - since
         seen = (snapshot.node(node.name) for snapshot in snapshots if snapshot.time >= since)
         first = next((it for it in seen if not it.unknown(Aspect.QEMU, Aspect.HOST)), node)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from itertools import pairwise
 
 from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Outcome, Partition
@@ -58,6 +59,13 @@ def down_in(snapshots: Sequence[Snapshot], names: Collection[str]) -> set[str]:
     answer. A node that responds again without having booted was only slow, or frozen.
     """
     return {name for name in names if _ended(snapshots, name)}
+
+
+def boots_in(snapshots: Sequence[Snapshot], name: str) -> int:
+    """Return how often the node ``name`` was seen to have booted within ``snapshots``."""
+    hosts = ((snapshot.time, known(snapshot.node(name).host)) for snapshot in snapshots)
+    uptimes = [(time, host.uptime) for time, host in hosts if host and host.uptime]
+    return sum(new < max(old, now - then) for (then, old), (now, new) in pairwise(uptimes))
 
 
 def place_problems(snapshot: Snapshot, vms: Collection[str]) -> list[str]:

@@ -14,7 +14,8 @@ from kvmha.drills import actions, expectations, scenarios
 from kvmha.drills.actions import Action, Standing
 from kvmha.drills.expectations import Setting
 from kvmha.drills.outcome import outcome_text, partitions_text
-from kvmha.drills.schema import ARRAY_FAULTS, Step
+from kvmha.drills.schema import ARRAY_FAULTS, NETWORK_LOSS, Step
+from kvmha.drills.timing import RECOVERY
 from kvmha.observing.facts.aspects import (
     Aspect,
     Comparison,
@@ -153,6 +154,8 @@ def text(setting: Setting, snapshot: Snapshot) -> list[str]:
         if plan.action and plan.action.fault in actions.STORAGE_LOSS:
             seconds = setting.timing.deadline(plan.action)
             lines.append(f"   required: the affected VMs run elsewhere within {seconds:.0f} s")
+        if plan.step.fault == NETWORK_LOSS:
+            lines.append(f"   required: all VMs run within {RECOVERY:.0f} s of its return")
     limits = setting.timing
     lines.append(
         f"timeouts: {limits.step:.0f} s per step, {limits.heal:.0f} s for healing; every node "
@@ -167,7 +170,8 @@ def interrupted(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) 
     if not setting.fencing:
         stopped = ", ".join((*terms.vms, *terms.addresses)) or "no running VM"
         return [f"everything is stopped until the drill ends: {stopped}, and all storage"]
-    nodes = _may_end(steps)
+    hits_all = any(plan.step.fault == NETWORK_LOSS for plan in steps)
+    nodes = set(setting.names) if hits_all else _may_end(steps)
     lines = [f"{name} may be fenced or reboot" for name in setting.names if name in nodes]
     for vm in terms.vms:
         hosts = [host for host in snapshot.hosts(vm) if host in nodes]

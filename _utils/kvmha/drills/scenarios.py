@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, ARRAY_RETURN, Drill, Step
+from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, ARRAY_RETURN, NETWORK_LOSS, Drill, Step
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 
@@ -53,6 +53,12 @@ SHIPPED: tuple[Drill, ...] = (
         "Losing one of two links affects neither membership nor VMs.",
         Step(name="lose link 0", fault="link_down", node="1", links=(0,)),
         needs=("links",),
+    ),
+    _single_fault(
+        "lose_network",
+        "When the network returns to all hosts, none is reset twice, and all VMs run in time.",
+        Step(name="lose the network", fault=NETWORK_LOSS),
+        needs=("vm",),
     ),
     _single_fault(
         "lose_sbd_disk",
@@ -202,6 +208,9 @@ def lacking(spec: ClusterSpec, drill: Drill) -> list[str]:
         problems.append(
             "would reset all hosts: storage.ocfs2.stack is o2cb, whose heartbeat needs the disks"
         )
+    is_o2cb = spec.storage.ocfs2_stack == "o2cb"
+    if NETWORK_LOSS in faults and (spec.fencing.diskless or is_o2cb):
+        problems.append("may reset all hosts: diskless SBD and o2cb need the network")
     return [*problems, *(_NEEDS[need][1] for need in drill.needs if not _NEEDS[need][0](spec))]
 
 

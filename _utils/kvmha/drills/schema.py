@@ -13,6 +13,7 @@ FAULTS = {
     "cut": "drops all packets between the node and its `peers`, on `links` (default: all)",
     "isolate": "drops all cluster traffic to and from the node",
     "link_down": "drops all cluster traffic on the node's `links`",
+    "network_loss": "isolates all nodes at once for `wait` (default: one minute)",
     "sbd_disk_loss": "fails the node's I/O to the SBD disks",
     "san_loss": "fails the node's I/O to all shared disks",
     "san_hang": "holds the node's I/O to all shared disks, without an error",
@@ -32,7 +33,10 @@ FAULTS = {
     "migrate": "moves `vm` to the node",
     "abort_migration": "begins a live migration of `vm` from the node, and aborts it",
 }
-ARRAY_HANG = "array_hang"  # san_hang on all nodes at once, so its step names no node
+ARRAY_HANG = "array_hang"
+NETWORK_LOSS = "network_loss"
+# These are another fault on all nodes at once, so their steps name no node.
+EVERYWHERE = {ARRAY_HANG: "san_hang", NETWORK_LOSS: "isolate"}
 ARRAY_RETURN = "array_return"
 ARRAY_FAULTS = (ARRAY_HANG, ARRAY_RETURN)
 ABORT_MIGRATION = "abort_migration"
@@ -111,8 +115,8 @@ class Step:
     wait: int | None = field(
         "duration",
         "Maximum time to wait for the cluster to settle, the deadline of a storage failover or "
-        "of `abort_migration`, or the duration of `array_hang` or `array_return`. Default: derived "
-        "from the timeouts.",
+        "of `abort_migration`, or the duration of `array_hang`, `array_return` or `network_loss`. "
+        "Default: derived from the timeouts.",
         default=None,
         example="5min",
     )

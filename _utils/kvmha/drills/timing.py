@@ -7,7 +7,15 @@ from dataclasses import dataclass
 
 from kvmha.drills.actions import CUTS, LOST, NOTHING, STORAGE_LOSS, Action
 from kvmha.drills.record import Absence
-from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, ARRAY_HANG, ARRAY_RETURN, Drill, Step
+from kvmha.drills.schema import (
+    ABORT_MIGRATION,
+    ARRAY_FAULTS,
+    ARRAY_HANG,
+    ARRAY_RETURN,
+    NETWORK_LOSS,
+    Drill,
+    Step,
+)
 from kvmha.observing.facts import timeline
 from kvmha.observing.facts.timeline import Sample
 from kvmha.spec import timeouts
@@ -22,6 +30,8 @@ _PROTECTED = 60.0  # seconds from a failed migration until Pacemaker manages the
 _MONITOR = 120.0
 _STORAGE_LOSS = 30.0  # stands in for the storage timeout while storage failover is disabled
 _RESTART = 90.0  # seconds from the storage timeout until the VMs run elsewhere
+RECOVERY = 300.0  # seconds from the return of the network until all VMs are started
+_OUTAGE = 60.0
 _IPADDR_START = 20.0  # start timeout that ocf:heartbeat:IPaddr2 advertises
 
 
@@ -53,15 +63,19 @@ class Timing:
         moved is seen itself. When an array returns, the last host to notice must not be fenced.
         """
         if action is None:
+            if any(fault.fault == NETWORK_LOSS for fault in healed):
+                return RECOVERY
             if any(fault.fault == ARRAY_HANG for fault in healed):
                 return max(self.monitor, self.storage_failover)
             return self.settle if healed and not any(fault.moves for fault in healed) else 0.0
-        if action.fault == ARRAY_HANG:
-            return action.wait or 4 * self.storage_loss
-        if action.fault == ARRAY_RETURN:
-            return action.wait or self.storage_loss + _BUSY
-        if action.fault == ABORT_MIGRATION:
-            return action.wait or _PROTECTED
+        durations = {
+            ARRAY_HANG: 4 * self.storage_loss,
+            ARRAY_RETURN: self.storage_loss + _BUSY,
+            ABORT_MIGRATION: _PROTECTED,
+            NETWORK_LOSS: _OUTAGE,
+        }
+        if action.fault in durations:
+            return action.wait or durations[action.fault]
         soon = action.effect in (CUTS, LOST) or (action.moves and action.effect == NOTHING)
         return self.settle if soon else self.monitor
 
@@ -74,7 +88,7 @@ class Timing:
         patience, wait = self.patience(action, healed), (step.wait or 0) / 1000
         if action is None:
             return patience + (wait or (self.heal if step.heal else self.step))
-        if action.fault in STORAGE_LOSS:
+        if action.fault in (*STORAGE_LOSS, NETWORK_LOSS):
             return self.deadline(action) + max(self.step, patience)
         if action.fault == ABORT_MIGRATION:  # the migration has to begin first
             return self.monitor + patience + self.join
@@ -123,6 +137,8 @@ def worst_of(spec: ClusterSpec, drill: Drill) -> dict[str, dict[str, float]]:
     """
     guest_alone = all(step.fault in ("", *_MONITORED) for step in drill.steps)
     node = _node_parts(spec)
+    if waits := [step.wait or 0 for step in drill.steps if step.fault == NETWORK_LOSS]:
+        node = {"outage": max(waits) / 1000 or _OUTAGE, "recovery": RECOVERY}
     worst = {}
     for vm in spec.vms:
         start = {"start": vm.start_timeout / 1000}

@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.drills.schema import ARRAY_FAULTS, ARRAY_HANG, ARRAY_RETURN, NEEDED, Step, selector
+from kvmha.drills.schema import (
+    ARRAY_FAULTS,
+    ARRAY_HANG,
+    ARRAY_RETURN,
+    EVERYWHERE,
+    NEEDED,
+    Step,
+    selector,
+)
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known, repeated_in
 from kvmha.spec.rules import rule
@@ -25,10 +33,10 @@ def steps_do_one_thing(spec: ClusterSpec) -> Iterator[Problem]:
         if bool(step.fault) + step.heal + step.leave > 1:
             hint = "set only one of fault, heal and leave, or none to just observe"
             yield Problem(place, "has more than one action", hint, "STEP_UNCLEAR")
-        if step.fault == ARRAY_HANG and step.node:
-            hint = "remove node, or use the fault san_hang for one node"
-            yield Problem(f"{place}.node", f"{ARRAY_HANG} affects all nodes", hint, "STEP_UNCLEAR")
-        if step.fault not in ("", ARRAY_HANG) and not step.node:
+        if step.fault in EVERYWHERE and step.node:
+            hint = f"remove node, or use the fault {EVERYWHERE[step.fault]} for one node"
+            yield Problem(f"{place}.node", f"{step.fault} affects all nodes", hint, "STEP_UNCLEAR")
+        if step.fault not in ("", *EVERYWHERE) and not step.node:
             yield Problem(
                 f"{place}.node",
                 "is missing",
@@ -44,7 +52,7 @@ def steps_do_one_thing(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("drills")
 def array_hang_is_healed(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require a healing step after ``array_hang``: it checks that the guests go on."""
+    """Require a healing step after a fault on all nodes: it checks that the guests go on."""
     for i, drill in enumerate(spec.drills):
         for j, step in enumerate(drill.steps):
             if step.fault == ARRAY_RETURN and not (j and drill.steps[j - 1].fault in ARRAY_FAULTS):
@@ -55,7 +63,7 @@ def array_hang_is_healed(spec: ClusterSpec) -> Iterator[Problem]:
                     "STEP_INCOMPLETE",
                 )
             ends = any(s.heal or s.fault == ARRAY_RETURN for s in drill.steps[j + 1 : j + 2])
-            if step.fault in ARRAY_FAULTS and not ends:
+            if step.fault in (*EVERYWHERE, ARRAY_RETURN) and not ends:
                 yield Problem(
                     f"drills[{i}].steps[{j}]",
                     f"{step.fault} is not healed by the next step",

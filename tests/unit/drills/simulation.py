@@ -8,6 +8,7 @@ not the product's reckoning. So is its storage failover, which ``no failover`` s
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from itertools import permutations
 
 from kvmha.drills.backend import NoAnswer
 from kvmha.observing.facts import aspects
@@ -125,6 +126,9 @@ class Cluster:
 
     def inject_everywhere(self, fault, seconds):
         self.done.append(fault)
+        if fault == "isolate":
+            self.cuts |= set(permutations(self.names, 2))
+            return {}
         reached = self.names[1:] if "one is late" in self.wrong else self.names
         self.sick |= dict.fromkeys(reached, (fault, self.time))
         self.hung = True
@@ -134,6 +138,8 @@ class Cluster:
     def heal(self):
         self._happens("heal")
         self.done.append("heal")
+        if self.fencing and self.cuts == set(permutations(self.names, 2)):
+            self._merges()
         if "does not heal" not in self.wrong:
             self.cuts.clear()
             self.stuck.clear()
@@ -188,6 +194,14 @@ class Cluster:
         """Raise what is to end the runner at this point, once."""
         if event in self.ends_at and self.cuts:
             raise self.ends_at.pop(event)
+
+    def _merges(self):
+        """DLM cannot merge: all hosts but the first are reset."""
+        for name in self.names[1:]:
+            self._ends(name)
+            self.hosts[name].booted = self.time + BOOT * (10 if "slow boot" in self.wrong else 1)
+        if "second reset" in self.wrong:
+            self.ends_later[self.names[-1]] = self.time + BOOT + LATE
 
     def _fails_halfway(self, node, fault, arguments):
         if fault == "array_return":

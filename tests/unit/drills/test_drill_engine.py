@@ -69,6 +69,16 @@ def test_lost_link_that_stops_storage_fails_its_drill(drill):
     assert lost.seconds < 300, "VMs wait as long as the drill does"
 
 
+@pytest.mark.parametrize(
+    ("wrong", "why"),
+    [("second reset", "ha-host3 was reset 2 times"), ("slow boot", "after 300 s, no partition")],
+)
+def test_costly_return_of_the_network_fails_its_drill(drill, wrong, why):
+    record, _ = drill("lose_network", wrong={wrong})
+    assert record.verdict == "failed"
+    assert why in record.steps[-1].why[0]
+
+
 def test_partition3_shows_the_three_cuts(drill):
     record, _ = drill("partition3")
     steps = {step.name: step for step in record.steps}

@@ -196,7 +196,7 @@ def test_shipped_steps_do_one_thing_with_all_it_needs():
     for drill in scenarios.SHIPPED:
         for step in drill.steps:
             assert bool(step.fault) + step.heal + step.leave <= 1
-            assert (step.fault not in ("", "array_hang")) == bool(step.node)
+            assert (step.fault not in ("", "array_hang", "network_loss")) == bool(step.node)
             for key in NEEDED.get(step.fault, ()):
                 assert getattr(step, key, ()) or key in step.arguments, (drill.name, key)
 
@@ -207,7 +207,7 @@ def test_shipped_scenarios_use_every_fault():
 
 
 def test_faults_of_the_vocabulary_are_those_that_nodes_can_make():
-    by_the_master = {"migrate", "array_hang", "array_return"}
+    by_the_master = {"network_loss", "migrate", "array_hang", "array_return"}
     assert set(FAULTS) - by_the_master == set(faults.FAULTS)
     for name, fault in faults.FAULTS.items():
         assert set(NEEDED.get(name, ())) <= set(fault.arguments)
