@@ -47,6 +47,33 @@ def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
 
 
 @typed
+def network_work(
+    duration: str = "", confirm: str = "", end: bool = False, test: bool = False, minion: str = ""
+) -> dict[str, Any]:
+    """Announce work on the network: outages of up to five minutes then reset no host.
+
+    Meanwhile, a dead host is noticed only after six minutes. The announcement ends by itself.
+
+    :param str duration: Time from now, between ``1min`` and ``8h``. Default: the rest of the
+        current announcement, or ``30min``.
+    :param str confirm: The cluster's name. Required to make changes.
+    :param bool end: End the announcement now. Default: False.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.network_work duration=1h test=True
+    """
+    from kvmha.operations.network_work import system_master as system_network
+
+    options = {"duration": duration, "end": end, "confirm": confirm}
+    return _job("network_work", system_network.apply, minion, test=test, **options)
+
+
+@typed
 def patch(
     confirm: str = "",
     until: str = "",

@@ -51,6 +51,7 @@ class Host:
     pacemaker: bool = False
     held: bool = False
     switching: bool = False
+    network_work: int | None = None  # seconds
     is_on: bool = True
     boots: int = 1
     domains: set[str] = field(default_factory=set)

@@ -37,6 +37,7 @@ from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
 from tests.simulated.simulated_imports import NodeWithImports
+from tests.simulated.simulated_network_work import NodeWithNetworkWork
 from tests.simulated.simulated_node import Node
 from tests.simulated.simulated_notifications import NodeWithNotifications
 from tests.simulated.simulated_restores import NodeWithRestores
@@ -52,6 +53,7 @@ _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
 
 class Minion(
+    NodeWithNetworkWork,
     NodeWithNotifications,
     NodeWithImports,
     NodeWithRestores,

@@ -1382,16 +1382,14 @@ fence() {
     call dlm_tool fence_ack "$1"
 }
 
-fence_in_background() { # node IDs
-    (
-        lift_deadline
-        # Unlike a file in /run, the agent can be locked when that is full.
-        if ! call flock --nonblock 9; then exit; fi
-        for id; do
-            fence "$id" &
-        done
-        wait
-    ) 9< "$0" < /dev/null &> /dev/null &
+fence_all() { # node IDs
+    local id
+    exec 9< "$0" # unlike a new file in /run, the agent can be locked when that is full
+    if ! call flock --nonblock 9; then return; fi
+    for id; do
+        fence "$id" &
+    done
+    wait
 }
 
 recover_from_merge() {
@@ -1420,7 +1418,7 @@ recover_from_merge() {
             enter waiting "node $survivor resolves the stateful merge"
         fi
     elif [[ ${departed[*]} ]] && ((survivor == our_id && !dlm[daemon.quorate])); then
-        fence_in_background "${departed[@]}"
+        detach fence_all "${departed[@]}"
     fi
 }
 

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 
 from kvmha.core import limits
 from kvmha.corosync.format_conf import Entry, Section
 
 # What corosync.conf says of the membership and of the daemon itself.
 KEYS = ("totem.", "nodelist.", "quorum.", "system.")
+NORMAL = "totem.kvmha_normal"  # during announced network work: see agents/kvmha-network-work
 _LINE = re.compile(r"^(\S+) \(\w+\) = (.*)$", re.MULTILINE)
 _SECTION = re.compile(r"(\w*[a-z]\w*)\.(?:(\d+)\.)?")  # totem.interface.0.
 
@@ -18,11 +20,18 @@ def values(text: str) -> dict[str, str]:
     return dict(_LINE.findall(text))
 
 
+def without_network_work(current: Mapping[str, str]) -> dict[str, str]:
+    """Return ``values`` with the timeouts that return after announced network work."""
+    pairs = (pair.partition("=") for pair in current.get(NORMAL, "").split())
+    normal = {f"totem.{key}": value for key, _, value in pairs} | {NORMAL: ""}
+    return {key: value for key, value in {**current, **normal}.items() if normal.get(key) != ""}
+
+
 def parse(text: str) -> Section:
     """Return the map as the corosync.conf that would say it."""
     root = Section()
     known = {"": root}
-    for path, value in values(text).items():
+    for path, value in without_network_work(values(text)).items():
         prefix, dot, key = path.rpartition(".")
         _section_at(known, f"{prefix}{dot}").items.append(Entry(key, value))
     return root

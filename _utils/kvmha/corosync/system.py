@@ -121,7 +121,7 @@ def apply_conf(
 
 def write_and_reload(runner: Runner, text: str, before: str | None, path: Path = CONF) -> None:
     """Write ``text``, and have corosync read it; put ``before`` back when it refuses."""
-    refuse_while_switching(runner)
+    refuse_unsafe_reload(runner)
     files.write(_unread(path), "")
     files.write(path, text)
     try:
@@ -140,9 +140,16 @@ def is_switching(runner: Runner) -> bool:
     return SWITCHING in corosync_cmap.values(_map(runner, SWITCHING))
 
 
-def refuse_while_switching(runner: Runner) -> None:
-    """Raise Refused then: every node takes part in a reload, and some may have the old key."""
-    if is_switching(runner):
+def refuse_unsafe_reload(runner: Runner) -> None:
+    """Raise Refused while some nodes may have the old key, or a long token timeout.
+
+    Every node takes part in a reload, and derives knet's ping timers from the token before it.
+    """
+    marks = corosync_cmap.values(_map(runner, SWITCHING, corosync_cmap.NORMAL))
+    if corosync_cmap.NORMAL in marks:
+        hint = "salt-run kvmha.network_work end=True, and repeat this three minutes later"
+        raise Refused("corosync is not reloaded during announced network work", hint=hint)
+    if SWITCHING in marks:
         raise Refused("a rotation of the corosync key was interrupted", hint=CONTINUE)
 
 

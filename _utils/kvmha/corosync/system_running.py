@@ -56,7 +56,7 @@ def _votes(runner: Runner, spec: ClusterSpec, written: corosync_conf.Section) ->
 
 def reload(runner: Runner, spec: ClusterSpec) -> None:
     """Do what ``plan`` says."""
-    corosync.refuse_while_switching(runner)
+    corosync.refuse_unsafe_reload(runner)
     runner.run(corosync.RELOAD)
     eventually(lambda: plan(runner, spec).text(), timeout=10)
 

@@ -9,6 +9,14 @@ from kvmha.corosync.quorum import votes_of
 from kvmha.spec.cluster import ClusterSpec
 
 
+def single_link(spec: ClusterSpec) -> Iterator[Problem]:
+    """Warn that one switch may separate all hosts."""
+    if len(spec.nodes) > 1 and any(len(node.links) == 1 for node in spec.nodes):
+        message = "corosync has a single link: an outage of its switch restarts VMs"
+        hint = "add a link on another switch, unless this one is a bond across two"
+        yield Problem("nodes[].links", message, hint, "LINK_SINGLE")
+
+
 def fencing_loop(spec: ClusterSpec) -> Iterator[Problem]:
     """Warn of ``two_node`` without ``wait_for_all``: each node has quorum as soon as it boots.
 

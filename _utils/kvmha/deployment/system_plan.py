@@ -11,6 +11,7 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.core.garbage import seldom_collected
 from kvmha.core.plan import Change, Disruption, Plan
+from kvmha.corosync.warnings import single_link
 from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_vms
 from kvmha.deployment import preflight as deployment_preflight
 from kvmha.deployment import system_failover as failover
@@ -155,6 +156,7 @@ def plan(
         notes=[
             *map(str, doubtful(master.pillar, spec)),
             *deployment_preflight.notes(cluster, planned, snapshot),
+            *texts(single_link(cluster)),
             *(*awaited, *status.marks, *_waiting(snapshot.out_of_service), *own.notes),
             *(
                 f"{name} is down, and is not in this plan; {_way_on(name)}"

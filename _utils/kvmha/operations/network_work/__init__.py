@@ -1,0 +1,1 @@
+"""Announced work on the network: corosync waits out an outage."""

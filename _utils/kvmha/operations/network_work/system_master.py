@@ -1,0 +1,110 @@
+"""The job that announces work on the network, or its end. See ADR 88."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from functools import partial
+from typing import Any
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.values import milliseconds
+from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import BASIC
+from kvmha.operations.network_work import system_node
+from kvmha.operations.network_work.system_node import LONGEST_OUTAGE, LONGEST_WORK, TOKEN
+from kvmha.salt_adapter.system_salt_master import Master
+
+_DEFAULT, _MINUTE = 1800, 60
+_LIMITS = (
+    f"each outage may last {LONGEST_OUTAGE // _MINUTE} minutes; a host that dies meanwhile is "
+    f"noticed only after {TOKEN // 1000 // _MINUTE} minutes"
+)
+
+
+def apply(
+    master: Master, *, duration: str = "", end: bool = False, confirm: str = "", test: bool = False
+) -> dict[str, Any]:
+    """Let all members wait out outages of the network for ``duration``, or ``end`` that."""
+    if end and duration:
+        raise KvmhaError("duration: has no meaning with end=True", hint="leave one of them out")
+    plan = _end if end else partial(_begin, seconds=_seconds(duration) if duration else 0)
+    return run(master, "network work", plan, confirm=confirm, test=test, needs=BASIC)
+
+
+def _seconds(text: str) -> int:
+    try:
+        seconds = milliseconds(text) // 1000
+    except ValueError:
+        seconds = 0
+    if not _MINUTE <= seconds <= LONGEST_WORK:
+        message = f"duration: {text!r} is not a time between 1min and {LONGEST_WORK // 3600}h"
+        raise KvmhaError(message, hint="write it with a unit, such as duration=30min")
+    return seconds
+
+
+def _members(job: Job) -> list[str]:
+    return [node.name for node in job.cluster.nodes if job.snapshot.is_member(node.name)]
+
+
+def _obstacles(job: Job) -> Iterator[str]:
+    instead = "(hint: stop the cluster for the work, with salt-run kvmha.stop)"
+    if job.cluster.fencing.diskless:
+        yield f"fencing.sbd has no disks, so an outage may reset the hosts {instead}"
+    if job.cluster.storage.ocfs2_stack == "o2cb":
+        yield f"storage.ocfs2.stack is o2cb, which resets hosts by its own timeout {instead}"
+    for name in _members(job):
+        if not job.snapshot.node(name).answered:
+            yield f"{name} is a member, but does not respond (hint: restart its Salt minion)"
+
+
+def _begin(job: Job, seconds: int) -> Work:
+    refuse(list(_obstacles(job)))
+    job.leader()  # refuses without quorum
+    answers = job.ask_each(_members(job), system_node.seconds_left)
+    left = {name: answer or 0 for name, answer in answers.items()}
+    seconds = seconds or max(left.values()) or _DEFAULT
+    due = [name for name in left if not left[name] or abs(left[name] - seconds) > _MINUTE]
+    minutes = f"{round(seconds / _MINUTE)} min"
+    if not due:
+        return Work(notes=[f"network work is announced for another {minutes}", _LIMITS])
+
+    def begin() -> None:
+        job.ask_each(due, system_node.begin, seconds)
+
+    plan = _plan(due, f"wait out outages of the network for the next {minutes}")
+    return Work(
+        [Step(plan, begin, if_failed="Do not begin the work: not all hosts are protected.")],
+        confirm=job.cluster.cluster.name,
+        effect=f"delays failovers for {minutes}",
+        notes=[_LIMITS],
+        closing=lambda: [_LIMITS, "this ends by itself, or with end=True"],
+    )
+
+
+def _end(job: Job) -> Work:
+    heard = [node.name for node in job.snapshot.nodes if node.answered]
+    refuse([] if heard else ["no node responds (hint: the announcement also ends by itself)"])
+    left = job.ask_each(heard, system_node.seconds_left)
+    due = [name for name in heard if left[name] is not None]
+    silent = (name for name in _members(job) if name not in heard)
+    notes = [f"{name} does not respond: an announcement there ends by itself" for name in silent]
+    if not due:
+        return Work(notes=notes or ["no network work is announced"])
+
+    def end() -> None:
+        job.ask_each(due, system_node.end)
+
+    return Work(
+        [Step(_plan(due, "return to the normal token timeout within 3 minutes"), end)],
+        confirm=job.cluster.cluster.name,
+        effect="lets an outage of the network reset hosts again",
+        notes=notes,
+        closing=lambda: notes,
+    )
+
+
+def _plan(nodes: Iterable[str], text: str) -> Plan:
+    changes = (Change(Action.RUN, f"node:{it}", None, text, Disruption.RELOAD) for it in nodes)
+    return Plan(tuple(changes))

@@ -1,0 +1,67 @@
+"""A node's part of announced network work: a transient service holds a long token timeout."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from kvmha.agents.scripts import script
+from kvmha.agents.state import RUN
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, TimedOut
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.corosync import format_cmap as corosync_cmap
+from kvmha.host.system import uptime
+
+LONGEST_OUTAGE, LONGEST_WORK = 300, 8 * 3600  # seconds
+TOKEN = (LONGEST_OUTAGE + 60) * 1000  # the links need time to come up again
+UNIT = "kvmha-network-work"
+END = Path(RUN, "network-work")  # holds an uptime
+_PROGRAM = Path(RUN, UNIT)
+# Only the program knows when the token timeout is normal again.
+_PROPERTIES = ("Restart=always", "RestartSec=3", "RestartPreventExitStatus=0", "RefuseManualStop=1")
+
+
+@looks
+def seconds_left(here: NodeContext) -> int | None:
+    """Return for how long this node is protected; None if no work is announced here."""
+    text = (files.read(END) or "").strip()
+    left = int(text) - int(uptime()) if text.isdecimal() else 0
+    if left <= 0:
+        return None
+    return left if _has_long_token(here.runner) else 0
+
+
+@acts
+def begin(here: NodeContext, seconds: int) -> None:
+    """Protect this node for ``seconds`` from now."""
+    if not 0 < seconds <= LONGEST_WORK:
+        raise KvmhaError(f"seconds: {seconds} is not between 1 and {LONGEST_WORK}")
+    files.make_folder(END.parent)
+    files.write(_PROGRAM, script(UNIT))
+    files.write(END, f"{int(uptime()) + seconds}\n")
+    options = ("--collect", f"--unit={UNIT}", *(f"--property={it}" for it in _PROPERTIES))
+    start = ["systemd-run", *options, "/bin/bash", str(_PROGRAM), "hold", str(TOKEN)]
+
+    def missing() -> str:
+        done = here.runner.run(start, ok=None)  # fails while the service runs, or is just ending
+        if _has_long_token(here.runner):
+            return ""
+        return f"corosync has not got the long token timeout: {done.stderr.strip()}"
+
+    try:
+        eventually(missing, timeout=60, interval=1)
+    except TimedOut as error:
+        raise KvmhaError(str(error), hint=f"on {here.node}: journalctl -u {UNIT}") from None
+
+
+@acts
+def end(_here: NodeContext) -> None:
+    """Have the service restore the token timeout."""
+    files.remove(END)
+
+
+def _has_long_token(runner: Runner) -> bool:
+    text = runner.run(["corosync-cmapctl", "totem.token"], ok=None).stdout
+    return corosync_cmap.values(text).get("totem.token") == str(TOKEN)
