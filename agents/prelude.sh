@@ -45,8 +45,8 @@ log() {
 }
 
 enter() { # phase, reason; logs them unless they are those of the last call
-    if [[ $phase != "[$1] $2" ]]; then
-        phase="[$1] $2"
+    if [[ $phase != "[$1] ${*:2}" ]]; then
+        phase="[$1] ${*:2}"
         log "$phase"
     fi
 }
@@ -230,8 +230,8 @@ attribute_values() (
 # -- trace_ra ------------------------------------------------------------------------------------
 
 start_trace() { # into the file that the distribution's agents use
-    local file folder=${OCF_RESKEY_trace_dir:-${HA_VARLIB:-/var/lib/heartbeat}/trace_ra}/${0##*/}
-    printf -v file '%s/%s.%s.%(%F.%T)T' "$folder" "$OCF_RESOURCE_INSTANCE" "$action" -1
+    local file traces=${OCF_RESKEY_trace_dir:-${HA_VARLIB:-/var/lib/heartbeat}/trace_ra}/${0##*/}
+    printf -v file '%s/%s.%s.%(%F.%T)T' "$traces" "$OCF_RESOURCE_INSTANCE" "$action" -1
     if [[ $OCF_TRACE_FILE == /* ]]; then file=$OCF_TRACE_FILE; fi
     if call mkdir -p "${file%/*}" && exec 19>> "$file"; then
         BASH_XTRACEFD=19 PS4='+ \t ${FUNCNAME[0]:-main}:$LINENO: '

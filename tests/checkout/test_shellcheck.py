@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.agents import scripts
 from kvmha.core.runner import Runner
 from kvmha.host import desired_boot, desired_runtime
 from kvmha.pillar import load
@@ -17,14 +18,12 @@ from kvmha.vms import desired_monitor
 # For each code, what must match "MESSAGE | LINE OF THE SCRIPT". A directive in the script itself
 # would be a change to deploy on every cluster.
 INTENDED = {
-    1007: r"\b(held|nvram|logged|changed|OCF_RESKEY_snapshot)= ",  # set to the empty string
     1091: r'source "\$dir/state"',  # the agent writes this file itself
-    2016: r"within bash -c '",  # the inner shell expands its arguments
-    2030: r"^Modification of disk ",  # the pipeline's `disk` feeds the loop's own `disk`
-    2031: r"^disk was modified ",
+    2016: r"sh -c '|script='",  # the inner shell expands its arguments
     2154: r"^OCF_RESKEY_\w+ is referenced",  # Pacemaker sets these
-    2174: r'-m (700 "\$found"|711 "\$folder/tpm"|711 \$tpms)',  # the mode is not for the parents
+    2174: r'-m (700 "\$found_dir"|711 "\$folder/tpm"|711 \$tpms)',  # the mode is not for the parents
 }
+UNUSED, PRELUDE = (2034, 2317, 2329), scripts.script("prelude.sh")  # no agent needs all of it
 CHECKS = {
     "guest_agent": True,
     "serial": {"max_age": "30s"},
@@ -40,6 +39,8 @@ def findings(script: Path) -> list[str]:
     lines, found = script.read_text().splitlines(), []
     for item in json.loads(done.stdout):
         code, text = item["code"], f"{item['message']} | {lines[item['line'] - 1].strip()}"
+        if code in UNUSED and f"\n{lines[item['line'] - 1]}\n" in PRELUDE:
+            continue
         if code not in INTENDED or not re.search(INTENDED[code], text):
             found.append(f"{script.name}:{item['line']}: SC{code} {text}")
     return found
@@ -47,9 +48,9 @@ def findings(script: Path) -> list[str]:
 
 def test_the_resource_agents(tmp_path):
     agents.install(tmp_path)
-    scripts = sorted(tmp_path.iterdir())
-    assert scripts
-    assert [line for script in scripts for line in findings(script)] == []
+    installed = sorted(tmp_path.iterdir())
+    assert installed
+    assert [line for script in installed for line in findings(script)] == []
 
 
 def test_the_launcher_and_the_command(tmp_path):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,28 +13,32 @@ from kvmha.resources.agents import virtual_domain
 
 STOCK = Path(__file__).with_name("standin_virtual_domain.sh")
 # "hand_over" is the end of migrate_to, when the VM is on its target already.
-ACTIONS = ("start", "stop", "migrate_to", "hand_over", "migrate_from")
+# "libvirt" is any question to it.
+ACTIONS = ("libvirt", "start", "stop", "migrate_to", "first_byte", "hand_over", "migrate_from")
 _WITHOUT_LIBVIRT = r"""
-host=/run/shared/$HOSTNAME
-find_qemu() { [[ -e $host/active/$name ]]; }
-ask() {
-    find_qemu && case $1 in
-        domstate) grep . "$host/active/$name" || echo 'running (booted)' ;;
-        resume) echo 'running (unpaused)' > "$host/active/$name" ;;
-        domjobabort) : > "$host/$name.aborted" ;;
-        domjobinfo) printf 'data_total: 200\ndata_processed: %s\ndata_remaining: 116\n' "$now" ;;
+own=/run/shared/$HOSTNAME
+log() { echo "$*" >> "/run/shared/log/$name.journal"; }
+find_qemu() { [[ -e $own/active/$name ]]; }
+libvirt() {
+    find_qemu && [[ ! -e $own/fail/$name.libvirt ]] && case $1 in
+        domstate) grep . "$own/active/$name" || echo 'running (booted)' ;;
+        resume) echo 'running (unpaused)' > "$own/active/$name" ;;
+        domjobabort) : > "$own/$name.aborted" ;;
+        domjobinfo) [[ -e $own/hold/$name.first_byte ]] ||
+            printf 'data_total: 200\ndata_processed: %s\ndata_remaining: 116\n' "$now" ;;
         *) false ;;
     esac
 }
 needs_stock() { true; }
-check_guest() { true; }
+check_guest() { passed=yes; }
 meta_data() { "$stock" meta-data; }
 start() { "$stock" start; }
 stop() { "$stock" stop; }
 monitor() { "$stock" monitor; }
 """
+DISPATCH = "\ncase $action in\n"
 # kvmha's agent with its own handling of migrations, and with stand-ins for all the rest.
-AGENT = virtual_domain.SCRIPT.replace("\npids=()\n", _WITHOUT_LIBVIRT).replace(
+AGENT = virtual_domain.SCRIPT.replace(DISPATCH, _WITHOUT_LIBVIRT + DISPATCH).replace(
     "$OCF_ROOT/resource.d/heartbeat/VirtualDomain", "/run/shared/stock"
 )
 
@@ -81,6 +86,20 @@ class StandinVm:
     def log(self) -> list[str]:
         """Return the actions that have begun, in order, such as "stop ha-host1"."""
         return (files.read(self.shared / "log" / self.name) or "").splitlines()
+
+    def journal(self) -> str:
+        """Return what the agent has logged on all hosts."""
+        return files.read(self.shared / "log" / f"{self.name}.journal") or ""
+
+    def went_through(self, phases: str) -> None:
+        """Wait until the journal has ``phases`` in this order. Each is a regular expression."""
+        pattern = ".*".join(rf"^\[({phase})\] \S" for phase in phases.split())
+
+        def missing() -> str:
+            found = re.search(pattern, self.journal(), re.DOTALL | re.MULTILINE)
+            return "" if found else f"no {phases} in:\n{self.journal()}"
+
+        eventually(missing, timeout=60, interval=0.1)
 
     def starts(self) -> list[str]:
         """Return the host of each start in the log: none for a VM that has only migrated."""

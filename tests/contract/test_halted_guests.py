@@ -33,7 +33,7 @@ CARD = """<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg v
 <arg value='user,id=n,restrict=on,net=192.168.56.0/24,hostfwd=tcp:127.0.0.1:80-192.168.56.201:80'/>
 <arg value='-device'/><arg value='virtio-net-pci,netdev=n,mac=52:54:00:56:02:c9,addr=0x10'/>
 </commandline></domain>"""
-QUICKER = {"RETRY=30": "RETRY=1", "DUMP_PAUSE=60": "DUMP_PAUSE=2", "64 << 20": "2 << 20"}
+QUICKER = {"RETRY=30": "RETRY=1", "QUIET=60": "QUIET=2", "64 << 20": "2 << 20"}
 
 
 def until(condition):
@@ -126,6 +126,7 @@ def test_a_guest_resumes_with_every_write_and_is_restarted_after_a_panic(host):
     with host.full():
         assert system_paused.by_io_error(host.folder) == (VM,)
         os.utime(host.xml.with_name("serial.log"), (0, 0))
+        (host.folder / f"vms/{VM}.serial").unlink()
         assert not host.fails()
         with pytest.raises(KvmhaError, match="has paused again"):
             system_resume.resume(host.here, VM)
@@ -154,6 +155,7 @@ def test_only_the_pause_of_an_io_error_is_ended(host):
     assert system_resume.resume(host.here, VM).notes == (f"{VM} runs on h1",)
     host.virsh("suspend")
     assert host.stays("paused (user)", interval=3)
+    assert "paused (user)" in system_paused.by_other_causes(host.folder)[VM]
     assert "resume on h1" in system_resume.resume(host.here, VM).text()
 
     with host.full():  # save and restore are the stand-in for a migration
@@ -184,15 +186,30 @@ def test_a_guest_whose_serial_log_cannot_grow_is_left_alone(host):
 
 
 @pytest.mark.slow
-def test_a_failed_check_waits_while_the_guest_may_write_a_dump(host):
-    """A guest without its agent that writes much is the stand-in for kdump."""
-    host.boot()
-    host.check.write_text("#!/bin/sh\necho hung; exit 1")
+def test_a_guest_that_reboots_is_given_its_reboot_timeout(host):
+    before = host.boot()
     until(lambda: "connected'" in host.virsh("dumpxml").replace("disconnected", ""))
-    assert "hung" in host.fails(), "its agent answers"
+    assert not host.fails()
+    host.check.write_text("#!/bin/sh\necho hung; exit 1")
+    until(lambda: "hung" in host.fails())
+
     stop = '{"execute": "guest-exec", "arguments": {"path": "/bin/busybox", "arg": %s}}'
     host.virsh("qemu-agent-command", stop % '["sh", "-c", "sleep 1; kill -9 $PPID"]')
     until(lambda: "disconnected" in host.virsh("dumpxml"))
+    assert not host.fails(), "it shuts down"
+
+    host.virsh("reset")
+    until(lambda: "connected'" in host.virsh("dumpxml").replace("disconnected", ""))
+    assert host.guest.wait(timeout=200).boot != before.boot
+    assert not host.fails(), "it has rebooted"
+    host.env.append("OCF_RESKEY_reboot_timeout=3")
+    assert "hung" in host.fails()
+
+
+@pytest.mark.slow
+def test_a_failed_check_waits_while_the_guest_writes_much(host):
+    host.boot()
+    host.check.write_text("#!/bin/sh\necho hung; exit 1")
     assert not host.fails()
     host.guest.grow(3)
     until(lambda: host.guest.status().grown == 3)

@@ -110,9 +110,9 @@ class Site:
             self.start(number, vm)
 
     def mend_as_the_agent_does(self):
-        function = re.search(r"(?ms)^mend_lockspace.*?^}.*?$", SCRIPT)[0]
+        function = re.search(r"(?ms)^complete_lockspace_move.*?^}.*?$", SCRIPT)[0]
         script = function.replace("/etc/libvirt", str(self.folder / "1"))
-        subprocess.run(["bash", "-c", f"{script}\nmend_lockspace"], check=True)
+        subprocess.run(["bash", "-c", f"{script}\ncomplete_lockspace_move"], check=True)
 
 
 @pytest.fixture

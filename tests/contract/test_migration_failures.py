@@ -23,6 +23,7 @@ pytestmark = pytest.mark.timeout(900)
 
 TRIED_ONCE = ["migrate_to ha-host1"]
 FAILED = "db1 did not migrate from ha-host1 to ha-host2: "
+ABORTED, SEARCHED = "migrating aborting failed pinned", "migrating failed searching"
 BY_HAND = "crm_resource -r vm-db1 --move --node ha-host2"
 STANDBY = "crm_attribute --node ha-host1 --name standby --update on"
 
@@ -39,11 +40,12 @@ def held_move(site, action="migrate_to"):
     return move
 
 
-def stayed(site, command, reason):
+def stayed(site, command, reason, phases="migrating failed pinned"):
     with pytest.raises(MigrationFailed, match=f"{FAILED}{reason}(?s:.*)db1 runs on ha-host1"):
         command.result()
     site.until_protected("db1", "ha-host1")
     assert site.db1.log() == TRIED_ONCE
+    site.db1.went_through(f"{phases} unblocking")
 
 
 def test_a_maintenance_stops_with_its_host_in_service_and_can_be_repeated(site):
@@ -71,6 +73,7 @@ def test_pacemakers_own_move_is_tried_once_and_the_vm_is_monitored_again(site):
     site.db1.crash()
     site.db1.until_begun("start")
     assert not history.pins(site.cib())
+    site.db1.went_through("migrating failed pinned unblocking")
 
 
 def op_id(site, name):
@@ -84,13 +87,13 @@ def test_a_migration_shows_its_progress_and_can_be_cancelled(site):
         "db1 stays on ha-host1",
         "ap1 is not migrating",
     )
-    stayed(site, move, "it was cancelled")
+    stayed(site, move, "it was cancelled", ABORTED)
 
 
 @pytest.mark.slow
 def test_a_migration_is_aborted_before_its_timeout(site):
     site.run(f'cibadmin -M -X \'<op id="{op_id(site, "migrate_to")}" timeout="20s"/>\'')
-    stayed(site, held_move(site), "it did not finish in 10 s")
+    stayed(site, held_move(site), "it did not finish in 10 s", ABORTED)
 
 
 @pytest.mark.slow
@@ -106,7 +109,7 @@ def test_the_target_dies(site, dc):
     site.three.elect(dc)
     move = held_move(site)
     site.three.power_off("ha-host2")
-    stayed(site, move, "ha-host2 has failed")
+    stayed(site, move, "ha-host2 has failed", ABORTED)
 
 
 @pytest.mark.slow
@@ -138,13 +141,16 @@ def test_an_election_makes_pacemaker_forget_the_migration(site, moment, wish):
         until(lambda: moment == "hand_over" or history.failed_migrations(site.cib()), "it goes on")
         site.until_protected("db1", "ha-host1" if moment == "migrate_to" else "ha-host2")
     assert not site.db1.starts()
+    site.db1.went_through(
+        "migrating failed" if moment == "migrate_to" else "migrating arrived|failed"
+    )
 
 
 @pytest.mark.slow
 def test_the_target_goes_into_standby(site):
     move = held_move(site)
     site.run(STANDBY.replace("ha-host1", "ha-host2"))
-    stayed(site, move, "ha-host2 has failed, or is going out of service")
+    stayed(site, move, "ha-host2 has failed, or is going out of service", ABORTED)
 
 
 @pytest.mark.slow
@@ -159,6 +165,7 @@ def test_the_source_dies_and_the_vm_fails_over(site, moment, dc):
     site.run("crm_resource -r vm-db1 --clear")  # now it prefers a third host
     site.three.power_off("ha-host1")
     site.until_protected("db1", site.db1.until_begun("start"))
+    site.db1.went_through("migrating")
 
 
 @pytest.mark.slow
@@ -167,6 +174,7 @@ def test_a_vm_that_has_arrived_despite_an_error_is_found_there(site):
     assert site.move("db1", "ha-host2").notes == ("db1 runs on ha-host2",)
     site.until_protected("db1", "ha-host2")
     assert site.db1.log() == TRIED_ONCE
+    site.db1.went_through(f"{SEARCHED} unblocking recovered")
 
 
 @pytest.mark.slow
@@ -179,6 +187,7 @@ def test_a_vm_that_dies_on_its_way_is_restarted_and_the_command_says_so(site, ac
     with pytest.raises(KvmhaError, match="db1 was restarted"):
         move.result()
     assert site.db1.starts() == site.db1.hosts() == ["ha-host2"]
+    site.db1.went_through(SEARCHED if action == "migrate_to" else "migrating arrived failed")
 
 
 def test_a_new_choice_of_pacemaker_does_not_restart_a_migrating_vm(site):
@@ -189,6 +198,7 @@ def test_a_new_choice_of_pacemaker_does_not_restart_a_migrating_vm(site):
     site.db1.release("migrate_to")
     site.until_protected("db1", "ha-host3")
     assert (site.db1.starts(), site.leftovers()) == ([], [])
+    site.db1.went_through("migrating pinning arrived")
 
 
 @pytest.mark.slow
@@ -198,6 +208,7 @@ def test_a_vm_that_cannot_leave_a_standby_by_hand_runs_on(site, then):
     site.run(STANDBY)
     until_pinned(site)
     assert not site.deploy()  # waits until the agent has decided
+    site.db1.went_through("migrating failed pinned blocked")
     assert (site.db1.log(), site.db1.hosts()) == (TRIED_ONCE, ["ha-host1"])
     site.three.run("crm_resource -r vm-db1 --force-check", "ha-host1")
     site.three.release_all()
@@ -231,6 +242,7 @@ def test_a_host_that_shuts_down_falls_back_to_a_restart(site):
     site.until_protected("db1", "ha-host2")
     log = site.three.run("cat /var/log/pacemaker/pacemaker.log", "ha-host2")
     assert "cannot stay: the test has made migrate_to fail" in log
+    site.db1.went_through("migrating restarting failed")
 
 
 @pytest.mark.slow
@@ -276,6 +288,7 @@ def test_a_vm_that_belongs_with_it_is_not_restarted_either(site, first, arrives)
     site.until_protected("db1", "ha-host1")
     site.until_protected("ap1", "ha-host1")
     assert site.db1.starts() == site.ap1.starts() == []
+    site.db1.went_through("migrating failed pinned unblocking")
 
 
 @pytest.mark.slow
@@ -288,6 +301,7 @@ def test_a_vm_that_keeps_apart_does_not_flee_to_the_host_that_is_emptied(site):
     before = site.ap1.log()
     site.maintenance("ha-host1")
     assert (site.ap1.log(), site.db1.hosts(), site.leftovers()) == (before, ["ha-host2"], [])
+    site.db1.went_through("migrating arrived")
 
 
 @pytest.mark.slow
@@ -300,7 +314,7 @@ def test_a_qemu_that_lingers_on_the_target_is_waited_for(site):
     found = "//node_state[@uname='ha-host2']//*[@id='vm-db1']/*[@operation='monitor'][@rc-code=0]"
     until(lambda: site.cib().xpath(found + "[@interval=0]"), "the target is not probed")
     lingering.unlink()
-    stayed(site, move, "the test has made")
+    stayed(site, move, "the test has made", SEARCHED)
 
 
 @pytest.mark.slow
@@ -308,7 +322,7 @@ def test_a_block_that_nobody_ends_holds_up_no_other_vm(site):
     site.db1.hold("migrate_to")
     site.run(BY_HAND)
     site.db1.until_begun("migrate_to")
-    site.three.run("echo 0 > /run/kvmha/vms/db1.migrating", "ha-host1")  # disowns its process
+    site.three.run("kill -KILL $(tail -1 /run/kvmha/vms/db1.migrating)", "ha-host1")
     site.db1.fail("migrate_to")
     site.db1.release("migrate_to")
     site.until_shown("blocked")
@@ -316,6 +330,7 @@ def test_a_block_that_nobody_ends_holds_up_no_other_vm(site):
     site.run("crm_resource -r vm-db1 --clear; crm_resource --refresh --resource vm-db1")
     site.until_protected("db1", "ha-host1")
     assert site.db1.log() == TRIED_ONCE
+    site.db1.went_through("migrating failed")
 
 
 @pytest.mark.slow
@@ -348,6 +363,7 @@ def test_a_host_without_its_storage_falls_back_to_a_restart(site):
     finally:
         site.three.run("rm /run/kvmha/storage/unreachable", "ha-host1")
     assert site.db1.starts() == ["ha-host2"]
+    site.db1.went_through("restarting failed")
 
 
 @pytest.mark.slow
@@ -356,5 +372,5 @@ def test_a_guest_that_was_paused_for_the_hand_over_is_resumed(site):
     (state := site.three.shared / "ha-host1/active/db1").write_text("paused (migrating)")
     site.db1.fail("migrate_to")
     site.db1.release("migrate_to")
-    stayed(site, move, "the test has made")
+    stayed(site, move, "the test has made", SEARCHED)
     assert state.read_text() == "running (unpaused)\n"

@@ -58,18 +58,53 @@ def test_the_target_of_a_killed_job_draws_no_vm_back_after_a_failure(site):
     assert not steering.leftovers(site.cib(), "vm-db1")
 
 
-@pytest.mark.slow
-def test_their_deletion_makes_pacemaker_forget_no_start(site):
+def migrate_beside_a_start(site):
+    """After earlier migrations, begin one of db1 and a start of ap1, and hold both."""
     for host in ("ha-host2", "ha-host1", "ha-host2", "ha-host1"):
         site.move("db1", host)
     site.ap1.hold("start")
     site.db1.hold("migrate_to")
-    site.db1.fail("migrate_to")
     site.run("crm_attribute --name maintenance-mode --update true")  # both in one transition
     site.three.set_role("ap1", "Started")
     site.run(f"{failures.BY_HAND}; crm_attribute --name maintenance-mode --delete")
     site.until_shown("starting")
     site.until_shown("migrating")
+
+
+@pytest.mark.slow
+def test_a_vm_is_pinned_to_its_target_while_their_deletion_waits(site):
+    """Else the source's fencing, here as DLM asks for it, erases all that tells where it runs."""
+    site.three.elect("ha-host3")
+    site.run("crm_resource -r vm-ap1 --move --node ha-host3")
+    migrate_beside_a_start(site)
+    wish = '<rsc_location id="cli-prefer-vm-db1" node="ha-host3" score="999"/>'
+    site.run(f"cibadmin -M -X '{wish}'")
+    site.db1.release("migrate_to")
+    site.db1.went_through("pinning waiting")
+    site.run("stonith_admin --reboot ha-host1")
+    site.ap1.release("start")
+    assert site.db1.until_begun("start") == "ha-host2"
+    site.until_protected("db1", "ha-host2")
+
+
+@pytest.mark.slow
+def test_a_start_that_outlasts_the_migration_is_not_forgotten_either(site):
+    site.run(f'cibadmin -M -X \'<op id="{failures.op_id(site, "migrate_to")}" timeout="45s"/>\'')
+    migrate_beside_a_start(site)
+    site.db1.fail("migrate_to")
+    deletions = site.db1.journal().count("deleting earlier")
+    site.db1.release("migrate_to")
+    site.db1.went_through("waiting failed")
+    assert site.db1.journal().count("deleting earlier") == deletions
+    site.ap1.release("start")
+    site.until_protected("db1", "ha-host1")
+    assert (site.db1.starts(), len(site.ap1.starts())) == ([], 1)
+
+
+@pytest.mark.slow
+def test_their_deletion_makes_pacemaker_forget_no_start(site):
+    migrate_beside_a_start(site)
+    site.db1.fail("migrate_to")
     start = "//*[@id='vm-ap1']/*[@op-status='-1']/@transition-key"
     first = site.cib().xpath(start)
     site.three.weaken_dc()

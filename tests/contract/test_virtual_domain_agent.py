@@ -29,6 +29,7 @@ from kvmha.vms.schema_monitor import Monitor, SerialProbe
 from kvmha.vms.system_processes import guests
 from lab.guest import boot_sector
 from tests.contract.libvirtd import QEMU_CONF, private
+from tests.contract.standin_vms import DISPATCH
 
 # The agent sees the private libvirt's socket and status files, and no daemon of the machine.
 AS_SYSTEM = """mount -t tmpfs tmpfs /run && mkdir -p /run/libvirt /run/systemd/system &&
@@ -44,16 +45,16 @@ class Host:
         self.folder, self.spec, self.vm = folder, spec, spec.vms[0]
         self.xml = Path(xml_path(spec, self.vm))
         self.xml.parent.mkdir(parents=True)
-        xml = desired_xml(spec, self.vm, Observed())
-        # With a panic device, a failed check waits for a dump: see test_halted_guests.py.
-        self.xml.write_text(re.sub("(?s)<panic[^>]*/>|<panic.*</panic>", "", xml))
+        self.xml.write_text(desired_xml(spec, self.vm, Observed()))
         (self.xml.parent / "disk0.raw").write_bytes(boot_sector().ljust(1024**2, b"\x00"))
         self.params = {**vms.primitive(spec, self.vm).params[0].values}
         self.params |= {"CRM_meta_timeout": "60000", "CRM_meta_interval": "20000"}
+        self.params |= {"reboot_timeout": "0"}  # see test_halted_guests.py
         install(folder / "agents")
         files.write(files.below(folder, ORDER), "")
         (folder / "bin").mkdir()
         self.stand_in("systemctl", f'echo "$*" >> {folder}/systemctl')
+        self.stand_in("logger", f'echo "$*" >> {folder}/journal')
 
     def stand_in(self, program, script):
         (self.folder / "bin" / program).write_text(f"#!/bin/sh\n{script}\n")
@@ -138,7 +139,7 @@ def test_a_failed_start_gives_the_reason_of_libvirt_or_qemu(host):
     assert re.fullmatch("Cannot access storage .*disk0.raw.*No such file or directory", host.reason)
     host.xml.unlink()
     assert host.act("start") == 1
-    assert host.reason.endswith("does not exist or not readable.")
+    assert host.reason.endswith("does not exist, or cannot be read")
     assert host.act("stop") == 0
 
 
@@ -152,20 +153,77 @@ def test_a_guest_that_fails_its_check_is_the_reason(host):
         assert host.act("stop", shutdown_timeout=0) == 0
 
 
-def test_a_stop_fails_while_libvirt_may_still_start_the_vm(host):
+def test_a_stop_ends_a_hung_libvirt_only_if_that_may_still_start_the_vm(host):
     assert host.act("stop") == 0
+    daemon = Path("/proc", (host.folder / "pid").read_text().strip(), "exe")
     host.signal_libvirtd(signal.SIGSTOP)
+    assert host.act("start", CRM_meta_timeout=6000) == 1
+    assert host.reason == "this host cannot start VMs: libvirt does not answer"
     assert host.act("stop", CRM_meta_timeout=6000) == 0
+    assert daemon.exists()
     (host.folder / f"run/vms/{host.vm.name}.starting").touch()  # as by a start that timed out
-    assert host.act("stop", CRM_meta_timeout=12000) == 1
+    assert host.act("stop", CRM_meta_timeout=15000) == 0
+    assert not daemon.exists()
+
+
+def test_a_sick_host_keeps_its_vm_and_starts_none_and_a_trace_shows_why(host):
+    files.write(host.folder / "run/host/no-starts", "virtlockd hangs\n")
+    assert host.act("monitor") == host.act("start") == host.act("stop") == 0
+    assert host.act("start", trace_ra=1, trace_dir=host.folder) == 1
+    assert not host.runs
+    journal = (host.folder / "journal").read_text()
+    assert journal.endswith("vm start: [failed] this host cannot start VMs: virtlockd hangs\n")
+    (trace,) = host.folder.glob("VirtualDomain/vm.start.*")
+    assert re.search(r" start:\d+: fail .*virtlockd hangs", trace.read_text())
+
+
+@pytest.mark.slow
+def test_a_stop_ends_qemu_although_no_program_can_be_run(host):
+    for program in ("pgrep", "virsh", "timeout"):
+        host.stand_in(program, "exit 126")
+    assert host.act("monitor", monitor_scripts="/bin/true") == 0
+    assert host.act("stop", shutdown_timeout=1) == 0
+    assert not host.runs
+
+
+@pytest.mark.slow
+def test_a_step_of_the_clock_does_not_shorten_a_shutdown(host):
+    """A pause stands in for a slow shutdown. The clock gains an hour at each look."""
+    looks = host.folder / "looks"
+    host.stand_in("date", f'echo >> {looks}; exec /bin/date -d "$(wc -l < {looks}) hours" "$@"')
+    host.virsh("suspend", host.vm.name)
+    assert host.act("stop", shutdown_timeout=10) == 0
+    assert host.power_was_cut, "something else has ended it before its time"
+
+
+@pytest.mark.slow
+def test_a_guest_that_kvm_has_halted_fails_and_is_stopped_at_once(host):
+    """Emulation has no internal errors, so a stand-in rewords QEMU's answer."""
+    host.virsh("qemu-monitor-command", "--hmp", host.vm.name, "stop")
+    assert host.virsh("domstate", "--reason", host.vm.name) == "paused (unknown)"
+    assert host.act("monitor") == 0
+    host.stand_in("virsh", '/usr/bin/virsh "$@" | sed "s/VM status: paused/& (internal-error)/"')
+    assert host.act("monitor") == 1
+    assert host.reason.startswith("KVM has halted")
+    assert host.act("stop") == 0
+    assert (host.runs, host.power_was_cut) == (False, False)
+
+
+@pytest.mark.slow
+def test_no_migration_switches_to_post_copy(host):
+    calls = host.folder / "calls"
+    host.stand_in("virsh", f'echo "$*" | grep " migrate " > {calls}.$$ || exec /usr/bin/virsh "$@"')
+    options = "--postcopy --postcopy-bandwidth 9 --compressed --postcopy-after-precopy"
+    assert host.act("migrate_to", migrate_options=options, CRM_meta_migrate_target="b") == 0
+    assert "--live --compressed vm" in "".join(map(Path.read_text, host.folder.glob("calls.*")))
 
 
 def test_a_stop_fails_while_qemu_cannot_be_ended(host, tmp_path):
     """A signal that has no effect stands in for a process that is blocked in the kernel."""
     agent = tmp_path / "agents/VirtualDomain"
-    agent.write_text(agent.read_text().replace("pids=()\ncase", "kill() { :; }\npids=()\ncase"))
+    agent.write_text(agent.read_text().replace(DISPATCH, "kill() { :; }" + DISPATCH))
     host.signal_libvirtd(signal.SIGSTOP)
-    assert host.act("stop", shutdown_timeout=0, CRM_meta_timeout=4000) == 1
+    assert host.act("stop", shutdown_timeout=0, CRM_meta_timeout=6000) == 1
     assert host.runs
 
 
@@ -299,6 +357,9 @@ def test_a_silent_guest_is_no_failure_while_its_storage_stalls(host):
     uptime = int(float(Path("/proc/uptime").read_text().split()[0]))
     host.storage("stalls", f"fs-vmstore {uptime - 130}\nlun-other {uptime}")
     assert host.act("monitor", monitor_scripts="/bin/false") == 1
+    (work := host.folder / "run/network-work").write_text(f"{uptime}\n")
+    assert host.act("monitor", monitor_scripts="/bin/false") == 0
+    work.unlink()
     host.storage("stalls", f"fs-vmstore {uptime}")
     assert host.act("monitor", monitor_scripts="/bin/false") == 0
 

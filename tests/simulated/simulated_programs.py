@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvmha.resources.agents.migration import CANCEL, PROGRESS
+from kvmha.agents.state import CANCEL, PROGRESS
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, Violation
 
@@ -47,7 +47,7 @@ def _attribute(cluster: Cluster, name: str, node: str, verb: str) -> str:
     if name.startswith(CANCEL):
         cluster.cancel_migration(name.removeprefix(CANCEL), node)
     else:
-        assert verb == "--delete"
-        cluster.set_attribute(node, name, None)
+        assert verb.startswith(("--delete", "--update="))
+        cluster.set_attribute(node, name, verb.partition("=")[2] or None)
         cluster.react()
     return ""

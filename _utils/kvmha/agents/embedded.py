@@ -920,401 +920,96 @@ esac
 """
 
 SOURCES["VirtualDomain"] = r"""#!/bin/bash
-# Runs a VM with ocf:heartbeat:VirtualDomain, and adds:
+# Runs a VM, with the parameters of ocf:heartbeat:VirtualDomain ("the stock agent"), and adds:
 #  * A stop succeeds only when no QEMU process of the VM is left on this host.
 #  * Stop and monitor do not depend on the shared filesystem, or on an answer from libvirt.
-#  * An ordinary start is one call of virsh, and the monitor of a healthy VM needs none.
 #  * A VM that has lost its storage is powered off at once.
-#  * A VM that an I/O error has paused is resumed, and one that has panicked fails its monitor.
+#  * A guest that an I/O error has paused is resumed. One that has panicked, or that KVM has halted,
+#    fails its monitor. One that reboots is given time.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
-#  * A migration that fails leaves the VM running, unless its host must go.
-#  * A power cut, and a restart after a failed migration, are recorded for kvmha's reports.
+#  * A migration that fails leaves the VM running, unless it must leave its host.
 # Installed by kvmha, which overwrites changes.
-export LC_ALL=C
-readonly FAILED=1 NOT_RUNNING=7 HUNG=137
-export OCF_ROOT=${OCF_ROOT:-/usr/lib/ocf}
-readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
-readonly run=${KVMHA_RUN:-/run/kvmha}
-name=${OCF_RESKEY_config##*/}
+source prelude.sh
+
+readonly resource=$OCF_RESOURCE_INSTANCE
+readonly shared_xml=$OCF_RESKEY_config folder=${OCF_RESKEY_config%/*}
+name=${shared_xml##*/}
 name=${name%.xml}
 # The stop of a deleted resource has no parameters if Pacemaker has probed it since its start.
-name=${name:-${OCF_RESOURCE_INSTANCE#vm-}}
-readonly limit=$((${OCF_RESKEY_CRM_meta_timeout:-90000} / 1000))
-grace=${OCF_RESKEY_shutdown_timeout:-$((limit > 120 ? limit - 60 : limit / 2))}
-((grace <= limit - 15)) || grace=$((limit - 15))
-readonly starting=$run/vms/$name.starting
-readonly uri=${OCF_RESKEY_hypervisor:-qemu:///system} states=/run/libvirt/qemu
-export -n OCF_RESKEY_monitor_scripts # see check_guest
+readonly name=${name:-${resource#vm-}}
 
-meta_data() {
-    "$stock" meta-data | sed '/<\/parameters>/ i \
-<parameter name="shutdown_timeout">\
-<longdesc lang="en">Seconds for the guest to shut down. It is then powered off, within the rest\
-of the timeout of the stop.</longdesc>\
-<shortdesc lang="en">Time to shut down</shortdesc><content type="integer"/></parameter>\
-<parameter name="storage">\
-<longdesc lang="en">The storage that the VM needs, as names that ocf:kvmha:StorageWatch knows,\
-separated by spaces.</longdesc>\
-<shortdesc lang="en">Storage of the VM</shortdesc><content type="string"/></parameter>'
+# Markers that several parts use. The manual's "State of the agents" describes them all.
+readonly markers=$run/vms/$name
+readonly starting=$markers.starting migrating=$markers.migrating
+readonly held=$run/stalled/.$name.held
+
+record() { # an incident of the kind $1, for kvmha's reports
+    local time
+    printf -v time '%(%s)T' -1
+    write_file "$run/$1/$name" "$time"
 }
 
-log() { logger -t "VirtualDomain($OCF_RESOURCE_INSTANCE)" -p daemon.warning -- "$*" 2> /dev/null; }
+source vm/libvirt.sh
 
-fail() {
-    echo "ocf-exit-reason:$*" >&2
-    exit $FAILED
-}
+source vm/stock.sh
 
-record() { mkdir -p "$run/$1" && printf '%(%s)T\n' -1 > "$run/$1/$name"; }
+source vm/qemu.sh
 
-now() { # sets `now`; the clock may jump, the uptime does not
-    read -r now _ < /proc/uptime
-    now=${now%.*}
-}
-
-# Ends with HUNG after $1 seconds, even if the program is blocked in the kernel.
-within() { timeout --signal=KILL "$(($1 > 1 ? $1 : 1))" "${@:2}"; }
-
-is_on() { [[ " ${*,,} " =~ \ (1|true|yes|ja|on)\  ]]; } # any of the arguments
-
-saves_config() { is_on "$OCF_RESKEY_save_config_on_stop" "$OCF_RESKEY_sync_config_on_stop"; }
-
-# Succeeds if a parameter gives the stock agent work of its own at a start or a monitor.
-needs_stock() {
-    [[ $uri != qemu:///system* || $OCF_RESKEY_snapshot$OCF_RESKEY_backingfile ]] || saves_config ||
-        is_on "${OCF_RESKEY_autoset_utilization_cpu-1}" "$OCF_RESKEY_unset_utilization_cpu" \
-            "${OCF_RESKEY_autoset_utilization_host_memory-1}" \
-            "${OCF_RESKEY_autoset_utilization_hv_memory-1}" \
-            "$OCF_RESKEY_unset_utilization_host_memory" "$OCF_RESKEY_unset_utilization_hv_memory" \
-            "$OCF_RESKEY_start_resources" "$OCF_RESKEY_stateless" "$OCF_RESKEY_trace_ra"
-}
-
-# The stock agent reloads systemd twice for an order at shutdown. That is needed only without
-# kvmha's own: while libvirt is in as_found.
-readonly order=/etc/systemd/system/resource-agents-deps.target.d/kvmha-libvirt.conf
-has_order() { [[ -e $order || ! -d /run/systemd/system ]]; }
-stock_starter=("$stock")
-! has_order || stock_starter=(sh -c "systemctl() { :; }; . '$stock'" "$stock")
-
-# That order holds only while this target is active, and a stop of libvirt may have ended it.
-keep_shutdown_order() {
-    [[ ! -d /run/systemd/system ]] ||
-        within 10 systemctl start --no-block virt-guest-shutdown.target
-}
-
-# All that the stock agent reads from the XML to stop or monitor a VM is in this local file.
-use_local_config() {
-    ! saves_config || return
-    local config=$run/vms/$name.xml
-    [[ -s $config ]] ||
-        printf '<name>%s</name>\n<emulator>qemu-kvm</emulator>\n' "$name" > "$config" &&
-        export OCF_RESKEY_config=$config
-}
-
-# -- QEMU's process ------------------------------------------------------------------------------
-
-# Adds the processes of the VM to `pids`; fails if none lives. A process that is blocked on a disk
-# while it exits has no command line, and is found through libvirt's pid file.
-find_qemu() {
-    local pid recorded file matches files=()
-    [[ ! -r $states/$name.pid ]] || read -r recorded < "$states/$name.pid"
-    for pid in $(pgrep '^(qemu|kvm$)'); do files+=("/proc/$pid/cmdline"); done
-    [[ ! ${files[*]} ]] || matches=$(grep -lszE "^guest=${name//./\\.}(,|\$)" "${files[@]}")
-    file=/proc/$recorded/cmdline # after grep: it may begin to exit in between
-    [[ ${files[*]} != *"$file"* ]] || read -rd '' _ 2> /dev/null < "$file" || matches+=" $file"
-    for file in $matches; do
-        pid=${file//[^0-9]/}
-        pids[pid]=$pid
-    done
-    qemu_lives
-}
-
-# Succeeds, without starting a program, if QEMU lives and libvirt would call it running or paused.
-# libvirt rewrites the status file when it restarts, unless it has lost track of the domain.
-is_known_to_run() {
-    local pid daemon word
-    read_domstatus && [[ $domstatus == running* || $domstatus == paused* ]] || return
-    read -r daemon < $states/driver.pid
-    [[ $daemon && -e /proc/$daemon/exe && $running -nt $states/driver.pid ]] || return
-    read -r pid < "$states/$name.pid"
-    while read -rd '' word; do
-        [[ $word, == "guest=$name,"* ]] && return
-    done < "/proc/${pid:-0}/cmdline"
-    return 1
-} 2> /dev/null
-
-has_thread() { # in a state that matches $1
-    local pid file stat
-    for pid in "${pids[@]}"; do
-        for file in "/proc/$pid"/task/*/stat; do
-            read -r stat 2> /dev/null < "$file" && [[ ${stat##*) } == $1* ]] && return
-        done
-    done
-    return 1
-}
-
-qemu_lives() { has_thread '[!ZX]'; }
-
-block_devices() {
-    local pid path
-    for pid in "${pids[@]}"; do readlink "/proc/$pid"/fd/*; done | while read -r path; do
-        [[ $path == /dev/* && -b $path ]] && echo "$path"
-    done
-}
-
-# -- What StorageWatch has found -----------------------------------------------------------------
-
-needs() { [[ " $OCF_RESKEY_storage " == *" $1 "* ]]; }
-
-storage_is_lost() { # sets `lost`
-    local state
-    [[ -r $run/storage/unreachable ]] || return
-    while read -r state lost _; do
-        [[ $state == lost ]] && needs "$lost" && return
-    done < "$run/storage/unreachable"
-    return 1
-}
-
-# On any host, in the last two minutes: one host's stall blocks a cluster filesystem everywhere.
-storage_has_stalled() {
-    local storage time
-    [[ -r $run/storage/stalls ]] || return
-    now
-    while read -r storage time; do
-        needs "$storage" && ((now - time < 120)) && return
-    done < "$run/storage/stalls"
-    return 1
-}
+source vm/storage.sh
 
 source vm/firmware.sh
 
+source vm/halted.sh
+
+source vm/guest_check.sh
+
+source vm/placement.sh
+
+source vm/start.sh
+
+source vm/monitor.sh
+
+source vm/stop.sh
+
 source vm/migration.sh
 
-source vm/guest.sh
+source vm/recovery.sh
 
 # -- Actions -------------------------------------------------------------------------------------
 
-# Sets `reason` from the errors in the file $1: the words of libvirt, QEMU or the guest check, or
-# else the stock agent's. Pacemaker keeps 128 characters, and the cause is often at the end.
-find_reason() {
-    reason=$(sed -nE 's/^guest check:/error: &/
-        s/^(.* )?[^ ]*(qemu-system-[^ ]*|kvm): (-[a-z]+ (\{.*\}|[^ ]*): )?/error: /
-        /^error: warning: /d; s/^error: (internal error: )?//p' "$1" | tail -n 1)
-    : "${reason:=$(sed -n 's/^ocf-exit-reason://p' "$1" | head -n 1)}"
-    reason=${reason//[^[:print:]]/?}
-    ((${#reason} <= 128)) || reason="${reason::45}...${reason: -80}"
-}
-
-# Runs monitor_scripts until the uptime $1 at most. They may hang on the VM's filesystem, and would
-# then keep a pipe open.
-check_guest() {
-    local script output=$run/vms/$name.check
-    for script in $OCF_RESKEY_monitor_scripts; do
-        now
-        within $(($1 - now)) "$script" &> "$output" && continue
-        (($? != HUNG)) || return $HUNG
-        echo "guest check: $(< "$output")" >&2
-        return $FAILED
-    done
-}
-
-await_guest() { # until second $1 of this action, while QEMU lives
-    now
-    local end=$((now + $1 - SECONDS))
-    until check_guest $end; do
-        is_known_to_run || find_qemu || { echo "error: QEMU of $name has ended" >&2; return 1; }
-        sleep 1
-        now
-        ((now < end)) || return $HUNG
-    done
-}
-
-# Completes `forward` in vms/leases/system_lockspace.py, if its host has died between two renames.
-mend_lockspace() {
-    local text pattern=$'\nfile_lockspace_dir = "([^"]+)"'
-    read -rd '' text < /etc/libvirt/qemu-lockd.conf
-    [[ $'\n'$text =~ $pattern && ! -e ${BASH_REMATCH[1]} ]] &&
-        mv -T "${BASH_REMATCH[1]}-next" "${BASH_REMATCH[1]}"
-} 2> /dev/null
-
-# The stock agent deals with a domain that libvirt has already, and waits for an absent libvirt.
-create() {
-    mend_lockspace
-    if has_order && ! needs_stock && [[ ! -e $running && ! -e $defined && -r $shared_xml ]]; then
-        within $((limit - SECONDS - 3)) virsh --quiet --connect "$uri" create "$shared_xml"
-        local status=$? pattern='connect to the hypervisor|domain .* already'
-        ((status == FAILED)) && [[ $(< "$errors") =~ $pattern ]] || return $status
-    fi
-    within $((limit - SECONDS - 3)) "${stock_starter[@]}" start
-}
-
-# Ends before Pacemaker's timeout, which would hide the reason. No error is a hard one: a missing
-# XML file may return.
-start() {
-    local status reason was_running errors=$run/vms/$name.start
-    ! is_known_to_run || was_running=1
-    : > "$starting"
-    prepare_state "$shared_xml" || fail "cannot prepare the UEFI or TPM state of $name in $folder"
-    {
-        # The variable is for the guest check.
-        create && { [[ $was_running ]] || KVMHA_STARTING=$starting await_guest $((limit - 3)); }
-    } 2> "$errors"
-    status=$?
-    ((status == HUNG)) || rm -f "$starting"
-    ((status)) || return 0
-    tail -n 20 "$errors" >&2
-    find_reason "$errors"
-    ((status != HUNG)) || : "${reason:=$name did not start in $limit s; see start_timeout}"
-    fail "${reason:-libvirt gave no reason}"
-}
-
-# A restart of libvirt cuts its connections, so a bad answer about a live QEMU is asked for again.
-ask_until_sure() {
-    local status
-    use_local_config
-    while within $((began + limit - 5 - now)) "$stock" monitor; status=$?; do
-        ((status)) || break
-        find_qemu || break
-        sleep 1
-        now
-        ((now - began < (limit < 45 ? limit / 3 : 15))) || break
-    done
-    return $status
-}
-
-monitor() {
-    local status began reason errors=$run/vms/$name.monitor
-    needs_stock || [[ -e $running || -e $starting ]] || find_qemu || return $NOT_RUNNING
-    now
-    began=$now
-    ! has_unsaved_state || keep_in_background -n
-    flush_in_background
-    ! tend_guest || return 0
-    {
-        { ! needs_stock && is_known_to_run || ask_until_sure; } &&
-            check_guest $((began + limit - 5))
-    } 2> "$errors"
-    status=$?
-    ((status)) || return 0
-    cat "$errors" >&2
-    find_reason "$errors"
-    [[ $reason != 'guest check:'* ]] || echo "ocf-exit-reason:$reason" >&2
-    find_qemu || return $((status == HUNG ? NOT_RUNNING : status))
-    if ((status == NOT_RUNNING)); then
-        fail "QEMU of $name runs as process ${pids[*]}, but libvirt does not know it"
-    elif ((status == HUNG)); then
-        log "$name runs, but libvirt or the VM's filesystem does not respond"
-    elif storage_has_stalled; then
-        log "the guest of $name fails its check while its storage stalls: not restarted"
-    elif find_excuse; then
-        log "the guest of $name fails its check, but $excuse: not restarted"
-    else
-        return $status
-    fi
-    return 0
-}
-
-# Asks the guest to shut down, and asks again if libvirt does not respond. Ends when QEMU has
-# ended, the guest's time is over, or its storage is lost.
-shut_down() {
-    local asking
-    while now; qemu_lives && ((now < began + grace)) && ! storage_is_lost; do
-        if [[ ! $asking || ! -d /proc/$asking ]]; then
-            # With this timeout, the stock agent does not get as far as using force.
-            OCF_RESKEY_CRM_meta_timeout=$(((grace + limit) * 1000)) \
-                timeout --signal=KILL $((grace + 5)) "$stock" stop &
-            asking=$!
-            disown
-        fi
-        sleep 0.5
-    done
-    [[ ! $asking ]] || kill -KILL -- "-$asking" 2> /dev/null
-}
-
-power_off() {
-    local devices cut
-    devices=$(block_devices)
-    record power-cut
-    if storage_is_lost; then
-        log "powering off $name: this host has lost $lost"
-    else
-        log "powering off $name: it has not shut down in $grace s"
-    fi
-    now
-    cut=$now
-    kill -TERM "${pids[@]}" 2> /dev/null # QEMU writes out its caches
-    while now; qemu_lives; do
-        if storage_is_lost; then
-            kill -KILL "${pids[@]}" 2> /dev/null
-            ((now < cut + 8)) || ! has_thread D || fail "QEMU of $name is blocked on $lost"
-        elif ((now >= cut + 10)); then
-            kill -KILL "${pids[@]}" 2> /dev/null
-        fi
-        ((now < began + limit - 2)) || fail "QEMU of $name cannot be ended: process ${pids[*]}"
-        sleep 0.5
-    done
-    # Writes in this host's cache must not reach the disks after the VM has started elsewhere.
-    [[ $devices ]] || return 0
-    storage_is_lost && left=8 || left=$((began + limit - 2 - now))
-    mapfile -t devices <<< "$devices"
-    within $left blockdev --flushbufs "${devices[@]}"
-    (($? != HUNG)) || fail "writes of $name still wait for ${devices[*]}"
-}
-
-# Has libvirt release the domain within $1 seconds; succeeds if it confirms that there is none.
-release() { OCF_RESKEY_force_stop=1 OCF_RESKEY_snapshot= within "$1" "$stock" stop; }
-
-stop() {
-    local began left
-    now
-    began=$now
-    use_local_config
-    if [[ -e $starting ]] && ! find_qemu; then
-        # A start has timed out. If libvirt is still at it, QEMU could appear at any time.
-        release $((limit - 10)) || fail "libvirt may still start $name, and does not respond"
-    fi
-    if find_qemu; then
-        ! has_unsaved_state || keep_in_background -n
-        shut_down
-        if qemu_lives; then power_off; else rm -f "$run/power-cut/$name"; fi
-    fi
-    now
-    left=$((began + limit - 5 - now))
-    storage_is_lost && left=2
-    release $((left < 15 ? left : 15))
-    rm -f "$starting"
-    ! find_qemu || fail "QEMU of $name still runs: process ${pids[*]}"
-    forget_guest
-    # Without libvirt, swtpm may outlive QEMU, and would keep the VM's TPM locked.
-    pkill -KILL -f "^[^ ]*swtpm socket .*/${name//./\\.}-swtpm\.log"
-    now
-    left=$((began + limit - 2 - now))
-    keep_last_state $((left < 5 ? left : 5))
-    return 0
-}
-
-[[ -d $run/vms || $1 == meta-data ]] || mkdir -p "$run/vms"
-pids=()
-case $1 in
+case $action in
     meta-data) meta_data ;;
     start)
         close_migration
-        { keep_shutdown_order; forget_target; } &
+        keep_shutdown_order &
+        forget_target &
         trap wait EXIT
-        start ;;
-    stop) close_migration; unpin "$here"; stop ;;
+        start
+        ;;
+    stop)
+        close_migration
+        unpin "$here"
+        stop
+        ;;
     monitor)
-        ((OCF_RESKEY_CRM_meta_interval)) || close_migration
-        [[ -e $migrating ]] || monitor ;; # a new DC may have queued it behind a migration
+        if ((interval == 0)); then
+            close_migration
+        elif is_migrating; then
+            exit $OCF_SUCCESS # a new DC has queued this monitor behind the migration
+        else
+            unpin_without_uplink
+        fi
+        monitor
+        ;;
     migrate_to) migrate_to ;;
-    migrate_from) keep_shutdown_order; migrate_from && resume_on_arrival ;;
-    # For kvmha itself:
-    recover) "$@" ;;
+    migrate_from) migrate_from ;;
+    # For kvmha itself. These wait for the VM's filesystem, and their caller has the deadline.
+    prepare-start) prepare_start ;;
     flush-state) flush_state ;;
     prepare-state) prepare_state "$2" ;;
-    keep-state) ! read_state "$shared_xml" || { lock_state && keep_state; } ;;
+    keep-state) if read_state "$shared_xml"; then lock_state && keep_state; fi ;;
     link-tpm) uuid=$2 && lock_state && link_tpm ;;
-    *) exec "$stock" "$@" ;;
+    *) run_stock "$action_timeout" "$@" ;;
 esac
 """
 
@@ -1840,8 +1535,8 @@ log() {
 }
 
 enter() { # phase, reason; logs them unless they are those of the last call
-    if [[ $phase != "[$1] $2" ]]; then
-        phase="[$1] $2"
+    if [[ $phase != "[$1] ${*:2}" ]]; then
+        phase="[$1] ${*:2}"
         log "$phase"
     fi
 }
@@ -2025,8 +1720,8 @@ attribute_values() (
 # -- trace_ra ------------------------------------------------------------------------------------
 
 start_trace() { # into the file that the distribution's agents use
-    local file folder=${OCF_RESKEY_trace_dir:-${HA_VARLIB:-/var/lib/heartbeat}/trace_ra}/${0##*/}
-    printf -v file '%s/%s.%s.%(%F.%T)T' "$folder" "$OCF_RESOURCE_INSTANCE" "$action" -1
+    local file traces=${OCF_RESKEY_trace_dir:-${HA_VARLIB:-/var/lib/heartbeat}/trace_ra}/${0##*/}
+    printf -v file '%s/%s.%s.%(%F.%T)T' "$traces" "$OCF_RESOURCE_INSTANCE" "$action" -1
     if [[ $OCF_TRACE_FILE == /* ]]; then file=$OCF_TRACE_FILE; fi
     if call mkdir -p "${file%/*}" && exec 19>> "$file"; then
         BASH_XTRACEFD=19 PS4='+ \t ${FUNCNAME[0]:-main}:$LINENO: '
@@ -2302,14 +1997,14 @@ report_faults() { # a link that flaps is one fault, and one that is away for a m
 SOURCES["vm/firmware.sh"] = r"""# -- UEFI variables and TPM state ----------------------------------------------------------------
 # The domain XML names the variable store in the VM's folder. libvirt's path for the TPM is a link
 # into it. State that is found on this host goes to found/, where a start takes what the VM lacks.
+# The programs here have no deadlines of their own, since half a move is worse than a late one. They
+# run in the background, or in an action whose caller has the deadline.
 
-readonly shared_xml=$OCF_RESKEY_config folder=${OCF_RESKEY_config%/*}
-readonly found=$folder/found stores=/var/lib/libvirt/qemu/nvram tpms=/var/lib/libvirt/swtpm
+readonly found_dir=$folder/found stores=/var/lib/libvirt/qemu/nvram tpms=/var/lib/libvirt/swtpm
 readonly kinds=(tpm2 tpm1.2)
-readonly running=$states/$name.xml defined=/etc/libvirt/qemu/$name.xml
-readonly copied=$run/vms/$name.nvram  # what found/ has of the store that QEMU writes on this host
-readonly started_local=$run/vms/$name.local
-readonly flushed=$run/vms/$name.flushed  # the time of the last flush, and the lock of `flush_state`
+readonly copied=$markers.nvram  # what found/ has of the store that QEMU writes on this host
+readonly started_local=$markers.local
+readonly flushed=$markers.flushed  # the time of the last flush, and the lock of `flush_state`
 
 read_uuid() { # from the XML text $1; sets `uuid`, spelt as libvirt does
     [[ $1 =~ \<uuid\>([^\<]*) ]] || return
@@ -2321,30 +2016,31 @@ read_uuid() { # from the XML text $1; sets `uuid`, spelt as libvirt does
 # Sets `nvram` and `tpm` from the domain XML file $1; fails if it keeps neither in the folder.
 read_state() {
     local xml device
-    nvram= tpm=
-    [[ -f $1 ]] && xml=$(< "$1") || return
-    [[ $xml =~ "$folder/$name"_VARS\.[a-z0-9.]+ ]] && nvram=${BASH_REMATCH[0]}
-    [[ $xml =~ \<tpm[\ \>].*\</tpm\> ]] && device=${BASH_REMATCH[0]}
+    nvram='' tpm=''
+    [[ -f $1 ]] || return
+    read -rd '' xml < "$1"
+    if [[ $xml =~ "$folder/$name"_VARS\.[a-z0-9.]+ ]]; then nvram=${BASH_REMATCH[0]}; fi
+    if [[ $xml =~ \<tpm[\ \>].*\</tpm\> ]]; then device=${BASH_REMATCH[0]}; fi
     if [[ $device == *persistent_state=?yes* && $device != *\<source* ]] && read_uuid "$xml"; then
         tpm='tpm*' # a pattern: without a version, libvirt chooses
-        [[ $device == *version=?2.0* ]] && tpm=tpm2
-        [[ $device == *version=?1.2* ]] && tpm=tpm1.2
+        if [[ $device == *version=?2.0* ]]; then tpm=tpm2; fi
+        if [[ $device == *version=?1.2* ]]; then tpm=tpm1.2; fi
     fi
     [[ $nvram$tpm ]]
 }
 
 is_local() { [[ ! -L $1 && -d $1 ]]; }
 
-# Succeeds if the running VM has state here that its folder lacks. Reads only local files.
+# Succeeds if the running VM has state here that its folder lacks. Needs `read_status_file`.
 has_unsaved_state() {
-    local xml kind
-    read -rd '' xml 2> /dev/null < "$running"
-    if [[ $xml =~ "$stores/$name"_VARS\.[a-z0-9.]+ ]]; then
-        cmp -s "${BASH_REMATCH[0]}" "$copied" || return 0
+    local kind
+    if [[ $status_xml =~ "$stores/$name"_VARS\.[a-z0-9.]+ ]]; then
+        call cmp -s "${BASH_REMATCH[0]}" "$copied" || return 0
     fi
-    [[ $xml == *\<tpm* ]] && read_uuid "$xml" || return
+    [[ $status_xml == *\<tpm* ]] || return
+    read_uuid "$status_xml" || return
     for kind in "${kinds[@]}"; do
-        is_local "$tpms/$uuid/$kind" || [[ -e $tpms/$uuid/$kind.moved ]] && return
+        if is_local "$tpms/$uuid/$kind" || [[ -e $tpms/$uuid/$kind.moved ]]; then return 0; fi
     done
     return 1
 }
@@ -2352,10 +2048,14 @@ has_unsaved_state() {
 name_of_copy() { echo "$HOSTNAME-$(date -r "$1" +%s).$2"; }
 
 save() { # the file or folder $1 as $2 in found/: whole, and on the disk
-    local draft=$found/.$HOSTNAME
-    mkdir -p -m 700 "$found" && rm -rf "$draft" && cp -pR "$1" "$draft" &&
-        find "$draft" -exec sync {} + && { [[ ! -d $1 ]] || rm -rf "${found:?}/$2"; } &&
-        mv -T "$draft" "$found/$2" && sync "$found" "$folder"
+    local draft=$found_dir/.$HOSTNAME
+    mkdir -p -m 700 "$found_dir" || return
+    rm -rf "$draft" || return
+    cp -pR "$1" "$draft" || return
+    find "$draft" -exec sync {} + || return
+    if [[ -d $1 ]]; then rm -rf "${found_dir:?}/$2" || return; fi
+    mv -T "$draft" "$found_dir/$2" || return
+    sync "$found_dir" "$folder"
 }
 
 # QEMU holds its store open, so the store of a running VM can only be copied. The copy never has the
@@ -2363,7 +2063,7 @@ save() { # the file or folder $1 as $2 in found/: whole, and on the disk
 keep_nvram() {
     local old=$stores/${nvram##*/} copy
     [[ -f $old ]] || return 0
-    if grep -qsF "$old" "$running" && find_qemu; then
+    if [[ $status_xml == *"$old"* ]] && find_qemu; then
         : > "$started_local"
         for _ in {1..50}; do
             if cp -p "$old" "$copied.new" && cmp -s "$old" "$copied.new"; then
@@ -2375,8 +2075,11 @@ keep_nvram() {
         return 1
     fi
     copy=$(name_of_copy "$old" nvram)
-    [[ (-e $copied || -e $defined) && $old -nt $found/current.nvram ]] && copy=current.nvram
-    save "$old" "$copy" && { [[ -e $defined ]] || rm -f "$old" "$copied"; }
+    if [[ (-e $copied || -e $definition) && $old -nt $found_dir/current.nvram ]]; then
+        copy=current.nvram
+    fi
+    save "$old" "$copy" || return
+    if [[ ! -e $definition ]]; then rm -f "$old" "$copied"; fi
 }
 
 # AppArmor checks the target of a link. QEMU's user owns no TPM state, and gains nothing.
@@ -2394,24 +2097,27 @@ allow_swtpm() {
 }
 
 add_rule() { # `rule`, to the file $1
-    grep -qsxF "$rule" "$1" || { mkdir -p "${1%/*}" && printf '\n%s\n' "$rule" >> "$1"; }
+    if grep -qsxF "$rule" "$1"; then return 0; fi
+    mkdir -p "${1%/*}" && printf '\n%s\n' "$rule" >> "$1"
 }
 
 reload_profile() { # called $1, if it is loaded, from the file $2
-    ! grep -qs "^$1 " /sys/kernel/security/apparmor/profiles ||
+    if grep -qs "^$1 " /sys/kernel/security/apparmor/profiles; then
         apparmor_parser --replace --skip-cache "/etc/apparmor.d/$2"
+    fi
 }
 
 # The link is one level below the folder that libvirt empties when it discards a TPM: it then
 # removes the link, and not the state.
 link_tpm() {
     local kind link
-    allow_swtpm && mkdir -p -m 711 $tpms "$tpms/$uuid" || return
+    allow_swtpm || return
+    mkdir -p -m 711 $tpms "$tpms/$uuid" || return
     for kind in "${kinds[@]}"; do
         link=$tpms/$uuid/$kind
-        is_local "$link" || [[ $(readlink "$link") == "$folder/tpm/$kind" ]] && continue
+        if is_local "$link" || [[ $(readlink "$link") == "$folder/tpm/$kind" ]]; then continue; fi
         ln -sfT "$folder/tpm/$kind" "$link" || return
-        ! selinuxenabled 2> /dev/null || chcon -h -t svirt_image_t "$link" || return
+        if selinuxenabled 2> /dev/null; then chcon -h -t svirt_image_t "$link" || return; fi
     done
 }
 
@@ -2419,9 +2125,12 @@ link_tpm() {
 hold_swtpm() {
     local stat
     for _ in {1..50}; do
-        kill -STOP "$swtpm" && sleep 0.05 && read -r stat < "/proc/$swtpm/stat" || return
-        [[ ${stat##*) } == T* ]] && ! compgen -G "$1/TMP*" > /dev/null && return
-        kill -CONT "$swtpm" && sleep 0.1
+        kill -STOP "$swtpm" || return
+        sleep 0.05
+        read -r stat < "/proc/$swtpm/stat" || return
+        if [[ ${stat##*) } == T* ]] && ! compgen -G "$1/TMP*" > /dev/null; then return 0; fi
+        kill -CONT "$swtpm"
+        sleep 0.1
     done
     return 1
 }
@@ -2430,27 +2139,39 @@ hold_swtpm() {
 take_running_tpm() {
     local old=$tpms/$uuid/$1 new=$folder/tpm/$1 copy=current.$1
     : > "$started_local"
-    allow_swtpm && reload_profile "libvirt-$uuid" "libvirt/libvirt-$uuid" &&
-        mkdir -p -m 711 "$folder/tpm" && hold_swtpm "$old" && save "$old" "$copy" || return
-    ! selinuxenabled 2> /dev/null || chcon -R --reference="$old" "$found/$copy" || return
+    allow_swtpm || return
+    reload_profile "libvirt-$uuid" "libvirt/libvirt-$uuid" || return
+    mkdir -p -m 711 "$folder/tpm" || return
+    hold_swtpm "$old" || return
+    save "$old" "$copy" || return
+    if selinuxenabled 2> /dev/null; then chcon -R --reference="$old" "$found_dir/$copy" || return; fi
     # The filesystem may have hung for long: by now the VM may run elsewhere.
     kill -0 "$swtpm" || return
-    [[ ! -e $new ]] || mv -T "$new" "$found/$(name_of_copy "$new" "$1.replaced").$$" || return
-    mv -T "$found/$copy" "$new" && sync "$folder/tpm" "$found"
+    if [[ -e $new ]]; then
+        mv -T "$new" "$found_dir/$(name_of_copy "$new" "$1.replaced").$$" || return
+    fi
+    mv -T "$found_dir/$copy" "$new" && sync "$folder/tpm" "$found_dir"
 }
 
 keep_tpm() { # of the kind $1
     local old=$tpms/$uuid/$1 swtpm status=0
-    [[ ! -e $running ]] || swtpm=$(pgrep -of "^[^ ]*swtpm socket .*dir=$old,")
+    if [[ -e $status_file ]]; then
+        swtpm=$(pgrep -of "^[^ ]*swtpm socket .*dir=$old,")
+        if (($? > 1)); then return 1; fi
+    fi
     if is_local "$old"; then
         if [[ $swtpm ]]; then
-            take_running_tpm "$1"
+            take_running_tpm "$1" || status=1
         elif compgen -G "$old/*.permall" > /dev/null; then
-            save "$old" "$(name_of_copy "$old" "$1")"
-        fi && rm -rf "$old.moved" && mv -T "$old" "$old.moved" || status=1
+            save "$old" "$(name_of_copy "$old" "$1")" || status=1
+        fi
+        if ((status == 0)); then
+            rm -rf "$old.moved"
+            mv -T "$old" "$old.moved" || status=1
+        fi
     fi
     link_tpm || return # without a folder to write to, swtpm is better left waiting
-    [[ ! $swtpm ]] || kill -CONT "$swtpm"
+    if [[ $swtpm ]]; then kill -CONT "$swtpm"; fi
     rm -rf "$old.moved"
     return $status
 }
@@ -2458,51 +2179,55 @@ keep_tpm() { # of the kind $1
 # Brings what this host has of the VM's state to its folder. Needs `read_state` and `lock_state`.
 keep_state() {
     local kind status=0
+    read_status_file
     # Until a migration ends, neither host knows that its state is the VM's.
-    ! grep -qsE "<domstatus state='paused' reason='(migration|starting up)'" "$running" ||
-        ! find_qemu || return 0
-    [[ -e $running ]] || rm -f "$started_local"
-    [[ ! $nvram ]] || keep_nvram || status=1
+    if [[ $domstatus =~ ^paused\ (migration|starting\ up)$ ]] && find_qemu; then return 0; fi
+    if [[ ! -e $status_file ]]; then rm -f "$started_local"; fi
+    if [[ $nvram ]]; then keep_nvram || status=1; fi
     for kind in ${tpm:+"${kinds[@]}"}; do keep_tpm "$kind" || status=1; done
     return $status
 }
 
-lock_state() { exec 9> "$run/vms/$name.lock" && flock "$@" 9; }
+lock_state() { mkdir -p "$run/vms" && exec 9> "$markers.lock" && flock "$@" 9; }
 
-# Only this process can hang on the filesystem; nobody has to wait for it. Sets `keeper`.
-keep_in_background() {
-    ! storage_is_lost && ! storage_has_stalled || return
-    {
-        lock_state "$@" && read_state "$shared_xml" || exit
-        keep_state || log "cannot move the UEFI or TPM state of $name to $folder"
-    } < /dev/null &> /dev/null &
-    keeper=$!
-    disown
+lock_and_keep_state() { # options of flock
+    if lock_state "$@" && read_state "$shared_xml" && ! keep_state; then
+        log "cannot move the UEFI or TPM state of $name to $folder"
+    fi
 }
 
-# After QEMU has ended: its last variables, and the link that libvirt has removed. Waits $1 seconds.
+# Only that process can hang on the filesystem; nobody has to wait for it. Sets $!, or fails.
+keep_in_background() { # options of flock
+    if storage_is_lost || storage_has_stalled; then return 1; fi
+    detach lock_and_keep_state "$@"
+}
+
+# After QEMU has ended: its last variables, and the link that libvirt has removed.
 keep_last_state() {
-    local keeper tenths=$(($1 * 10))
-    [[ -e $started_local ]] || compgen -G "$stores/${name}_VARS.*" > /dev/null || return
+    local now keeper
+    if [[ ! -e $started_local ]] && ! compgen -G "$stores/${name}_VARS.*" > /dev/null; then return; fi
     keep_in_background -w 5 || return
-    while [[ -d /proc/$keeper ]] && ((tenths-- > 0)); do sleep 0.1; done
+    keeper=$!
+    read_uptime
+    while is_alive $keeper && is_before $((now + 5)) && is_before "$deadline"; do pause 0.1; done
 }
 
 # QEMU and swtpm leave what they write in the host's cache, where a power loss takes it for half a
 # minute. Until QEMU ends, this flushes each change within a second. Linux reports a write error
 # only once, so the first is logged. A file that is gone is no error: swtpm has renamed it.
 flush_state() {
-    local file files changed=1 logged= never why
-    find_qemu && exec {never}<> <(:) || return
+    local file files changed=1 logged never why
+    find_qemu || return
+    exec {never}<> <(:) || return
     shopt -s nullglob
     while qemu_lives; do
         files=("$folder/$name"_VARS.* "$folder"/tpm/tpm*)
         for file in "${files[@]}"; do [[ $flushed -nt $file ]] || changed=1; done
         if [[ $changed && ${files[*]} ]]; then
             echo > "$flushed"
-            if why=$(LC_ALL=C sync "$folder"/tpm/tpm*/* "${files[@]}" 2>&1); then
-                changed= logged=
-            elif [[ ! $logged ]] && why=$(grep -v ': No such file' <<< "$why"); then
+            if why=$(sync "$folder"/tpm/tpm*/* "${files[@]}" 2>&1); then
+                changed='' logged=''
+            elif [[ ! $logged ]] && why=$(echo "$why" | grep -v ': No such file'); then
                 logged=1
                 log "cannot flush the UEFI or TPM state of $name, and goes on trying: $why" \
                     "(hint: 'journalctl --dmesg' shows the errors of disks and filesystems)"
@@ -2512,32 +2237,39 @@ flush_state() {
     done
 }
 
-# One process for each running VM that has such state. Reads only local files. Storage that hangs
-# holds only that process, which flushes when the storage is back.
+become_flusher() {
+    if [[ ! -d $run/vms ]]; then call mkdir -p "$run/vms"; fi
+    exec 8>> "$flushed" || return
+    call flock --nonblock 8 || return
+    exec "$0" flush-state "$name" # the name is for the process list
+}
+
+# One process for each running VM that has such state. Storage that hangs holds only that process,
+# which flushes when the storage is back. Needs `read_status_file`.
 flush_in_background() {
-    local xml
-    read -rd '' xml 2> /dev/null < "$running"
-    [[ $xml == *"$folder/${name}_VARS."* || $xml == *\<tpm* ]] || return
-    {
-        flock -n 8 && exec setsid "$0" flush-state "$name" # the name is for the process list
-    } 8>> "$flushed" < /dev/null &> /dev/null &
-    disown
+    if [[ $status_xml == *"$folder/${name}_VARS."* || $status_xml == *\<tpm* ]]; then
+        detach become_flusher
+    fi
 }
 
 # Unless $2 exists, it becomes the copy of the kind $1 that the VM ran with last, or the newest.
 take_found() {
     local copy best
-    [[ ! -e $2 ]] || return 0
-    for copy in "$found"/*."$1"; do [[ $copy -nt $best ]] && best=$copy; done
-    [[ ! -e $found/current.$1 ]] || best=$found/current.$1
-    [[ ! $best ]] || { mv -T "$best" "$2" && sync "${2%/*}" "$found"; }
+    if [[ -e $2 ]]; then return 0; fi
+    for copy in "$found_dir"/*."$1"; do
+        if [[ $copy -nt $best ]]; then best=$copy; fi
+    done
+    if [[ -e $found_dir/current.$1 ]]; then best=$found_dir/current.$1; fi
+    if [[ $best ]]; then mv -T "$best" "$2" && sync "${2%/*}" "$found_dir"; fi
 }
 
 take_state() {
     local kind
-    keep_state && { [[ ! $nvram ]] || take_found nvram "$nvram"; } || return
+    keep_state || return
+    if [[ $nvram ]]; then take_found nvram "$nvram" || return; fi
     for kind in ${tpm:+"${kinds[@]}"}; do
-        mkdir -p -m 711 "$folder/tpm" && take_found "$kind" "$folder/tpm/$kind" || return
+        mkdir -p -m 711 "$folder/tpm" || return
+        take_found "$kind" "$folder/tpm/$kind" || return
     done
 }
 
@@ -2545,504 +2277,1388 @@ has_tpm() { (cd "$folder/tpm" && compgen -G "$tpm" > /dev/null); }
 
 # Before the domain of the XML file $1 starts. libvirt sets a TPM up only where its folder is
 # missing, and not through a link: it does so for a domain that never leaves its pause.
-prepare_state() (
-    read_state "$1" && ! find_qemu || exit 0
-    lock_state && take_state || exit
-    [[ $tpm ]] && ! has_tpm || exit 0
+prepare_state() {
+    local kind
+    if ! read_state "$1" || find_qemu; then return 0; fi
+    lock_state || return
+    take_state || return
+    if [[ ! $tpm ]] || has_tpm; then return 0; fi
     for kind in "${kinds[@]}"; do rm -f "$tpms/$uuid/$kind"; done
-    virsh --quiet --connect "$uri" \
-        "create --paused --autodestroy '$1'; destroy '$name'" 9>&- && take_state && has_tpm
-)
+    "${VIRSH[@]}" "create --paused --autodestroy '$1'; destroy '$name'" 9>&- || return
+    take_state && has_tpm
+}
 """
 
-SOURCES["vm/guest.sh"] = r"""# -- I/O errors and panics -----------------------------------------------------------------------
+SOURCES["vm/guest_check.sh"] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
+
+readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
+# A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET
+# seconds. One that has ended its guest agent has SHUTDOWN seconds instead.
+readonly BUSY_BYTES=$((64 << 20)) QUIET=60 SHUTDOWN=300
+readonly failing=$markers.failing rebooted=$markers.rebooted had_agent=$markers.agent
+readonly listener=$run/vms/.reboot-listener
+
+# Runs monitor_scripts until the uptime $1 at most. Sets `passed` to yes, no or unknown, and
+# `complaint` to the last words of a check that has failed.
+check_guest() {
+    local now script output status
+    passed=yes
+    for script in $OCF_RESKEY_monitor_scripts; do
+        read_uptime
+        capture within $(($1 - now)) "$script"
+        status=$?
+        if ((status >= 125)); then # it hangs on the VM's filesystem, or cannot be run
+            passed=unknown complaint=${complaint:-"guest check: $script gives no answer"}
+            return
+        elif ((status)); then
+            output=${output##*$'\n'}
+            passed=no complaint="guest check: ${output//[^[:print:]]/?}"
+            return
+        fi
+    done
+}
+
+checks_are_suspended() { # by kvmha.suspend_checks; prints yes, no or unknown
+    local time
+    printf -v time '%(%s)T' -1
+    cib_match "$MEMBERS/${VALUES}[@name='$UNCHECKED$resource'][@value > $time]"
+}
+
+# Waits until the uptime $1 for the checks to pass, while QEMU lives. Sets `complaint` if it fails.
+await_guest() {
+    local passed
+    while check_guest "$1"; [[ $passed != yes ]]; do
+        if ! is_known_to_run && ! find_qemu; then
+            complaint="QEMU of $name has ended"
+            return 1
+        fi
+        if [[ $(checks_are_suspended) == yes ]]; then
+            enter unchecked "the guest's checks are suspended"
+            return 0
+        fi
+        enter booting "waiting for the guest to pass its checks"
+        pause 1
+        is_before "$1" || return
+    done
+}
+
+# libvirt keeps no record of a reboot. One process on each host notes them, until libvirt ends.
+listen_for_reboots() {
+    local now line pattern="^event 'reboot' for domain '?([^'/]+)"
+    call mkdir -p "$run/vms"
+    exec 7>> "$listener.lock" || return
+    call flock --nonblock 7 || return
+    write_file "$listener" $BASHPID
+    while read -r line; do
+        read_uptime
+        if [[ $line =~ $pattern ]]; then write_file "$run/vms/${BASH_REMATCH[1]}.rebooted" "$now"; fi
+    done < <(exec "${VIRSH[@]}" event --event reboot --loop 7>&-)
+}
+
+agent_is() { [[ $status_xml == *"name='org.qemu.guest_agent.0' state='$1'"* ]]; }
+
+# Prepares for the next reboot. Once that is done, it starts no program.
+watch_for_reboots() {
+    local pid
+    [[ $OCF_RESKEY_monitor_scripts ]] || return 0
+    read -r pid 2> /dev/null < "$listener"
+    if ! is_alive "$pid"; then detach listen_for_reboots; fi
+    if [[ ! -e $had_agent ]] && agent_is connected; then write_file "$had_agent" ''; fi
+}
+
+bytes_written() { # to disks and network; prints nothing if that is unknown
+    local - line sum stats
+    set -o noglob
+    stats=$(libvirt domstats --block --interface "$name")
+    for line in $stats; do
+        if [[ $line =~ \.(wr|tx)\.bytes=([0-9]+)$ ]]; then ((sum += BASH_REMATCH[2])); fi
+    done
+    echo "$sum"
+}
+
+# Prints why a guest that fails its check may be rebooting, or nothing.
+sign_of_reboot() {
+    local now first busy mark reset written
+    [[ $domstatus == running* ]] || return
+    written=$(bytes_written)
+    read_uptime
+    read -r first busy mark 2> /dev/null < "$failing"
+    read -r reset 2> /dev/null < "$rebooted"
+    first=${first:-$now} busy=${busy:-$now} mark=${mark:-$written}
+    if ((written - mark >= BUSY_BYTES)); then busy=$now mark=$written; fi
+    write_file "$failing" "$first $busy $mark"
+    if ((now - first >= reboot_timeout)); then
+        return
+    elif [[ $reset ]] && ((now - reset < reboot_timeout)); then
+        echo "it rebooted $((now - reset)) s ago"
+    elif [[ -e $had_agent ]] && agent_is disconnected && ((now - busy < SHUTDOWN)); then
+        echo "it has ended its guest agent, and may be about to reboot"
+    elif ((now - busy < QUIET)); then
+        echo "it may be installing updates or writing a crash dump"
+    fi
+}
+
+# virtlogd closes a log permanently when a write to it fails. Prints yes, no or unknown.
+serial_log_is_stuck() {
+    local files output writers
+    writers=$(call pgrep -x virtlogd)
+    if (($? > 1)); then
+        echo unknown
+        return
+    fi
+    # shellcheck disable=SC2086 # a list of numbers
+    files=$(open_files "${pids[@]}" $writers)
+    if [[ ! $files ]]; then
+        echo unknown
+    elif [[ $files != *"/$name/serial.log"* ]]; then
+        record serial-log-closed
+        echo yes
+    elif ! capture call stat --file-system --format='%a * %S' "$folder"; then
+        echo unknown
+    elif ((output < 16 << 20)); then
+        excuse_from_check
+        echo yes
+    else
+        echo no
+    fi
+}
+
+# Prints why the guest is not restarted although its check has failed with the words $1, or nothing.
+reason_to_wait() {
+    if storage_has_stalled; then
+        echo "its storage stalls"
+    elif locks_may_stall; then
+        echo "it may be waiting for the cluster network"
+    elif guest_waits; then
+        echo "it is halted ($domstatus)"
+    elif [[ $1 == *"silent on its serial line"* && $(serial_log_is_stuck) != no ]]; then
+        echo "its serial log may be unable to grow"
+    elif [[ $here && $(checks_are_suspended) != no ]]; then
+        echo "its checks are suspended, or the CIB cannot be read"
+    else
+        sign_of_reboot
+    fi
+}
+
+forget_guest() {
+    remove_files "$held" "$failing" "$rebooted" "$had_agent" "$markers.serial" \
+        "$run/serial-log-closed/$name"
+}
+"""
+
+SOURCES["vm/halted.sh"] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
 
 readonly RETRY=30 # seconds between attempts to resume, where monitors are rare
-# A guest is taken to write a crash dump while it writes DUMP_BYTES in every DUMP_PAUSE seconds.
-readonly DUMP_BYTES=$((64 << 20)) DUMP_PAUSE=60 DUMP_LONGEST=900
-readonly interval=$((${OCF_RESKEY_CRM_meta_interval:-0} / 1000))
-readonly held=$run/stalled/.$name.held stalled=$run/stalled/$name # see vms/system_stalls.py
-readonly dumping=$run/vms/$name.dumping
 
-# Sets `domstatus` to "STATE REASON" from the file that libvirt replaces at each change of state.
-read_domstatus() {
-    local head pattern="<domstatus state='([^']*)' reason='([^']*)'"
-    domstatus=
-    read -r -N 1024 head 2> /dev/null < "$running"
-    [[ $head =~ $pattern ]] && domstatus=${BASH_REMATCH[*]:1}
+# Prints why the guest cannot go on without a restart, or nothing. Needs `read_status_file`.
+fatal_halt() {
+    case $domstatus in
+        'crashed panicked') if ! guest_waits; then echo "the guest of $name has panicked"; fi ;;
+        pmsuspended*) echo "the guest of $name has gone to sleep" ;;
+        *' post-copy failed') echo "$name has lost memory in a post-copy migration" ;;
+        'paused unknown') # only QEMU knows more
+            if [[ $(qemu_status) == *internal-error* ]]; then
+                echo "KVM has halted $name; see /var/log/libvirt/qemu/$name.log"
+            fi
+            ;;
+    esac
 }
 
-# Asks libvirt within half of the time that is left to this action.
-ask_in_time() {
-    within $(((limit - 2 - SECONDS) / 2)) virsh --quiet --connect "$uri" "$@" 2> /dev/null
+# Succeeds if the guest waits for its disk, or for libvirt's core dump. Needs `read_status_file`.
+guest_waits() {
+    case $domstatus in
+        'paused ioerror') true ;;
+        'crashed panicked') [[ $status_xml == *" async='dump'"* ]] ;;
+        *) false ;;
+    esac
 }
 
-allow_recovery() { # has the guest check wait, as after a job's stall
-    local over=0
+excuse_from_check() { # for RETRY seconds, as after a job's stall
+    local now over=0 stalled=$run/stalled/$name
     read -r over 2> /dev/null < "$stalled"
-    now
-    ((over >= now + RETRY)) || { mkdir -p "${stalled%/*}" && echo $((now + RETRY)) > "$stalled"; }
+    read_uptime
+    if ((over < now + RETRY)); then write_file "$stalled" $((now + RETRY)); fi
 }
 
 # QEMU repeats the failed requests, and pauses again if they still fail.
 resume_after_io_error() {
-    read_domstatus && [[ $domstatus == 'paused ioerror' ]] && allow_recovery || return
+    read_status_file
+    [[ $domstatus == 'paused ioerror' ]] || return
+    excuse_from_check
     {
-        flock -n 7 && [[ ! -s $held && ! -e $migrating ]] && ! storage_is_lost &&
-            [[ $(state) == 'paused (I/O error)' ]] && ask resume "$name"
+        call flock --nonblock 7 || return
+        if [[ -s $held ]] || is_migrating || storage_is_lost; then return; fi
+        if [[ $(domain_state) == 'paused (I/O error)' ]]; then
+            enter resuming "an I/O error has paused the guest"
+            libvirt resume "$name"
+        fi
     } 7>> "$held"
 }
 
 resume_until_next_monitor() {
     local left
-    {
+    resume_after_io_error
+    for ((left = interval; left > 2 * RETRY; left -= RETRY)); do
+        pause $RETRY
+        [[ -e $status_file ]] || break
         resume_after_io_error
-        for ((left = interval; left > 2 * RETRY; left -= RETRY)); do
-            sleep $RETRY
-            [[ -e $running ]] || break
-            resume_after_io_error
-        done
-    } < /dev/null &> /dev/null &
-    disown
+    done
 }
 
 # After a migration, only QEMU still knows why the guest is paused.
 resume_on_arrival() {
-    read_domstatus && [[ $domstatus == paused* ]] &&
-        [[ $(ask_in_time qemu-monitor-command --hmp "$name" info status) == *io-error* ]] &&
-        allow_recovery && ask_in_time resume "$name"
-    return 0
-}
-
-# Succeeds if the guest waits for its disk, or for libvirt's core dump. A panic fails the action.
-guest_waits() {
-    read_domstatus
-    case $domstatus in
-        'paused ioerror') find_qemu ;;
-        'crashed panicked')
-            find_qemu || return
-            grep -qs "<job .*async='dump'" "$running" || fail "the guest of $name has panicked" ;;
-        *) return 1 ;;
-    esac
-}
-
-# Begins a monitor, and succeeds if that need not ask the guest. Sets `dump`. It starts no program
-# for a guest that runs well, and a probe resumes nothing.
-tend_guest() {
-    local status
-    dump=()
-    [[ ! -e $dumping ]] || { read -ra dump < "$dumping"; rm -f "$dumping"; }
-    guest_waits
-    status=$?
-    ((interval > (status ? 2 * RETRY : 0))) && resume_until_next_monitor
-    return $status
-}
-
-# virtlogd closes a log permanently when a write to it fails.
-serial_log_is_stuck() {
-    local pid free
-    for pid in "${pids[@]}" $(pgrep -x virtlogd); do
-        [[ $(readlink "/proc/$pid"/fd/*) == *"/$name/serial.log"* ]] || continue
-        # Not through a pipe, which a process that is blocked on the disk would keep open.
-        within 2 stat --file-system --format='%a * %S' "$folder" > "$run/vms/$name.free" \
-            2> /dev/null && read -r free < "$run/vms/$name.free" &&
-            ((free < 16 << 20)) && allow_recovery
-        return
-    done
-    record serial-log-closed
-}
-
-# kdump takes over without telling the host, so a dump shows only in what the guest writes.
-may_be_dumping() {
-    local key number written=0
-    [[ $domstatus == running* ]] && grep -qs '<panic' "$running" || return
-    while IFS='= ' read -r key number; do
-        [[ $key != block.*.wr.bytes && $key != net.*.tx.bytes ]] || ((written += number))
-    done <<< "$(ask_in_time domstats --block --interface "$name")"
-    ! ask_in_time domtime "$name" > /dev/null || return # its agent answers, so its kernel lives
-    now
-    local first=${dump[0]:-$now} grew=${dump[1]:-$now} mark=${dump[2]:-$written}
-    ((written - mark < DUMP_BYTES)) || grew=$now mark=$written
-    ((now - grew < DUMP_PAUSE && now - first < DUMP_LONGEST)) &&
-        echo "$first $grew $mark" > "$dumping"
-}
-
-find_excuse() { # for a failed monitor; sets `excuse`
-    local errors
-    errors=$(< "$run/vms/$name.monitor")
-    if guest_waits; then
-        excuse="it is halted ($domstatus)"
-    elif [[ $errors == *"silent on its serial line"* ]] && serial_log_is_stuck; then
-        excuse="its serial log cannot grow"
-    else
-        [[ $errors == *"guest check:"* ]] && may_be_dumping &&
-            excuse="it may be writing a crash dump"
+    read_status_file
+    if [[ $domstatus == paused* && $(qemu_status) == *io-error* ]]; then
+        enter resuming "an I/O error had paused the guest"
+        excuse_from_check
+        libvirt resume "$name"
     fi
 }
-
-forget_guest() { rm -f "$held" "$dumping" "$run/serial-log-closed/$name"; }
 """
 
-SOURCES["vm/migration.sh"] = r"""# -- Live migration ------------------------------------------------------------------------------
+SOURCES["vm/libvirt.sh"] = r"""# -- libvirt -------------------------------------------------------------------------------------
 
-readonly KEEP=kvmha-keep- PROGRESS=kvmha-progress- CANCEL=kvmha-cancel- ARRIVING=arriving
-readonly STALL=60 # seconds in which some memory must be sent
-readonly NO_MATCH=105 # an exit status of cibadmin
-readonly resource=$OCF_RESOURCE_INSTANCE here=$OCF_RESKEY_CRM_meta_on_node
-readonly target=$OCF_RESKEY_CRM_meta_migrate_target
-# From the beginning of a migration until it has succeeded, or Pacemaker has looked at the VM again.
-# Its lines are the action's process id, and the reason of a failure.
-readonly migrating=$run/vms/$name.migrating
-readonly members="/cib/status/node_state[@join='member']"
-readonly history="lrm/*/lrm_resource[@id='$resource']" values='transient_attributes/*/nvpair'
-readonly is_true="contains(' true on yes y 1 ', concat(' ', @value, ' '))"
+readonly uri=${OCF_RESKEY_hypervisor:-qemu:///system} libvirt_run=/run/libvirt/qemu
+readonly status_file=$libvirt_run/$name.xml # libvirt replaces it at each change of state
+readonly definition=/etc/libvirt/qemu/$name.xml
+readonly VIRSH=(virsh --quiet --connect "$uri")
 
-ask() { within 10 virsh --quiet --connect "$uri" "$@"; }
+libvirt() { call "${VIRSH[@]}" "$@" 2> /dev/null; }
 
-state() { ask domstate --reason "$name" 2> /dev/null; }
+domain_state() { libvirt domstate --reason "$name"; } # prints nothing if it is unknown
 
-# Pacemaker 2 rejects an XPath with a line break.
-cib_has() { within 10 cibadmin --query --xpath "${1//$'\n'/ }" &> /dev/null; }
+qemu_status() { libvirt qemu-monitor-command --hmp "$name" info status; }
 
-# After a query: fails if it has found something, and also if it has failed.
-found_nothing() { (($? == NO_MATCH)); }
-
-attribute() { [[ $2 ]] && within 10 attrd_updater --name "$1$resource" --node "$2" "${@:3}"; }
-
-read_attribute() { # prefix, node; sets `value`
-    [[ $(attribute "$1" "$2" --query 2> /dev/null) =~ \ value=\"([^\(\"].*)\" ]] &&
-        value=${BASH_REMATCH[1]}
+# Sets `status_xml`, and `domstatus` to "STATE REASON". That needs no answer from libvirt.
+read_status_file() {
+    local pattern="<domstatus state='([^']*)' reason='([^']*)'"
+    status_xml='' domstatus=''
+    read -rd '' status_xml 2> /dev/null < "$status_file"
+    if [[ ${status_xml::1024} =~ $pattern ]]; then domstatus=${BASH_REMATCH[*]:1}; fi
 }
 
-end_progress() { attribute $PROGRESS "$here" --private --delete; }
+# Sets `daemon` to the process of libvirtd or virtqemud. Fails if there is none.
+find_daemon() {
+    local program
+    daemon=''
+    read -r daemon < $libvirt_run/driver.pid
+    is_alive "$daemon" || return
+    read -r program < "/proc/$daemon/comm"
+    [[ $program == libvirtd || $program == virtqemud ]]
+} 2> /dev/null
 
-unpin() { attribute $KEEP "$1" --delete; }
+# Succeeds if libvirt confirms within $1 seconds that the domain is no longer active.
+destroy_domain() {
+    local output
+    if capture within "$1" "${VIRSH[@]}" destroy "$name"; then return 0; fi
+    [[ $output =~ failed\ to\ get\ domain|[Dd]omain\ (not\ found|is\ not\ running) ]]
+}
 
-pin() { # node, value; fails unless the scheduler can see it
-    local tries=50
-    attribute $KEEP "$1" --update "$2" || return
-    until cib_has "${members}[@uname='$1']/${values}[@name='$KEEP$resource']"; do
-        ((tries--)) || return
-        sleep 0.2
+# Prints the cause among the errors $1: the last words of libvirt or QEMU, or else the first of the
+# stock agent. Pacemaker keeps 128 characters, and the cause is often at the end.
+cause_in() {
+    local - line cause IFS=$'\n'
+    local of_qemu='^(.* )?[^ ]*(qemu-system-[^ ]*|kvm): (-[a-z]+ (\{.*\}|[^ ]*): )?'
+    set -o noglob
+    for line in $1; do
+        if [[ $line =~ $of_qemu ]]; then line="error: ${line:${#BASH_REMATCH[0]}}"; fi
+        case $line in
+            'error: warning: '*) ;;
+            'error: '*) cause=${line#error: } ;;
+            ocf-exit-reason:*) cause=${cause:-${line#*:}} ;;
+        esac
     done
+    cause=${cause#internal error: }
+    cause=${cause//[^[:print:]]/?}
+    if ((${#cause} > 128)); then cause="${cause::45}...${cause: -80}"; fi
+    echo "${cause:-libvirt gave no reason}"
 }
+"""
 
-pin_here() { pin "$here" "$(date +%s) $target $reason"; }
+SOURCES["vm/migration.sh"] = r"""# -- Live migration (ADR 59) ---------------------------------------------------------------------
+# Phases: migrating, perhaps aborting, and then arrived, restarting or failed.
 
-# The target of a killed job would draw the VM back after its failover.
-forget_target() {
-    local rule="/cib/configuration/constraints/rsc_location[@id='kvmha-start-$resource']"
-    rule+="[rule/expression/@value != '$here']"
-    [[ $here ]] && cib_has "$rule" && within 10 cibadmin --delete --xpath "$rule"
-}
+# In seconds:
+readonly FIRST_BYTE=120 # until the target must take some memory
+readonly STALL=60       # in which more must follow
+readonly GIVE_WAY=20    # for which the recovery of another resource may have to wait
+readonly ABORT=30       # for libvirt to confirm an abort
 
-shuts_down() { echo "${members}[@uname='$1']/${values}[@name='shutdown'][@value > 0]"; }
-
-in_standby() { echo "/cib//*[@uname='$1']//nvpair[@name='standby'][$is_true]"; }
-
-must_go() { storage_is_lost || cib_has "$(shuts_down "$here")"; }
+state_before=''    # of the domain; if it is unknown, no migration begins
+forgotten=/nothing # an XPath that matches if a new DC has forgotten this migration
 
 # libvirt refuses to migrate during a backup or a block job. Without a pivot, the guest keeps the
 # files that its XML names.
 abort_jobs() {
-    local disk tries=100
-    if ask backup-dumpxml "$name" &> /dev/null; then
+    local now disk
+    if libvirt backup-dumpxml "$name" > /dev/null; then
         log "aborting the backup of $name for its migration"
-        ask domjobabort "$name"
-        while ((tries--)) && ask backup-dumpxml "$name" &> /dev/null; do sleep 0.2; done
+        libvirt domjobabort "$name"
+        read_uptime
+        while is_before $((now + 20)) && libvirt backup-dumpxml "$name" > /dev/null; do
+            pause 0.2
+        done
     fi
-    for disk in $(ask domblklist "$name" | while read -r disk _; do echo "$disk"; done); do
-        [[ $(ask blockjob "$name" "$disk" --raw 2> /dev/null) == *type=* ]] || continue
-        log "aborting the job on disk $disk of $name for its migration"
-        ask blockjob "$name" "$disk" --abort
+    while read -r -u 3 disk _; do
+        if [[ $disk && $(libvirt blockjob "$name" "$disk" --raw) == *type=* ]]; then
+            log "aborting the job on disk $disk of $name for its migration"
+            libvirt blockjob "$name" "$disk" --abort
+        fi
+    done 3< <(libvirt domblklist "$name")
+}
+
+# In post-copy, the guest's memory is on two hosts, and a failed migration would end the guest.
+drop_post_copy() {
+    local pattern='--postcopy-bandwidth[ =]+[0-9]+|--(timeout-)?postcopy[a-z-]*'
+    while [[ $OCF_RESKEY_migrate_options =~ $pattern ]]; do
+        log "ignoring the option ${BASH_REMATCH[0]}"
+        OCF_RESKEY_migrate_options=${OCF_RESKEY_migrate_options/"${BASH_REMATCH[0]}"/}
     done
 }
 
-publish_progress() { # sets `sent`, and `advanced` to the time at which that last grew
+# The target would relabel the files of the running guest, and GFS2 shows that here at once.
+# Prints yes, no or unknown.
+would_lose_its_label() {
+    local - mounts line IFS=$'\n'
+    set -o noglob
+    if [[ $status_xml == *"<seclabel type='dynamic' model='selinux'"* &&
+        $(call getenforce) != Permissive ]]; then
+        mounts=$(call findmnt --raw --noheadings --types gfs2 --output TARGET,OPTIONS)
+        if (($? > 1)); then echo unknown; return; fi
+    fi
+    for line in $mounts; do
+        if [[ $line != *[\ ,]context=* && $status_xml == *"${line%% *}/$name/"* ]]; then
+            echo yes
+            return
+        fi
+    done
+    echo no
+}
+
+reason_not_to_begin() {
+    read_status_file
+    if storage_is_lost; then
+        echo "this host has lost $(lost_storage)"
+    elif [[ ! $state_before ]]; then
+        echo "libvirt on $here does not answer, or does not know $name"
+    elif [[ -s $held && $state_before == 'paused (I/O error)' ]]; then # the target would resume it
+        echo "an unfinished job needs it paused; see salt-run kvmha.status"
+    elif [[ $(would_lose_its_label) != no ]]; then
+        echo "on GFS2, it must be restarted with a static SELinux label first"
+    fi
+}
+
+# Publishes the progress, and prints the bytes that have been sent; nothing if libvirt names none.
+publish_progress() {
     local key number total=0 left=0
     while IFS=':= ' read -r key number; do
         case $key in
             data_total) total=$number ;;
             data_remaining) left=$number ;;
-            data_processed) ((number <= sent)) || sent=$number advanced=$now ;;
+            data_processed) echo "$number" ;;
         esac
-    done <<< "$(ask domjobinfo --rawstats "$name" 2> /dev/null)"
-    ((!total)) || attribute $PROGRESS "$here" --private --update $((100 - left * 99 / total))
-}
-
-# Sets `reason` if the migration should end. Pacemaker begins nothing new while it lasts, not even
-# a fencing, so it gives way to recoveries, unless that would cost the VM a restart.
-find_reason_to_end() {
-    local away="/cib/status/node_state[@in_ccm='false' or @in_ccm='0']"
-    local sick="$members/${values}[@name='terminate'][$is_true]" leaves
-    leaves="${away}[@uname='$target'] | $(shuts_down "$target") | $(in_standby "$target")"
-    local failed="$members/${values}[starts-with(@name, '$KEEP')]" at="substring-before(@value,' ')"
-    local is_probed="substring-after(@name, '$KEEP') = ../../../lrm/*/lrm_resource/@id"
-    failed+="[$at >= $epoch or not($is_probed)][$at < $((epoch + now - began - 20))]"
-    if ((now - began >= patience)); then
-        reason="it did not finish in $patience s; see migrate_to_timeout"
-    elif ((sent && now - advanced >= STALL)); then
-        reason="no memory was sent for $STALL s"
-    elif storage_is_lost; then
-        reason="this host has lost $lost"
-    elif read_attribute $CANCEL "$here" && ! must_go; then
-        reason="it was cancelled"
-    elif ! cib_has "$leaves | ${away}[@expected='member'] | $sick | $failed | $forgotten"; then
-        return
-    elif cib_has "$leaves"; then
-        reason="$target has failed, or is going out of service"
-    elif must_go; then
-        return
-    elif cib_has "$forgotten"; then
-        reason="Pacemaker lost track of it in an election"
-    else
-        reason="it gave way to the recovery from another failure"
+    done < <(libvirt domjobinfo --rawstats "$name")
+    if ((total)); then
+        change_attribute $PROGRESS "$here" --private --update $((100 - left * 99 / total))
     fi
 }
 
-is_unchanged() { [[ $before && $(state) == "$before" ]]; }
+# Prints how often starts and monitors have failed in the cluster; nothing if that is unknown.
+count_failures() {
+    local counts count sum=0 filter="starts-with(@name, 'fail-count-')"
+    filter+=" and not(contains(@name, '#migrate_') or starts-with(@name, 'fail-count-fencing-'))"
+    counts=$(cib_list value "$MEMBERS/${VALUES}[$filter]") || return
+    for count in $counts; do
+        if [[ $count =~ ^[0-9]+$ ]]; then ((sum += count)); else ((sum += 1000000)); fi
+    done
+    echo $sum
+}
 
-# Only a guest that was not paused for the hand-over is known to run nowhere else.
-never_left() { find_qemu && is_unchanged && [[ $before != *canceled* ]]; }
+# Pacemaker begins nothing new while a migration lasts, not even a fencing. So it gives way to
+# recoveries, unless that would cost the VM a restart. $1 is not empty if a failed resource waits.
+reason_to_give_way() {
+    local now time away="/cib/status/node_state[@in_ccm='false' or @in_ccm='0']"
+    local unfenced="${away}[@expected='member'] | $MEMBERS/${VALUES}[@name='terminate'][$IS_TRUE]"
+    local target_leaves
+    target_leaves="${away}[@uname='$target'] | $(shutdown_of "$target") | $(standby_of "$target")"
+    # Another VM is blocked by its failed migration.
+    local blocked="$MEMBERS/${VALUES}[starts-with(@name, '$KEEP')]" at="substring-before(@value,' ')"
+    local is_probed="substring-after(@name, '$KEEP') = ../../../lrm/*/lrm_resource/@id"
+    read_uptime
+    printf -v time '%(%s)T' -1
+    blocked+="[$at >= $((time - now + action_began)) or not($is_probed)]"
+    blocked+="[$at < $((time - GIVE_WAY))]"
 
-is_sending() { [[ $(ask domjobinfo --rawstats "$name" 2> /dev/null) == *data_processed* ]]; }
+    if [[ ! $1 && $(cib_match "$target_leaves | $unfenced | $blocked | $forgotten") != yes ]]; then
+        return
+    elif [[ $(cib_match "$target_leaves") == yes ]]; then
+        echo "$target has failed, or is going out of service"
+    elif [[ $(must_leave) != no ]]; then
+        return
+    elif [[ $(cib_match "$forgotten") == yes ]]; then
+        echo "Pacemaker lost track of it in an election"
+    else
+        echo "it gave way to the recovery from another failure"
+    fi
+}
+
+await_exit() { # of the child process $1, for two seconds
+    local now
+    read_uptime
+    while [[ -d /proc/$1 ]]; do
+        is_before $((now + 2)) || return
+        pause 0.2
+    done
+}
+
+# Watches the migration by the process $1 until that ends, or sets `reason` to abort it. $2 is the
+# count of failures before it.
+watch_migration() {
+    local now bytes sent=0 advanced failures known_failures=$2 failed_at is_overdue
+    local patience=$((action_timeout > 60 ? action_timeout - 30 : action_timeout / 2))
+    read_uptime
+    advanced=$now
+    until [[ $reason ]] || await_exit "$1"; do
+        bytes=$(publish_progress) failures=$(count_failures)
+        read_uptime
+        if ((bytes > sent)); then sent=$bytes advanced=$now; fi
+        if [[ $known_failures ]] && ((failures > known_failures)); then : "${failed_at:=$now}"; fi
+        if [[ $failed_at ]] && ((now - failed_at >= GIVE_WAY)); then is_overdue=1; fi
+        known_failures=${failures:-$known_failures}
+
+        if ((now - action_began >= patience)); then
+            reason="it did not finish in $patience s; see migrate_to_timeout"
+        elif ((sent && now - advanced >= STALL)); then
+            reason="no memory was sent for $STALL s"
+        elif ((now - advanced >= FIRST_BYTE)); then
+            reason="it did not begin in $FIRST_BYTE s: libvirt on $here or $target does not answer"
+        elif storage_is_lost; then
+            reason="this host has lost $(lost_storage)"
+        elif [[ $(attribute_on "$CANCEL$resource" "$here") && $(must_leave) == no ]]; then
+            reason="it was cancelled"
+        else
+            reason=$(reason_to_give_way "$is_overdue")
+        fi
+    done
+}
+
+# virsh may wait for a dead target. While it may be handing the guest over, it has ABORT seconds.
+abort_migration() { # by the process $1
+    local now
+    read_uptime
+    until libvirt domjobabort "$name" > /dev/null; await_exit "$1"; do
+        if ! is_before $((now + ABORT < deadline - 5 ? now + ABORT : deadline - 5)); then
+            log "libvirt has not confirmed the abort: ending virsh"
+            break
+        fi
+        if [[ ! $(publish_progress) && $(domain_state) == "$state_before" ]]; then break; fi
+    done
+    kill_group "$1"
+}
 
 send() { # sets `reason` if it fails
-    local errors=$run/vms/$name.errors sending sent=0 advanced due=$((now + 2)) is_aborted
-    local patience=$((limit > 60 ? limit - 30 : limit / 2))
-    # In a process group of its own, with virsh and ssh.
-    timeout --signal=KILL "$limit" "$stock" migrate_to > /dev/null 2> "$errors" &
-    sending=$!
+    local sender failures text errors=$markers.errors
+    enter migrating "to $target"
+    failures=$(count_failures)
+    abort_jobs
+    drop_post_copy
+    remove_files "$errors"
+    spawn "$action_timeout" sh -c 'exec "$@" 2> "$0"' "$errors" "$stock" migrate_to
+    sender=$!
+    write_file "$migrating.pid" $sender
     # A new DC forgets actions under way. Its own would time out while they wait for this one.
-    local ours="*[@operation='migrate_to'][@op-status='-1']" node="${members}[@uname='$here']"
-    cib_has "$node/$history/$ours"; found_nothing || forgotten="$node/${history}[not($ours)]"
-    echo $sending > "$migrating.pid"
-    while [[ -d /proc/$sending ]]; do
-        sleep 0.2
-        now
-        ((now >= due)) || continue
-        [[ $reason ]] || { publish_progress; find_reason_to_end; }
-        # virsh may wait for a dead target. It is left alone while it hands the guest over.
-        [[ $is_aborted ]] && ! is_sending && is_unchanged && kill -KILL -- -$sending 2> /dev/null
-        [[ $reason ]] && is_aborted=1 && ask domjobabort "$name" &> /dev/null
-        now
-        due=$((now + 2))
+    if [[ $(cib_match "$HERE/$HISTORY/$OUR_MIGRATION") != no ]]; then
+        forgotten="$HERE/${HISTORY}[not($OUR_MIGRATION)]"
+    fi
+    watch_migration $sender "$failures"
+    if [[ $reason ]]; then
+        enter aborting "$reason"
+        abort_migration $sender
+    fi
+    remove_files "$migrating.pid"
+    if wait $sender; then return 0; fi
+    read -rd '' text 2> /dev/null < "$errors"
+    reason=${reason:-$(migration_errors "$text")}
+    return 1
+}
+
+migration_errors() { # prints those of virsh in the text $1 as one line
+    local - line all IFS=$'\n'
+    set -o noglob
+    for line in $1; do
+        if [[ $line == 'error: '* ]]; then all+=${line#error:}; fi
     done
-    rm -f "$migrating.pid"
-    wait $sending && return
-    : "${reason:=$(sed -n 's/^error: //p' "$errors")}"
-    : "${reason:=$(sed -n 's/^ocf-exit-reason://p' "$errors")}"
-    reason=${reason:-libvirt gave no reason}
-    reason=${reason//[^[:print:]]/ }
-    reason=${reason::400}
-    return $FAILED
-}
-
-# Pacemaker would pair the halves of earlier migrations with this one, or miss one after a refresh.
-forget_old_migrations() {
-    local halves="*[@operation='migrate_to' or @operation='migrate_from'][@call-id > 0]"
-    local old="$members/$history/${halves}[@call-id < ../*[@interval=0]/@call-id]"
-    cib_has "$old" || return 0
-    # The deletion causes an election, and a new DC could repeat a start on a second host.
-    local starts="$members/lrm/*/*/*[@operation='start'][@op-status='-1']"
-    until ((SECONDS >= limit - 20)) || { cib_has "$starts"; found_nothing; }; do sleep 1; done
-    within 10 cibadmin --delete-all --force --xpath "$old"
-}
-
-scheduler_inputs() { # a change of any of these makes Pacemaker plan again
-    local pattern=' (epoch|dc-uuid|in_ccm|join)="[^"]*"|id="status-.*|_last_failure_0"'
-    local nodes=/cib/status/node_state failures="lrm/*/*/*[contains(@id, '_last_failure_0')]"
-    local parts="/cib | $nodes | $nodes/$values | $nodes/$failures"
-    within 10 cibadmin --query --no-children --xpath "$parts" | grep -oE "$pattern"
-}
-
-would_complete() { # if Pacemaker planned again after a success of migrate_to
-    local succeeds="/id=\"${resource}_migrate_to_0\".* op-status=\"-1\"/ {"
-    succeeds+=' s/ call-id="-1"/ call-id="99999999"/; s/ (rc-code|op-status)="[^"]*"/ \1="0"/g }'
-    cibadmin --query | sed -E "$succeeds" | within 10 crm_simulate --xml-pipe --run |
-        tr -s ' ' | grep -qF "Migrate $resource ( $here -> $target )"
+    all=${all//[^[:print:]]/ }
+    if [[ $all ]]; then echo "${all:1:400}"; else cause_in "$1"; fi
 }
 
 # If that one fails or has failed, the rule between the two VMs can outweigh the pin.
 depends_on_a_migration() {
-    local rules="/cib/configuration/constraints/rsc_colocation[contains(@score, 'INF')]"
+    local rules="$CONSTRAINTS/rsc_colocation[contains(@score, 'INF')]"
     local partners="${rules}[@rsc='$resource']/@with-rsc | ${rules}[@with-rsc='$resource']/@rsc"
-    cib_has "$members/lrm/*/*[*[@operation='migrate_to'][@rc-code != 0]][@id = ($partners)] |
-        $members/${values}[substring-after(@name, '$KEEP') = ($partners)][@value != '$ARRIVING']"
+    cib_match "$MEMBERS/lrm/*/*[*[@operation='migrate_to'][@rc-code != 0]][@id = ($partners)] |
+        $MEMBERS/${VALUES}[substring-after(@name, '$KEEP') = ($partners)][@value != '$ARRIVING']"
 }
 
 # If Pacemaker plans again before migrate_from and chooses another host, it restarts the VM. The pin
 # is set only where that may happen, since it interrupts Pacemaker's other work.
-secure_arrival() {
-    cib_has "$forgotten"; found_nothing || return
-    would_complete && [[ $(scheduler_inputs) == "$inputs" ]] && return
-    depends_on_a_migration; found_nothing || return
-    forget_old_migrations
-    pin "$target" $ARRIVING && would_complete
-}
-
-# The target would relabel the files of the running guest, and GFS2 shows that here at once.
-would_lose_its_label() {
-    local mount options
-    grep -qs "<seclabel type='dynamic' model='selinux'" "$running" || return
-    [[ $(getenforce 2> /dev/null) != Permissive ]] || return
-    while read -r mount options; do
-        [[ $mount && ,$options != *,context=* ]] && grep -qF "$mount/$name/" "$running" && return
-    done <<< "$(findmnt --raw --noheadings --types gfs2 --output TARGET,OPTIONS)"
-    return 1
+secure_arrival() { # the `scheduler_inputs` before the migration
+    [[ $(cib_match "$forgotten") == no ]] || return
+    if [[ $1 && $(would_complete) == yes && $(scheduler_inputs) == "$1" ]]; then return 0; fi
+    [[ $(depends_on_a_migration) == no ]] || return
+    enter pinning "to $target, since Pacemaker may plan again"
+    pin "$target" $ARRIVING || return
+    forget_old_migrations || return
+    [[ $(would_complete) == yes ]]
 }
 
 migrate_to() {
-    local reason before began epoch inputs forgotten=/nothing
+    local reason inputs is_forgotten=yes
     # A new DC does not know of an action under way, and may have queued a second one.
-    [[ ! -e $migrating ]] || fail "the last migration of $name has just failed"
-    now
-    inputs=$(scheduler_inputs) began=$now epoch=$(date +%s) before=$(state)
-    echo $$ > "$migrating"
-    if [[ $OCF_RESKEY_CRM_meta_on_fail == block ]]; then
-        setsid --fork "$0" recover $$ "$before" < /dev/null &> /dev/null
-    fi
+    if is_migrating; then fail "the last migration of $name has just failed"; fi
+    inputs=$(scheduler_inputs)
+    state_before=$(domain_state || domain_state)
+    if open_migration; then reason=$(reason_not_to_begin); else reason=$UNWRITABLE; fi
     unpin "$here"
-    attribute $CANCEL "$here" --private --delete
-    attribute $PROGRESS "$here" --private --update 0
-    if storage_is_lost; then
-        reason="this host has lost $lost"
-    elif [[ -s $held && $before == 'paused (I/O error)' ]]; then # the target would resume it
-        reason="an unfinished job needs it paused; see salt-run kvmha.status"
-    elif would_lose_its_label; then
-        reason="on GFS2, it must be restarted with a static SELinux label first"
-    elif abort_jobs; send; then
-        if [[ $OCF_RESKEY_CRM_meta_on_fail != block ]] || secure_arrival; then
-            rm -f "$migrating"
-            end_progress
-            return 0
+    change_attribute $CANCEL "$here" --private --delete
+    change_attribute $PROGRESS "$here" --private --update 0
+
+    if [[ ! $reason ]] && send; then
+        if ! blocks_on_failure || secure_arrival "$inputs"; then
+            finish_migration
+            enter arrived "on $target"
+            return $OCF_SUCCESS
         fi
         reason="it has arrived, but Pacemaker would restart it unless it probes it first"
     fi
-    log "the migration of $name to $target has failed: $reason"
-    forget_old_migrations
-    if must_go && find_qemu && pin_here; then
+    forget_old_migrations "$reason" || is_forgotten=no
+    if [[ $(must_leave) == yes ]] && find_qemu && pin_here "$reason"; then
         # A failure would block the VM here. migrate_from reports it, which has the VM restarted.
+        enter restarting "the VM must leave this host, and its migration has failed: $reason"
         record failed-migration
-        rm -f "$migrating"
-        end_progress
-        return 0
+        finish_migration
+        return $OCF_SUCCESS
     fi
-    never_left || probe_others # before Pacemaker may start anything
-    echo "$reason" >> "$migrating"
+    # Before Pacemaker may start anything. A probe also replaces that host's old migrations.
+    if [[ $is_forgotten == no ]] || ! never_left; then probe_others; fi
+    write_migration_marker "$reason"
     fail "$reason"
 }
 
 # Succeeds if QEMU lives: a guest that fails its check is left to the monitor.
 migrate_from() {
-    local patience=$((limit > 40 ? limit - 20 : limit / 2))
-    if read_attribute $KEEP "$OCF_RESKEY_CRM_meta_migrate_source"; then
-        fail "$name did not migrate, and cannot stay: ${value#* * }"
+    local pin helper complaint
+    local patience=$((action_timeout > 40 ? action_timeout - 20 : action_timeout / 2))
+    keep_shutdown_order
+    pin=$(attribute_on "$KEEP$resource" "$OCF_RESKEY_CRM_meta_migrate_source")
+    if [[ $pin ]]; then fail "$name did not migrate, and cannot stay: ${pin#* * }"; fi
+    if needs_stock || ! has_shutdown_order; then
+        spawn $patience "${stock_starter[@]}" migrate_from
+        helper=$!
+        until await_exit $helper || ! is_before $((action_began + patience)); do
+            find_qemu || break # the stock agent would wait for it until its time is over
+        done
+        kill_group $helper
     fi
-    if needs_stock || ! has_order; then # it would wait for a dead QEMU until its time is over
-        timeout --signal=KILL $patience "${stock_starter[@]}" migrate_from &
-        while [[ -d /proc/$! ]] && { is_known_to_run || find_qemu; }; do sleep 0.2; done
-        kill -KILL -- -$! 2> /dev/null
+    await_guest $((action_began + patience))
+    if ! find_qemu; then
+        record failed-migration
+        fail "QEMU of $name has ended since it arrived"
     fi
-    await_guest $patience
-    find_qemu || { record failed-migration; fail "QEMU of $name has ended since it arrived"; }
     unpin "$here"
+    resume_on_arrival
     # A host without the link has received the TPM into a folder of its own.
-    ! has_unsaved_state || keep_in_background -n
-    return 0
+    if has_unsaved_state; then keep_in_background -n; fi
+    watch_for_reboots
+    return $OCF_SUCCESS
+}
+"""
+
+SOURCES["vm/monitor.sh"] = r"""# -- monitor -------------------------------------------------------------------------------------
+# While QEMU lives, only a definite answer fails it. A healthy VM costs no program (ADR 81).
+
+# Prints yes, no or unknown. A restart of libvirt cuts its connections, and virsh then denies the
+# domain, so that answer must last.
+libvirt_has_domain() {
+    local now output
+    read_uptime
+    local end=$((now + (action_timeout < 45 ? action_timeout / 3 : 15)))
+    while true; do
+        capture call "${VIRSH[@]}" domstate "$name"
+        case $?:$output in
+            '0:shut off'* | 1:*'failed to get domain'*) ;;
+            0:*) echo yes; return ;;
+            *) echo unknown; return ;;
+        esac
+        if ! is_before $end || ! qemu_lives; then break; fi
+        pause 1
+    done
+    echo no
 }
 
-# -- After a failed migration --------------------------------------------------------------------
-# With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
-# `recover` outlives the action, and ends the block by having Pacemaker probe the VM.
+fail_if_halted() {
+    local halt
+    read_status_file
+    if [[ $domstatus == running* && $domstatus != *failed ]]; then return; fi # saves a process
+    halt=$(fatal_halt)
+    if [[ $halt ]]; then fail "$halt"; fi
+}
 
-close_migration() { # at a probe, a start or a stop
-    [[ -e $migrating && $here ]] || return 0 # an action by hand names no node
-    rm -f "$migrating"
+monitor_guest() {
+    local passed complaint excuse
+    watch_for_reboots
+    check_guest $((deadline - 2))
+    if [[ $passed == yes ]]; then
+        remove_files "$failing"
+        return $OCF_SUCCESS
+    fi
+    find_qemu || return $OCF_NOT_RUNNING
+    fail_if_halted
+    if [[ $passed == unknown ]]; then
+        excuse="QEMU lives"
+    else
+        excuse=$(reason_to_wait "$complaint")
+    fi
+    if [[ ! $excuse ]]; then fail "$complaint"; fi
+    enter excused "$complaint, but $excuse: not restarted"
+    return $OCF_SUCCESS
+}
+
+monitor() {
+    local output known=yes
+    if needs_stock; then # it updates the utilization, for example
+        use_local_config
+        capture call "$stock" monitor
+    fi
+    if ! is_known_to_run; then
+        if find_qemu; then known=$(libvirt_has_domain); fi
+        if ! qemu_lives; then
+            if ((interval)); then enter down "QEMU of $name has ended"; fi
+            return $OCF_NOT_RUNNING
+        fi
+    fi
+    case $known in
+        no) fail "QEMU of $name runs as process ${pids[*]}, but libvirt does not know it" ;;
+        unknown) enter running "QEMU lives, but libvirt does not answer" ;;
+    esac
+    fail_if_halted
+    if has_unsaved_state; then keep_in_background -n; fi
+    flush_in_background
+    if guest_waits; then
+        if ((interval)); then detach resume_until_next_monitor; fi # a probe resumes nothing
+        return $OCF_SUCCESS
+    fi
+    if ((interval > 2 * RETRY)); then detach resume_until_next_monitor; fi
+    monitor_guest
+}
+"""
+
+SOURCES["vm/placement.sh"] = r"""# -- Pins, and where Pacemaker wants the VM ------------------------------------------------------
+
+readonly target=$OCF_RESKEY_CRM_meta_migrate_target
+# Parts of XPaths.
+readonly HERE="${MEMBERS}[@uname='$here']" HISTORY="lrm/*/lrm_resource[@id='$resource']"
+readonly CONSTRAINTS=/cib/configuration/constraints
+readonly IS_TRUE="contains(' true on yes y 1 ', concat(' ', @value, ' '))"
+readonly IS_PENDING="@op-status='-1'"
+readonly OUR_MIGRATION="*[@operation='migrate_to'][$IS_PENDING]"
+
+# These three print XPaths for the host $1.
+shutdown_of() { echo "${MEMBERS}[@uname='$1']/${VALUES}[@name='shutdown'][@value > 0]"; }
+standby_of() { echo "/cib//*[@uname='$1']//nvpair[@name='standby'][$IS_TRUE]"; }
+pin_on() { echo "${MEMBERS}[@uname='$1']/${VALUES}[@name='$KEEP$resource']"; }
+
+change_attribute() { # prefix, host, options
+    [[ $2 ]] || return # an action by hand names no host
+    for _ in 1 2; do
+        if attribute "$1$resource" --node "$2" "${@:3}"; then return 0; fi
+    done
+    log "cannot change the attribute $1$resource of $2"
+    return 1
+}
+
+attribute_on() { # name, host; prints its value. Fails if that is unknown.
+    local values pattern=$'([^\n]*)'
+    values=$(attribute_values "$1") || return
+    if [[ $'\n'$values =~ $'\n'"$2 "$pattern ]]; then echo "${BASH_REMATCH[1]}"; fi
+}
+
+pin() { # host, value; fails unless the scheduler can see it
+    local now
+    change_attribute $KEEP "$1" --update "$2" || return
+    read_uptime
+    until [[ $(cib_match "$(pin_on "$1")") == yes ]]; do
+        is_before $((now + 15 < deadline ? now + 15 : deadline)) || return
+        pause 0.2
+    done
+}
+
+pin_here() { pin "$here" "$(printf '%(%s)T' -1) $target $1"; } # why the migration has failed
+
+unpin() { change_attribute $KEEP "$1" --delete; }
+
+# The target of a killed job would draw the VM back after its failover.
+forget_target() {
+    local rule="$CONSTRAINTS/rsc_location[@id='kvmha-start-$resource']"
+    rule+="[rule/expression/@value != '$here']"
+    if [[ $here && $(cib_match "$rule") == yes ]]; then
+        log "deleting the target of an unfinished job"
+        cib_delete "$rule"
+    fi
+}
+
+# Prints yes if UplinkWatch hands this VM over to other hosts, else no or unknown.
+uplink_is_lost() {
+    local - patterns pattern drawing verdict
+    local rules="$CONSTRAINTS/rsc_location[rule/expression[starts-with(@attribute, '$HAS_UPLINK')]"
+    rules+="/@attribute = ${MEMBERS}[@uname != '$here']/$VALUES/@name]"
+    set -o noglob
+    if ! patterns=$(cib_list rsc-pattern "$rules"); then
+        echo unknown
+        return
+    fi
+    for pattern in $patterns; do
+        [[ $resource =~ $pattern ]] || continue
+        if ! drawing=$(cib_list attribute "${rules}[@rsc-pattern='$pattern']/rule/expression") ||
+            ! verdict=$(attribute_on "$NO_UPLINK${drawing#"$HAS_UPLINK"}" "$here"); then
+            echo unknown
+            return
+        fi
+    done
+    if [[ $verdict ]]; then echo yes; else echo no; fi
+}
+
+# A pin outweighs the uplink. This starts no program while all hosts have their uplinks.
+unpin_without_uplink() {
+    local reports
+    read -rd '' reports 2> /dev/null < "$run/uplinks/reports"
+    [[ $reports == *,lost:* ]] || return 0
+    if [[ $(cib_match "$(pin_on "$here")") == yes && $(uplink_is_lost) == yes ]]; then
+        enter unpinning "this host has lost the VM's uplink"
+        unpin "$here"
+    fi
+}
+
+# Prints yes if a restart elsewhere is better than staying here, else no or unknown.
+must_leave() {
+    if storage_is_lost; then
+        echo yes
+        return
+    fi
+    case "$(cib_match "$(shutdown_of "$here")") $(uplink_is_lost)" in
+        *yes*) echo yes ;;
+        'no no') echo no ;;
+        *) echo unknown ;;
+    esac
+}
+
+# Prints a text that changes whenever Pacemaker has a reason to plan again. Fails if it is unknown.
+scheduler_inputs() {
+    local found pattern=' (epoch|dc-uuid|in_ccm|join)="[^"]*"|id="status-.*|_last_failure_0"'
+    local nodes=/cib/status/node_state failures="lrm/*/*/*[contains(@id, '_last_failure_0')]"
+    found=$(cib_query "/cib | $nodes | $nodes/$VALUES | $nodes/$failures") || return
+    printf '%s\n' "$found" | call grep -oE "$pattern"
+}
+
+# Prints yes if Pacemaker would complete the migration when it plans again after a success of
+# migrate_to, else no or unknown.
+would_complete() {
+    local plan copy=$markers.cib id=${resource}_migrate_to_0
+    local success="<lrm_rsc_op id='$id' call-id='99999999' rc-code='0' op-status='0'/>"
+    if ! cib_copy "$copy" ||
+        ! CIB_file=$copy cib_modify "$HERE/$HISTORY/${OUR_MIGRATION}[@id='$id']" "$success" ||
+        ! plan=$(simulate "$copy"); then
+        echo unknown
+    elif [[ $plan$'\n' == *"migrate $resource $here $target"$'\n'* ]]; then
+        echo yes
+    else
+        echo no
+    fi
+    remove_files "$copy"
+}
+
+# Prints yes if Pacemaker would move the VM after a probe although it is pinned, as during a standby
+# or a ban. Else it prints no or unknown.
+would_leave() {
+    local before after copy=$markers.cib
+    local counts="$HERE/${VALUES}[starts-with(@name, 'fail-count-$resource#')]"
+    if ! cib_copy "$copy" || ! CIB_file=$copy cib_delete "$HERE/$HISTORY | $counts" ||
+        ! before=$(simulate "$copy") ||
+        ! after=$(simulate "$copy" --op-inject "${resource}_monitor_0@$here=0"); then
+        echo unknown
+    elif starts_elsewhere "$before" && [[ $before =~ (migrate|move)\ vm- ]]; then
+        echo yes # until the probe, the pin can lose a tie, and other VMs would follow this one
+    elif [[ $after =~ (migrate|move)" $resource " ]]; then
+        echo yes
+    elif [[ $after == *"stop $resource "* ]]; then
+        cib_match "$(standby_of "$here")"
+    else
+        echo no
+    fi
+    remove_files "$copy"
+}
+
+starts_elsewhere() { # in the plan $1
+    [[ $1 =~ "start $resource - "([^[:space:]]+) && ${BASH_REMATCH[1]} != "$here" ]]
+}
+"""
+
+SOURCES["vm/qemu.sh"] = r"""# -- QEMU's process ------------------------------------------------------------------------------
+# Only builtins look for it, so the answer does not depend on the system disk or on libvirt.
+
+pids=() # of the VM's processes that this action has seen
+
+is_guest() { # the process $1
+    local word
+    while read -rd '' word; do
+        if [[ $word, == "guest=$name,"* ]]; then return 0; fi
+    done < "/proc/${1:-0}/cmdline"
+    return 1
+} 2> /dev/null
+
+# Adds the processes of the VM to `pids`. Fails if none lives.
+find_qemu() {
+    local recorded process pid program
+    read -r recorded < "$libvirt_run/$name.pid"
+    if is_guest "$recorded"; then pids[recorded]=$recorded; fi
+    for process in /proc/[0-9]*; do
+        read -r program < "$process/comm" || continue
+        [[ $program == qemu* || $program == kvm ]] || continue
+        pid=${process#/proc/}
+        if is_guest "$pid"; then
+            pids[pid]=$pid
+        elif [[ $pid == "$recorded" ]] && ! read -rd '' _ < "$process/cmdline"; then
+            pids[pid]=$pid # it has begun to exit, and may be blocked on a disk
+        fi
+    done
+    qemu_lives
+} 2> /dev/null
+
+has_thread() { # in a state that matches $1
+    local pid file stat
+    for pid in "${pids[@]}"; do
+        for file in "/proc/$pid"/task/*/stat; do
+            read -r stat 2> /dev/null < "$file" || continue
+            if [[ ${stat##*) } == $1* ]]; then return 0; fi
+        done
+    done
+    return 1
+}
+
+qemu_lives() { has_thread '[!ZX]'; }
+
+# Succeeds if QEMU lives and libvirt would call it running or paused. libvirt rewrites the status
+# file when it restarts, unless it has lost track of the domain.
+is_known_to_run() {
+    local pid daemon
+    read_status_file
+    [[ $domstatus == running* || $domstatus == paused* ]] || return
+    find_daemon || return
+    [[ $status_file -nt $libvirt_run/driver.pid ]] || return
+    read -r pid 2> /dev/null < "$libvirt_run/$name.pid"
+    is_guest "$pid"
+}
+
+open_files() { # of the processes $@; prints nothing if they are unknown
+    local pid links=()
+    for pid; do links+=("/proc/$pid"/fd/*); done
+    call readlink "${links[@]}"
+}
+"""
+
+SOURCES["vm/recovery.sh"] = r"""# -- After a failed migration (ADR 59) -----------------------------------------------------------
+# With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
+# `recover` outlives migrate_to, and ends the block by having Pacemaker probe the VM.
+# Phases: pinned or searching; perhaps waiting or blocked; then unblocking and recovered.
+
+readonly UNWRITABLE="$run is full or read-only on $here"
+recovery='' # the process of `recover`
+
+blocks_on_failure() { [[ $OCF_RESKEY_CRM_meta_on_fail == block ]]; }
+
+write_migration_marker() { write_file "$migrating" "$$"$'\n'"$1"$'\n'"$recovery"; } # reason
+
+is_migrating() { # or recovering from a failed migration
+    local lines
+    mapfile -t lines 2> /dev/null < "$migrating" || return
+    is_alive "${lines[0]}" || is_alive "${lines[2]}"
+}
+
+start_recovery() {
+    if blocks_on_failure; then
+        detach recover "$@"
+        recovery=$!
+    fi
+}
+
+open_migration() { # fails if the migration must not begin
+    start_recovery
+    if write_migration_marker ''; then return 0; fi
+    kill_group "$recovery"
+    start_recovery "$UNWRITABLE"
+    return 1
+}
+
+end_progress() { change_attribute $PROGRESS "$here" --private --delete; }
+
+finish_migration() { # that leaves no block
+    kill_group "$recovery"
+    remove_files "$migrating"
     end_progress
 }
 
-is_ours() { # the migration of the process $1; sets `reason`
-    local pid
-    { read -r pid && read -r reason; } < "$migrating"
-    [[ $pid == "$1" ]]
+close_migration() { # at a probe, a start or a stop, but not at one by hand
+    if [[ -e $migrating && $here ]]; then
+        remove_files "$migrating"
+        end_progress
+    fi
 }
 
-# Succeeds if Pacemaker would try again although the VM is pinned, as after a standby or a ban.
-would_leave() {
-    local copy=$run/vms/$name.cib node="${members}[@uname='$here']" first actions
-    local counts="$node/${values}[starts-with(@name, 'fail-count-$resource#')]"
-    (umask 077 && cibadmin --query > "$copy") &&
-        CIB_file=$copy cibadmin --delete-all --force --xpath "$node/$history | $counts" &&
-        first=$(crm_simulate --xml-file "$copy" --run | tr -s ' ') &&
-        actions=$(crm_simulate --xml-file "$copy" --op-inject "${resource}_monitor_0@$here=0" --run)
-    rm -f "$copy"
-    # Until the probe, the pin can lose a tie, and other VMs would follow this one.
-    [[ $first == *" Start $resource ("* && $first != *" Start $resource ( $here )"* ]] &&
-        [[ $first =~ \ (Migrate|Move)\ vm- ]] && return
-    [[ ! $actions || $actions =~ \ (Migrate|Move)\ +"$resource " ]] ||
-        { [[ $actions =~ \ Stop\ +"$resource " ]] && cib_has "$(in_standby "$here")"; }
+# Only a guest that was not paused for the hand-over is known to run nowhere else.
+never_left() {
+    find_qemu || return
+    if [[ ! $state_before ]]; then return 0; fi
+    [[ $state_before != *canceled* && $(domain_state) == "$state_before" ]]
 }
 
-must_wait() { find_qemu && read_attribute $KEEP "$here" && ! must_go && would_leave; }
+# Pacemaker would pair the halves of earlier migrations with this one, or miss one after a refresh.
+# Their deletion causes an election, and a new DC could repeat a start on a second host: so this
+# waits for all starts, and fails if they outlast the action. $1 is the reason of a failure.
+forget_old_migrations() {
+    local halves="*[@operation='migrate_to' or @operation='migrate_from'][@call-id > 0]"
+    local old="$MEMBERS/$HISTORY/${halves}[@call-id < ../*[@interval=0]/@call-id]"
+    local starts="$MEMBERS/lrm/*/*/*[@operation='start'][$IS_PENDING]"
+    if [[ $(cib_match "$old") == no ]]; then return 0; fi
+    # If this host is fenced meanwhile, only the pin tells where the VM may run. The pin also keeps
+    # Pacemaker from beginning further starts.
+    if never_left; then pin_here "$1"; else pin "$target" $ARRIVING; fi
+    until [[ $(cib_match "$starts") == no ]]; do
+        is_before $((deadline - 20)) || return
+        enter waiting "for starts that are under way, or for an answer from the CIB"
+        pause 1
+    done
+    log "deleting earlier migrations from Pacemaker's history"
+    cib_delete "$old"
+}
 
-is_idle() { cib_has "${members}[@uname='$1']/${history}[not(*[@op-status='-1'])]"; }
+is_idle() { cib_match "${MEMBERS}[@uname='$1']/${HISTORY}[not(*[$IS_PENDING])]"; } # on the host $1
 
-# Not while a probe is due: the controller of Pacemaker 3 ends if a refresh meets one.
-probe() {
-    is_idle "$1" || { found_nothing; return; }
-    within 20 crm_resource --refresh --force -r "$resource" --node "$1"
+probe_on() {
+    case $(is_idle "$1") in
+        yes) refresh "$resource" "$1" ;;
+        no) ;; # a probe is due, and the controller of Pacemaker 3 ends if a refresh meets one
+        *) return 1 ;;
+    esac
 }
 
 probe_others() {
-    local node nodes status=0
-    nodes=$(cibadmin --query --xpath "$members" --no-children) || return
-    while [[ $nodes =~ uname=\"([^\"]*)\"(.*) ]]; do
-        node=${BASH_REMATCH[1]} nodes=${BASH_REMATCH[2]}
-        [[ $node == "$here" ]] || probe "$node" || status=1
-    done
+    local host hosts status=0
+    hosts=$(cib_list uname "${MEMBERS}[@uname != '$here']") || return
+    for host in $hosts; do probe_on "$host" || status=1; done
     return $status
 }
 
+# Prints yes, no or unknown, by the probes of the other hosts.
 runs_elsewhere() {
-    cib_has "${members}[@uname!='$here']/$history/*[@op-status!='-1'][@rc-code!='7']"
+    local there="status/node_state[@uname='$target'][@expected='member']" is_settled found
+    is_settled=$(cib_match "/cib[not(${there}[@join!='member' or not($HISTORY/*[@rc-code='7'])])]")
+    found=$(cib_match "${MEMBERS}[@uname!='$here']/$HISTORY/*[not($IS_PENDING)][@rc-code!='7']")
+    if [[ $found == no && $is_settled != yes ]]; then echo unknown; else echo "$found"; fi
 }
 
-runs_nowhere_else() {
-    local there="status/node_state[@uname='$target'][@expected='member']"
-    cib_has "/cib[not(${there}[@join!='member' or not($history/*[@rc-code='7'])])]" &&
-        { runs_elsewhere; found_nothing; }
+# Succeeds until Pacemaker has looked at the VM again.
+is_blocked() { # the reason, if there is no marker
+    local pid
+    if [[ $1 ]]; then
+        if is_migrating; then return 1; fi # again
+        [[ $(cib_match "$HERE/$HISTORY/*[@operation='migrate_to'][@rc-code != 0]") != no ]]
+    else
+        read -r pid < "$migrating" && [[ $pid == "$$" ]]
+    fi
 }
 
-recover() { # the process of migrate_to, and the domain's state before it
-    local before=$2 reason is_doubtful doubts=0 pause=1
-    while [[ -d /proc/$1 ]]; do sleep 0.5; done
-    is_ours "$1" || return 0
+# Of a guest that runs nowhere else. Fails if it may still be paused for the hand-over.
+undo_hand_over() {
+    case $(domain_state) in
+        '') return 1 ;;
+        'paused (migrating)')
+            log "resuming the guest, which was paused for the hand-over"
+            libvirt resume "$name"
+            ;;
+    esac
+}
+
+# Succeeds if the end of the block would not harm the guest that runs here.
+may_unblock() {
+    local pin
+    if [[ $(must_leave) == yes ]]; then return 0; fi
+    if pin=$(attribute_on "$KEEP$resource" "$here") && [[ ! $pin ]]; then
+        return 0 # a command wants it to move
+    fi
+    case $(would_leave) in
+        no) return 0 ;;
+        yes) enter blocked "the guest runs on $here, but a standby or a constraint would make" \
+            "Pacemaker try again. End that, or run salt-run kvmha.move_vm $name" ;;
+        *) enter waiting "the guest runs on $here, but Pacemaker's next step cannot be simulated" ;;
+    esac
+    return 1
+}
+
+# One attempt to end the block. `doubts` counts the probes that have found a second QEMU.
+try_to_unblock() { # yes if the guest may have been handed over; the argument of `is_blocked`
+    local elsewhere=no
+    case $(is_idle "$here") in
+        no) enter waiting "for Pacemaker to record the failure, or to probe the VM"; return ;;
+        unknown) enter waiting "the CIB cannot be read"; return ;;
+    esac
+    if [[ $1 == yes ]]; then elsewhere=$(runs_elsewhere); fi
+
+    if [[ $elsewhere == unknown ]]; then
+        enter waiting "for a probe on $target, or for its fencing"
+        return
+    elif ! find_qemu; then
+        unpin "$here"
+    elif [[ $elsewhere == no ]]; then
+        if [[ $1 == yes ]] && ! undo_hand_over && [[ $(must_leave) != yes ]]; then
+            enter waiting "the guest may be paused on $here, and libvirt does not resume it"
+            return
+        fi
+        may_unblock || return
+    elif ((doubts++ < 7)); then # libvirt needs half a minute to end a QEMU that was cut off
+        enter waiting "for the end of the QEMU that was to receive the guest"
+        probe_others
+        return
+    fi
+    is_blocked "$2" || return
+    enter unblocking "Pacemaker probes the VM on $here"
+    probe_on "$here"
+}
+
+recover() { # the reason, if there is no marker
+    local reason=$1 sender is_doubtful=no doubts=0 seconds=1
+    while is_alive $$; do pause 0.5; done
+    is_blocked "$1" || return
+    if [[ ! $reason ]]; then { read -r _ && read -r reason; } < "$migrating"; fi
     if [[ ! $reason ]]; then
         reason="the resource agent was killed, or has timed out"
-        forget_old_migrations
-        ask domjobabort "$name"
-        [[ ! -s $migrating.pid ]] || kill -KILL -- "-$(< "$migrating.pid")"
+        enter failed "$reason"
+        libvirt domjobabort "$name"
+        if read -r sender < "$migrating.pid"; then kill_group "$sender"; fi
+        forget_old_migrations "$reason"
     fi
-    never_left || is_doubtful=1
-    ! find_qemu || pin_here
+    never_left || is_doubtful=yes
+    if find_qemu; then pin_here "$reason"; fi
     end_progress
-    while [[ $is_doubtful ]] && is_ours "$1" && ! probe_others; do sleep 1; done
+    if [[ $is_doubtful == yes ]]; then
+        enter searching "the guest may have been handed over: probing the other hosts"
+        while is_blocked "$1" && ! probe_others; do pause 1; done
+    else
+        enter pinned "the guest has not left $here"
+    fi
     unpin "$target"
-    while sleep $pause; is_ours "$1"; do
-        ((pause >= 10)) || ((pause++))
-        is_idle "$here" || continue
-        if [[ ! $is_doubtful ]] || runs_nowhere_else; then
-            [[ $(state) != 'paused (migrating)' ]] || ask resume "$name"
-            must_wait && continue
-        elif ! runs_elsewhere; then
-            continue # for a probe, or for a fencing
-        elif find_qemu && ((doubts++ < 7)); then
-            probe_others # libvirt on the target needs half a minute to end a QEMU that was cut off
-            continue
-        fi
-        find_qemu || unpin "$here"
-        is_ours "$1" && probe "$here"
+    while pause $seconds; is_blocked "$1"; do
+        try_to_unblock $is_doubtful "$1"
+        if ((seconds < 10)); then ((seconds++)); fi
+    done
+    enter recovered "Pacemaker manages the VM again"
+}
+"""
+
+SOURCES["vm/start.sh"] = r"""# -- start ---------------------------------------------------------------------------------------
+
+# Completes `forward` in vms/leases/system_lockspace.py, if its host has died between two renames.
+complete_lockspace_move() {
+    local text pattern=$'\nfile_lockspace_dir = "([^"]+)"'
+    read -rd '' text < /etc/libvirt/qemu-lockd.conf
+    if [[ $'\n'$text =~ $pattern && ! -e ${BASH_REMATCH[1]} ]]; then
+        mv -T "${BASH_REMATCH[1]}-next" "${BASH_REMATCH[1]}"
+    fi
+} 2> /dev/null
+
+# All that may hang on a shared filesystem. It runs as an action of its own, with one deadline.
+prepare_start() {
+    if [[ ! -r $shared_xml ]]; then
+        echo "error: $shared_xml does not exist, or cannot be read"
+        return 1
+    fi
+    complete_lockspace_move
+    if ! prepare_state "$shared_xml"; then
+        echo "ocf-exit-reason:cannot prepare the UEFI or TPM state of $name in $folder"
+        return 1
+    fi
+}
+
+await_libvirt() { # which may be starting or restarting
+    local now end=$((action_began + (action_timeout < 135 ? action_timeout / 3 : 45)))
+    until read_uptime; within $((end - now)) "${VIRSH[@]}" uri &> /dev/null; do
+        is_before $end || return
+        enter waiting "libvirt does not answer"
+        pause 1
     done
 }
+
+# The stock agent deals with a domain that libvirt has already. Sets `output`.
+create_domain() {
+    local status pattern='connect to the hypervisor|domain .* already'
+    capture within "$action_timeout" "$BASH" "$0" prepare-start || return
+    if has_shutdown_order && ! needs_stock && [[ ! -e $status_file && ! -e $definition ]]; then
+        capture within "$action_timeout" "${VIRSH[@]}" create "$shared_xml"
+        status=$?
+        if ((status != 1)) || [[ ! $output =~ $pattern ]]; then return $status; fi
+    fi
+    capture within "$action_timeout" "${stock_starter[@]}" start
+}
+
+# No error is a hard one: a missing XML file may return.
+start() {
+    local sickness output complaint
+    if is_known_to_run; then
+        enter running "the VM runs already"
+        return $OCF_SUCCESS
+    fi
+    read -r sickness 2> /dev/null < "$run/host/no-starts"
+    if [[ $sickness ]] || ! await_libvirt; then
+        if find_qemu; then return $OCF_SUCCESS; fi # a failure would stop it
+        fail "this host cannot start VMs: ${sickness:-libvirt does not answer}"
+    fi
+    write_file "$starting" '' || fail "this host cannot start VMs: $run is full or read-only"
+    create_domain
+    case $? in
+        0) KVMHA_STARTING=$starting await_guest $((deadline - 2)) && complaint='' ;;
+        # The marker stays: libvirt may still be at it.
+        "$TIMED_OUT") fail "$name did not start in $action_timeout s; see start_timeout" ;;
+        *)
+            echo "$output" >&2
+            complaint=$(cause_in "$output")
+            ;;
+    esac
+    remove_files "$starting"
+    if [[ $complaint ]]; then fail "$complaint"; fi
+    watch_for_reboots
+    return $OCF_SUCCESS
+}
+"""
+
+SOURCES["vm/stock.sh"] = r"""# -- The stock agent -----------------------------------------------------------------------------
+# It migrates, and does the work of parameters such as `snapshot`.
+
+readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
+readonly shutdown_order=/etc/systemd/system/resource-agents-deps.target.d/kvmha-libvirt.conf
+export -n OCF_RESKEY_monitor_scripts # `check_guest` runs them
+
+run_stock() { # seconds, action
+    local status
+    within "$1" "$stock" "${@:2}"
+    status=$?
+    if ((status > 100)); then fail "the stock agent has failed with status $status"; fi
+    return $status
+}
+
+meta_data() {
+    local text own='<parameter name="shutdown_timeout">
+<longdesc lang="en">Seconds for the guest to shut down. It is then powered off, within the rest
+of the timeout of the stop.</longdesc>
+<shortdesc lang="en">Time to shut down</shortdesc><content type="integer"/></parameter>
+<parameter name="reboot_timeout">
+<longdesc lang="en">Seconds for which a guest that reboots, or writes much, may fail its
+monitor_scripts.</longdesc>
+<shortdesc lang="en">Time to reboot</shortdesc><content type="integer"/></parameter>
+<parameter name="storage">
+<longdesc lang="en">The storage that the VM needs, as names that ocf:kvmha:StorageWatch knows,
+separated by spaces.</longdesc>
+<shortdesc lang="en">Storage of the VM</shortdesc><content type="string"/></parameter>'
+    text=$(run_stock "$action_timeout" meta-data) || fail "the stock agent gives no metadata"
+    [[ $text =~ (.*)(\</parameters\>.*) ]] || fail "the stock agent's metadata has no parameters"
+    printf '%s\n' "${BASH_REMATCH[1]}$own" "${BASH_REMATCH[2]}"
+}
+
+saves_config() { is_true "$OCF_RESKEY_save_config_on_stop" "$OCF_RESKEY_sync_config_on_stop"; }
+
+# Succeeds if a parameter gives the stock agent work of its own at a start or a monitor.
+needs_stock() {
+    if [[ $uri != qemu:///system* || $OCF_RESKEY_snapshot$OCF_RESKEY_backingfile ]]; then return 0; fi
+    if saves_config; then return 0; fi
+    is_true "${OCF_RESKEY_autoset_utilization_cpu-1}" "$OCF_RESKEY_unset_utilization_cpu" \
+        "${OCF_RESKEY_autoset_utilization_host_memory-1}" \
+        "${OCF_RESKEY_autoset_utilization_hv_memory-1}" \
+        "$OCF_RESKEY_unset_utilization_host_memory" "$OCF_RESKEY_unset_utilization_hv_memory" \
+        "$OCF_RESKEY_start_resources" "$OCF_RESKEY_stateless"
+}
+
+# The stock agent reloads systemd twice for an order at shutdown. That is needed only without
+# kvmha's own: while libvirt is in as_found.
+has_shutdown_order() { [[ -e $shutdown_order || ! -d /run/systemd/system ]]; }
+
+if has_shutdown_order; then
+    readonly stock_starter=(sh -c "systemctl() { :; }; . '$stock'" "$stock")
+else
+    readonly stock_starter=("$stock")
+fi
+
+# That order holds only while this target is active, and a stop of libvirt may have ended it.
+keep_shutdown_order() {
+    if [[ -d /run/systemd/system ]]; then
+        call systemctl start --no-block virt-guest-shutdown.target
+    fi
+}
+
+# All that the stock agent reads from the XML to stop or monitor a VM is in this local file.
+use_local_config() {
+    local config=$markers.xml text="<name>$name</name>"$'\n<emulator>qemu-kvm</emulator>'
+    if saves_config; then return; fi
+    if [[ -s $config ]] || write_file "$config" "$text"; then export OCF_RESKEY_config=$config; fi
+}
+"""
+
+SOURCES["vm/stop.sh"] = r"""# -- stop ----------------------------------------------------------------------------------------
+# A stop that fails gets the host fenced. It fails only if the VM could still write to its disks.
+
+grace=$((action_timeout > 120 ? action_timeout - 60 : action_timeout / 2))
+grace=${OCF_RESKEY_shutdown_timeout:-$grace}
+readonly grace=$((grace < action_timeout - 15 ? grace : action_timeout - 15))
+
+# After a start that has timed out, libvirt could create QEMU at any time. A daemon that is killed
+# cannot: a guest runs only once the daemon tells it to. The other VMs run on.
+cancel_start() {
+    local daemon
+    enter cancelling "a start has not finished"
+    if destroy_domain $((action_timeout < 90 ? action_timeout / 3 : 30)); then return; fi
+    find_daemon || return
+    enter cancelling "libvirt does not answer: killing its process $daemon, which systemd restarts"
+    kill -KILL "$daemon"
+    while is_alive "$daemon"; do
+        is_before "$deadline" || fail "libvirt may still start $name, and cannot be ended"
+        pause 0.2
+    done
+}
+
+request_shutdown() { # in the background: libvirt waits a minute for a guest agent that hangs
+    local mode=$OCF_RESKEY_shutdown_mode
+    if [[ $OCF_RESKEY_snapshot ]] || saves_config; then
+        use_local_config
+        # With this timeout, not even a step of the clock makes the stock agent use force.
+        OCF_RESKEY_CRM_meta_timeout=$((1 << 42)) spawn "$grace" "$stock" stop
+    elif is_true "$OCF_RESKEY_force_stop" || [[ $(fatal_halt) ]]; then
+        spawn 15 "${VIRSH[@]}" destroy "$name"
+    else
+        spawn 70 "${VIRSH[@]}" shutdown "$name" ${mode:+--mode "$mode"}
+    fi
+}
+
+# Ends when QEMU has ended, the guest's time is over, or its storage is lost.
+shut_down() {
+    local request is_accepted
+    while qemu_lives && is_before $((action_began + grace)) && ! storage_is_lost; do
+        enter shutting-down "the guest has $grace s"
+        if [[ $request && ! -d /proc/$request ]]; then
+            if wait "$request"; then is_accepted=1; fi
+            request=''
+        elif [[ ! $request ]]; then
+            read_status_file
+            if [[ ! $is_accepted || $domstatus == crashed* || $domstatus == pmsuspended* ]]; then
+                request_shutdown
+                request=$!
+            fi
+        fi
+        pause 0.5
+    done
+    kill_group "$request"
+}
+
+block_devices() { # that QEMU has open; if that is unknown, those of the domain
+    local - path paths IFS=$'\n'
+    paths=$(open_files "${pids[@]}")
+    set -o noglob
+    if [[ ! $paths ]]; then paths=$status_xml IFS="'"; fi
+    for path in $paths; do
+        if [[ $path == /dev/* && -b $path ]]; then echo "$path"; fi
+    done
+}
+
+# Writes in this host's cache must not reach the disks after the VM has started elsewhere.
+flush_devices() {
+    local output seconds=$action_timeout
+    if storage_is_lost; then seconds=8; fi
+    capture within "$seconds" blockdev --flushbufs "$@"
+    if (($? >= 125)); then fail "writes of $name may still wait for $*"; fi
+}
+
+power_off() {
+    local now devices
+    if storage_is_lost; then
+        enter powering-off "this host has lost $(lost_storage)"
+    else
+        enter powering-off "the guest has not shut down in $grace s"
+    fi
+    mapfile -t devices < <(block_devices)
+    kill -TERM "${pids[@]}" 2> /dev/null # QEMU writes out its caches
+    read_uptime
+    local force=$((now + (deadline - now < 20 ? (deadline - now) / 2 : 10)))
+    while qemu_lives; do
+        if storage_is_lost || ! is_before $force; then kill -KILL "${pids[@]}" 2> /dev/null; fi
+        if storage_is_lost && ! is_before $((now + 8)) && has_thread D; then
+            fail "QEMU of $name is blocked on $(lost_storage)"
+        fi
+        is_before $((deadline + 1)) || fail "QEMU of $name cannot be ended: process ${pids[*]}"
+        pause 0.5
+    done
+    if ((${#devices[@]})); then flush_devices "${devices[@]}"; fi
+    record power-cut
+}
+
+stop() {
+    if [[ -e $starting ]] && ! find_qemu; then cancel_start; fi
+    if find_qemu; then
+        read_status_file
+        if has_unsaved_state; then keep_in_background -n; fi
+        shut_down
+        if qemu_lives; then power_off; else remove_files "$run/power-cut/$name"; fi
+    fi
+    remove_files "$starting"
+    forget_guest
+    # Waits for libvirt to release the disks and the name.
+    if storage_is_lost; then destroy_domain 2; else destroy_domain 15; fi
+    if find_qemu; then fail "QEMU of $name still runs: process ${pids[*]}"; fi
+    # Without libvirt, swtpm may outlive QEMU, and would keep the VM's TPM locked.
+    call pkill -KILL -f "^[^ ]*swtpm socket .*/${name//./\\.}-swtpm\.log"
+    keep_last_state
+    return $OCF_SUCCESS
+}
+"""
+
+SOURCES["vm/storage.sh"] = r"""# -- What StorageWatch and DLM know --------------------------------------------------------------
+
+needs_storage() { [[ " $OCF_RESKEY_storage " == *" $1 "* ]]; }
+
+lost_storage() { # prints the first storage of the VM that this host has given up, or fails
+    local state storage
+    while read -r state storage _; do
+        if [[ $state == lost ]] && needs_storage "$storage"; then
+            echo "$storage"
+            return 0
+        fi
+    done 2> /dev/null < "$run/storage/unreachable"
+    return 1
+}
+
+storage_is_lost() { lost_storage > /dev/null; }
+
+# On any host, in the last two minutes: one host's stall blocks a cluster filesystem everywhere.
+storage_has_stalled() {
+    local storage time
+    while read -r storage time; do
+        if [[ $time ]] && needs_storage "$storage" && is_before $((time + 120)); then return 0; fi
+    done 2> /dev/null < "$run/storage/stalls"
+    return 1
+}
+
+# While DLM recovers, and during announced network work with its last outage.
+locks_may_stall() {
+    local end file status
+    if read -r end < "$run/network-work" && is_before $((end + 480)); then return 0; fi
+    for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
+        if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi
+    done
+    return 1
+} 2> /dev/null
 """

@@ -9,7 +9,7 @@ from kvmha.agents.scripts import script
 
 AGENT = "ocf:kvmha:VirtualDomain"
 STOCK = "ocf:heartbeat:VirtualDomain"
-OWN_PARAMS = ("shutdown_timeout", "storage")
+OWN_PARAMS = ("shutdown_timeout", "reboot_timeout", "storage")
 # Parameters that a running VM does not depend on: they change without a restart.
 LIVE_PARAMS = (
     *OWN_PARAMS,

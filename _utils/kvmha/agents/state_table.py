@@ -1,0 +1,132 @@
+"""All node attributes and marker files of the code that runs unattended.
+
+The reference is generated from this table, and the support report shows the values.
+"""
+
+from __future__ import annotations
+
+from typing import Literal, NamedTuple
+
+from kvmha.agents import state
+
+
+class Entry(NamedTuple):
+    """Capitals in ``name`` are placeholders. The content of a scratch file is never shown."""
+
+    kind: Literal["attribute", "private attribute", "file", "scratch file"]
+    name: str
+    meaning: str
+    writer: str
+    reader: str
+    cleared: str
+    if_deleted: str
+
+
+_VM, _STORAGE, _UPLINK, _WATCHER = "VirtualDomain", "StorageWatch", "UplinkWatch", "the watcher"
+_SAFE, _AGAIN, _BOOT = "safe", "safe: it is written again", "a boot"
+
+# fmt: off
+ENTRIES = (
+    Entry("attribute", f"{state.KEEP}RESOURCE",
+          f"pins a VM: `{state.ARRIVING}`, or the time, target and reason of its failed migration",
+          _VM, "a location rule, the status", "a stop, a move, a lost uplink",
+          "Pacemaker tries the migration again; a VM that is arriving may restart"),
+    Entry("private attribute", f"{state.PROGRESS}RESOURCE", "percent of a migration",
+          _VM, "commands that wait", "the migration's end", _AGAIN),
+    Entry("private attribute", f"{state.CANCEL}RESOURCE", "asks to abort the migration",
+          "a command", _VM, "the next migration", _SAFE),
+    Entry("attribute", f"{state.UNCHECKED}RESOURCE", "time until which guest checks do not count",
+          "`kvmha.suspend_checks`", f"{_VM}, the status", "the same; it expires",
+          "the checks count again once no host has it"),
+    Entry("private attribute", state.STORAGE_REPORT, "the host's report on its storage",
+          _STORAGE, f"{_STORAGE}, {_WATCHER}", "its stop", "the host is no witness meanwhile"),
+    Entry("attribute", f"{state.STORAGE_LOST}STORAGE", "1 while the host has given that storage up",
+          _STORAGE, "location rules", "the storage's return", _AGAIN),
+    Entry("attribute", "terminate", "Pacemaker's own: the host asks to be fenced",
+          _STORAGE, "Pacemaker", "the fencing", "**not safe**: the others rely on the reset"),
+    Entry("private attribute", state.UPLINK_REPORT, "the host's report on its uplinks",
+          _UPLINK, f"{_UPLINK}, {_WATCHER}", "its stop", _AGAIN),
+    Entry("private attribute", f"{state.NO_UPLINK}GROUP", "the VMs of these networks should leave",
+          _UPLINK, f"{_UPLINK}, {_VM}", "the uplink's return", "VMs may return to this host"),
+    Entry("attribute", f"{state.HAS_UPLINK}GROUP", "attracts those VMs meanwhile",
+          f"{_UPLINK} of any host", "location rules", "the uplink's return", _AGAIN),
+    Entry("attribute", state.POWEROFF, "beginning and deadline of a power-off on battery",
+          "`kvmha poweroff`", f"{_WATCHER}, Retry", f"{_WATCHER}, {_BOOT}",
+          "hosts that have not seen it stay on"),
+    Entry("private attribute", f"{state.USED}RESOURCE", "used share of a filesystem",
+          _WATCHER, "the DC's watcher", "Pacemaker's stop", _AGAIN),
+
+    Entry("file", "vms/VM.starting", "libvirt may be starting the VM",
+          _VM, _VM, "the start's end, a stop", "**not safe**: QEMU could appear after a stop"),
+    Entry("file", "vms/VM.migrating",
+          "process of a migration, reason of its failure, process of its recovery",
+          _VM, f"{_VM}, `kvmha.start_vm`", "a success, a probe",
+          "the VM stays blocked until `crm_resource --refresh`"),
+    Entry("file", "vms/VM.migrating.pid", "process that sends the VM",
+          _VM, _VM, "the migration's end", _SAFE),
+    Entry("file", "vms/VM.errors", "errors of the last migration", _VM, _VM, "the next one", _SAFE),
+    Entry("file", "vms/VM.failing",
+          "uptime of the first failed check and of the last busy writing; bytes written by then",
+          _VM, _VM, "a check that passes, a stop", "the guest's time begins again"),
+    Entry("file", "vms/VM.rebooted", "uptime of the guest's last reboot",
+          _VM, _VM, "a stop", "a slow boot counts as a hang"),
+    Entry("file", "vms/VM.agent", "the guest has had a guest agent", _VM, _VM, "a stop", _AGAIN),
+    Entry("file", "vms/VM.serial", "date of the serial log, the same as uptime, uptime of the look",
+          "the guest check", "the same", "a stop", _AGAIN),
+    Entry("file", "vms/.reboot-listener", "process that notes reboots", _VM, _VM, _BOOT, _SAFE),
+    Entry("file", "vms/VM.local", "the VM was started with UEFI or TPM state on this host",
+          _VM, _VM, "a stop", "that state is saved at the next start here"),
+    Entry("scratch file", "vms/VM.nvram", "the UEFI variables that were saved last",
+          _VM, f"{_VM}, the plan", "a stop", _AGAIN),
+    Entry("scratch file", "vms/VM.flushed", "lock and time of the flush of UEFI and TPM state",
+          _VM, _VM, _BOOT, "a second process flushes too"),
+    Entry("scratch file", "vms/VM.lock", "lock for moving UEFI and TPM state",
+          _VM, _VM, _BOOT, "**not safe** during a move"),
+    Entry("scratch file", "vms/VM.xml", "the VM's name", _VM, "the stock agent", _BOOT, _AGAIN),
+    Entry("scratch file", "vms/VM.cib", "copy of the CIB", _VM, "a simulation", "its end", _SAFE),
+    Entry("file", "stalled/VM", "uptime until which a stall excuses the guest",
+          f"jobs, {_VM}", "the guest check", "it expires", "a stalled guest may be restarted"),
+    Entry("file", "stalled/.VM.held", "unless empty, a job needs the guest paused",
+          "jobs", _VM, "the job, a stop", "**not safe**: the guest could write to a stale disk"),
+    Entry("file", "power-cut/VM", "time of a forced stop", _VM, "reports", "a clean stop", _SAFE),
+    Entry("file", "failed-migration/VM", "time of a restart after a failed migration",
+          _VM, "reports", _BOOT, _SAFE),
+    Entry("file", "serial-log-closed/VM", "the serial check is off",
+          _VM, _WATCHER, "a stop", _AGAIN),
+    Entry("file", "storage/state", "what the monitors have seen; the agent is started",
+          _STORAGE, f"{_STORAGE}, kvmha-boot", "its stop", "Pacemaker restarts the agent"),
+    Entry("file", "storage/unreachable", "stalled and lost storage",
+          _STORAGE, f"{_VM}, the status", "the storage's return", _AGAIN),
+    Entry("file", "storage/stalls", "uptime of each storage's last stall on any host",
+          _STORAGE, _VM, "its stop", "a guest that has just stalled may be restarted"),
+    Entry("scratch file", "storage/probes/DISK", "process and result of a read",
+          _STORAGE, _STORAGE, "its stop", _AGAIN),
+    Entry("file", "uplinks/started", "the agent is started",
+          _UPLINK, _UPLINK, "its stop", "Pacemaker restarts the agent"),
+    Entry("file", "uplinks/state", "what the monitors have seen",
+          _UPLINK, _UPLINK, _BOOT, "**not safe** during a loss: its verdict would stay"),
+    Entry("file", "uplinks/reports", "the reports of all hosts",
+          _UPLINK, f"{_WATCHER}, {_VM}", _BOOT, "it is written at the next change"),
+    Entry("file", "retry/active", "the agent is started",
+          "Retry", "Retry", "its stop", "Pacemaker restarts the agent"),
+    Entry("file", "retry/RESOURCE.rest", "uptime of a failed resource's last action",
+          "Retry", "Retry", _BOOT, "the pause begins again"),
+    Entry("file", "retry/RESOURCE.pushed", "uptime at which the VM pushed others aside",
+          "Retry", "Retry", _BOOT, "it may do so again at once"),
+    Entry("file", "boot/hold", "sbd and corosync refuse to start",
+          "kvmha-boot", "systemd", "the return of network and disks", _AGAIN),
+    Entry("file", "boot/reason", "why the cluster services wait",
+          "kvmha-boot", f"{_WATCHER}, the status", "their start", _AGAIN),
+    Entry("file", "network-work", "uptime at which announced network work ends",
+          "`kvmha.network_work`", f"kvmha-network-work, {_VM}", "the same command; it expires",
+          "the announcement ends on this host"),
+    Entry("scratch file", "kvmha-network-work", "the program of that service",
+          "`kvmha.network_work`", "systemd", _BOOT, "the service cannot restart"),
+    Entry("file", "powering-off", "the power-off that this host takes part in",
+          f"`kvmha poweroff`, {_WATCHER}", "the same", _BOOT, "**not safe** during a power-off"),
+    Entry("file", "filling/RESOURCE", "used share of a filesystem that runs full",
+          _WATCHER, _WATCHER, "free space", _AGAIN),
+    Entry("file", "io-paused/VM", "when an I/O error last held the VM",
+          _WATCHER, _WATCHER, "a minute of running", _AGAIN),
+)
+# fmt: on

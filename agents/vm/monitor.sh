@@ -1,0 +1,77 @@
+# -- monitor -------------------------------------------------------------------------------------
+# While QEMU lives, only a definite answer fails it. A healthy VM costs no program (ADR 81).
+
+# Prints yes, no or unknown. A restart of libvirt cuts its connections, and virsh then denies the
+# domain, so that answer must last.
+libvirt_has_domain() {
+    local now output
+    read_uptime
+    local end=$((now + (action_timeout < 45 ? action_timeout / 3 : 15)))
+    while true; do
+        capture call "${VIRSH[@]}" domstate "$name"
+        case $?:$output in
+            '0:shut off'* | 1:*'failed to get domain'*) ;;
+            0:*) echo yes; return ;;
+            *) echo unknown; return ;;
+        esac
+        if ! is_before $end || ! qemu_lives; then break; fi
+        pause 1
+    done
+    echo no
+}
+
+fail_if_halted() {
+    local halt
+    read_status_file
+    if [[ $domstatus == running* && $domstatus != *failed ]]; then return; fi # saves a process
+    halt=$(fatal_halt)
+    if [[ $halt ]]; then fail "$halt"; fi
+}
+
+monitor_guest() {
+    local passed complaint excuse
+    watch_for_reboots
+    check_guest $((deadline - 2))
+    if [[ $passed == yes ]]; then
+        remove_files "$failing"
+        return $OCF_SUCCESS
+    fi
+    find_qemu || return $OCF_NOT_RUNNING
+    fail_if_halted
+    if [[ $passed == unknown ]]; then
+        excuse="QEMU lives"
+    else
+        excuse=$(reason_to_wait "$complaint")
+    fi
+    if [[ ! $excuse ]]; then fail "$complaint"; fi
+    enter excused "$complaint, but $excuse: not restarted"
+    return $OCF_SUCCESS
+}
+
+monitor() {
+    local output known=yes
+    if needs_stock; then # it updates the utilization, for example
+        use_local_config
+        capture call "$stock" monitor
+    fi
+    if ! is_known_to_run; then
+        if find_qemu; then known=$(libvirt_has_domain); fi
+        if ! qemu_lives; then
+            if ((interval)); then enter down "QEMU of $name has ended"; fi
+            return $OCF_NOT_RUNNING
+        fi
+    fi
+    case $known in
+        no) fail "QEMU of $name runs as process ${pids[*]}, but libvirt does not know it" ;;
+        unknown) enter running "QEMU lives, but libvirt does not answer" ;;
+    esac
+    fail_if_halted
+    if has_unsaved_state; then keep_in_background -n; fi
+    flush_in_background
+    if guest_waits; then
+        if ((interval)); then detach resume_until_next_monitor; fi # a probe resumes nothing
+        return $OCF_SUCCESS
+    fi
+    if ((interval > 2 * RETRY)); then detach resume_until_next_monitor; fi
+    monitor_guest
+}
