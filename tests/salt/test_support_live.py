@@ -25,3 +25,4 @@ def test_the_report_has_all_that_a_helper_needs_and_waits_for_nobody_long(salt):
     assert "msgwait 30s = 2 * watchdog 15s" in text, "what follows from it"
     assert "ha-host2, ha-host3: its minion does not respond" in text, "the plan"
     assert "ha-host1: corosync is not running" in text, "the status"
+    assert re.search(r"== Agents on ha-host1\nuptime: .*\njournal:", text, re.DOTALL)

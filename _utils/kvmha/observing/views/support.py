@@ -64,6 +64,7 @@ def text(
         "Derived values": "\n".join(content.get("derived", ())),
         "Plan: what a deployment would do": content.get("plan", ""),
         "Status": content.get("status", ""),
+        **{f"Agents on {node}": "\n".join(it) for node, it in content.get("agents", {}).items()},
     }
     body = "\n\n".join(f"== {title}\n{part.rstrip()}" for title, part in parts.items() if part)
     head = f"kvmha support report, {utc(now)}\n{_REPLACED if anonymous else _NAMED}"

@@ -11,6 +11,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.jobs import system_gather
 from kvmha.jobs import system_silence as silence
 from kvmha.jobs.system_nodes import SILENT, Nodes, Wait, is_silent
+from kvmha.observing.facts import system_agents
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.observing.facts.figures import Figures
 from kvmha.observing.facts.snapshot import Snapshot
@@ -107,7 +108,9 @@ def support(
         for node, it in answers.items()
     }
     versions |= {node: None for node, it in answers.items() if it == SILENT}
-    return views_support.facts(cluster, master.document(spec), versions)
+    reports = nodes.try_each([node for node, it in versions.items() if it], system_agents.report)
+    agents = {node: [it.reason] if isinstance(it, Unknown) else it for node, it in reports.items()}
+    return views_support.facts(cluster, master.document(spec), versions) | {"agents": agents}
 
 
 def host_figures(master: Master) -> dict[str, Figures]:
