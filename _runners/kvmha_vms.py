@@ -236,6 +236,29 @@ def console(name: str, screenshot: str = "", minion: str = "") -> dict[str, Any]
     return view(__opts__, __context__, "console", shown, minion, vm=name, screenshot=screenshot)
 
 
+@typed
+def suspend_checks(
+    name: str | list[str], duration: str | int = "1h", test: bool = False, minion: str = ""
+) -> dict[str, Any]:
+    """Ignore failed guest checks of VMs for a while. A crash or a host failure still restarts them.
+
+    :param name: Name of the VM, or several separated by commas.
+    :param duration: Time from now, up to ``24h``. ``0`` ends the suspension. Default: ``1h``.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.suspend_checks web1 duration=2h
+    """
+    from kvmha.operations.vm_checks import system_master as vm_checks
+
+    options = {"vms": names_in(name), "duration": str(duration)}
+    return _job("suspend_checks", vm_checks.suspend, minion, test=test, **options)
+
+
 def _job(
     function: str, work: Callable[..., dict[str, Any]], minion: str, **options: Any
 ) -> dict[str, Any]:

@@ -565,7 +565,7 @@ kvmha:
         $type: text
         $default: --auto-converge
         $help: Options for 'virsh migrate'. The default slows down a guest that changes its memory faster
-          than it can be sent. For example "--auto-converge --p2p --tunnelled".
+          than it can be sent. Options for post-copy are ignored. For example "--auto-converge --p2p --tunnelled".
       limit:
         $name: Limit
         $type: number

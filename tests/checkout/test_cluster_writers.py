@@ -23,6 +23,8 @@ EXCEPTIONS = {
     "resources/system.py:_apply_to_file": "a CIB in a file",
     "resources/transition/system_migrations.py:_attribute": "private attributes, outside the CIB",
     "notifications/system_space.py:_update": "a private attribute, which is not in the CIB",
+    "operations/vm_checks/system_node.py:apply": "a transient attribute that no rule reads",
+    "agents/state_table.py": "advice for people; it runs no program",
     "agents/embedded.py": "the agents, which Pacemaker runs",
     "resources/agents/system_switch.py": "detached, so that its holds end if the minion dies",
     "resources/agents/system.py:apply": "repeats the probes that found no agent",

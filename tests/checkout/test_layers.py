@@ -186,7 +186,7 @@ def imports_from(folder: str) -> set[str]:
 
 def test_the_library_for_pacemaker_imports_none_of_its_users():
     ours = {name.split(".")[1] for name in imports_from("pacemaker") if name.startswith("kvmha.")}
-    assert ours == {"core", "schema", "pacemaker"}
+    assert ours == {"agents", "core", "schema", "pacemaker"}
 
 
 def test_observing_goes_from_facts_to_problems_to_views():

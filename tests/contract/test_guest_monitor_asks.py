@@ -12,6 +12,7 @@ import time
 
 import pytest
 
+from kvmha.core.wait import eventually
 from kvmha.pillar import load
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms import system_stalls as stalls
@@ -109,6 +110,27 @@ def test_silence_is_told_with_its_length(asked, log):
     code, output = asked(serial={"max_age": "30s"})
     assert code == 1 and output.startswith("silent on its serial line for ")
     assert 99 <= int(output.split()[-2]) <= time.time() - last
+
+
+@pytest.mark.parametrize(("step", "max_age", "status"), [(3600, "60s", 0), (-3600, "1s", 1)])
+@pytest.mark.parametrize("has_written", [False, True])
+def test_a_step_of_the_clock_changes_no_verdict(asked, log, step, max_age, status, *, has_written):
+    (log.parent.parent / "vms").mkdir()
+    os.utime(log, (time.time() - 2,) * 2)
+    assert asked(serial={"max_age": "60s"})[0] == 0
+    if has_written:
+        log.touch()
+    clock = f'printf() {{ builtin printf -v "$2" %s $(($(date +%s) + {step})); }}'
+    eventually(
+        lambda: "" if asked(clock, serial={"max_age": max_age})[0] == status else "no", timeout=30
+    )
+
+
+@pytest.mark.usefixtures("log")
+def test_a_check_that_cannot_be_run_is_no_failure_of_the_guest(asked):
+    broken = "stat() { return 126; }; timeout() { return 126; }"
+    for check in ({"serial": {}}, {"http": {"url": "http://127.0.0.1/"}}):
+        assert asked(broken, **check) == (126, "this host cannot run the check")
 
 
 def test_guest_that_speaks_within_the_timeout_is_alive(asked, log):

@@ -8,6 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from kvmha.agents.state import KEEP
 from kvmha.core import files, limits, secrets, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.memo import once
@@ -16,7 +17,6 @@ from kvmha.core.wait import eventually
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import history, masking
 from kvmha.pacemaker.cib import patch as cib_patch
-from kvmha.pacemaker.cib.history import KEEP
 
 NOT_RUNNING_HERE = "Pacemaker does not run on this node"
 _START_HINT = "start it: salt NODE state.apply kvmha.node.running, or systemctl start pacemaker"

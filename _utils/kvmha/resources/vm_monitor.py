@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvmha.core.values import whole_seconds
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
@@ -12,7 +13,10 @@ def params(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
     The agent takes paths of programs, without arguments: one is written for each VM. A start
     and the end of a migration wait until it succeeds (resource-agents, heartbeat/VirtualDomain).
     """
-    return {"monitor_scripts": path(spec, vm)}
+    values = {"monitor_scripts": path(spec, vm)}
+    if vm.monitor and vm.monitor.reboot_timeout is not None:
+        values["reboot_timeout"] = str(whole_seconds(vm.monitor.reboot_timeout))
+    return values
 
 
 def path(spec: ClusterSpec, vm: Vm) -> str:

@@ -25,7 +25,11 @@ _HEAD = """\
 # Asks the guest of {vm} whether it works: ends with 0 if it does, else it says what does not.
 # Written by kvmha, which writes over changes; run by VirtualDomain as its monitor_scripts.
 export LC_ALL=C
-end=$((SECONDS + {timeout}))
+run=${{KVMHA_RUN:-/run/kvmha}}
+
+read_uptime() {{ IFS=. read -r now _ < /proc/uptime; }}  # the clock may jump
+read_uptime
+began=$now end=$((now + {timeout}))
 
 checks() {{
 {checks}
@@ -42,17 +46,28 @@ agent() {  # domain
 """,
     "serial": r"""
 serial() {  # file, seconds
-    local last now
+    local date clock written last_date last_written last_look vm=${1%/*}
+    local memory=$run/vms/${vm##*/}.serial
     lacks /serial.log && return
     why="$1 cannot be read"
-    last=$(stat --format=%Y "$1" 2> /dev/null) || return
+    [[ -e $1 ]] || return
+    date=$(stat --format=%Y "$1" 2> /dev/null) || { is_unknown=1; return 1; }
     why="silent on its serial line since its first start"
     [[ -s $1 ]] || return
     why="silent on its serial line since its start"
     [[ $1 -nt $KVMHA_STARTING ]] || return  # during a start, a file as old as that start
-    printf -v now '%(%s)T' -1
-    why="silent on its serial line for $((now - last)) s"
-    ((now - last <= $2))
+    printf -v clock '%(%s)T' -1
+    read_uptime
+    written=$((now - clock + date))
+    read -r last_date last_written last_look 2> /dev/null < "$memory"
+    if [[ $last_look && $date == "$last_date" ]]; then
+        written=$last_written
+    elif ((written > now || (last_look && written < last_look - 2))); then
+        written=$now  # the clock has jumped
+    fi
+    echo "$date $written $now" 2> /dev/null > "$memory"
+    why="silent on its serial line for $((now - written)) s"
+    ((now - written <= $2))
 }
 """,
     "tcp": r"""
@@ -68,6 +83,7 @@ http() {  # host, port, path, text
     answer=$(within bash -c 'exec 3<> "/dev/tcp/$0/$1" || exit
         printf "GET %s HTTP/1.0\r\nHost: %s\r\nConnection: close\r\n\r\n" "$2" "$0" >&3
         head --bytes=65536 <&3 | tr --delete "\0"' "$1" "$2" "$3" 2> /dev/null)
+    note_status $?
     [[ $answer == HTTP/* ]] || return
     why="http://$1:$2$3 answers ${answer%%[$'\r\n']*}"
     [[ $answer =~ ^HTTP/[0-9.]+\ [123] ]] || return
@@ -84,36 +100,46 @@ lacks() {{  # device: one that was added while the VM runs is checked from its n
 """
 _WITHIN = r"""
 within() {  # program: at most as long as is left, and never for ever
-    timeout $((SECONDS < end ? end - SECONDS : 1)) "$@"
+    read_uptime
+    timeout $((now < end ? end - now : 1)) "$@"
+    note_status $?
+}
+
+note_status() {  # of a program, which may not have run at all
+    if (($1 >= 125)); then is_unknown=1; fi
+    return "$1"
+}
 }
 """
 _STALLED = """
 stalled() {{  # by a job of kvmha, during this check or just before it
-    local over now
-    read -r over 2> /dev/null < "${{KVMHA_RUN:-/run/kvmha}}/stalled/{vm}" || return
-    read -r now _ < /proc/uptime
-    ((${{now%.*}} - SECONDS <= over + {recovery})) && why+=", but a job of kvmha has stalled it"
+    local over
+    read -r over 2> /dev/null < "$run/stalled/{vm}" || return
+    ((began <= over + {recovery})) && why+=", but a job of kvmha has stalled it"
 }}
 """
 _UNASKED = """
 unasked() {{  # the way to the agent is through libvirt, which is away, busy or has just started
-    local started now asked=$SECONDS
+    local started clock asked=$now
     [[ $why == "the guest agent "* ]] || return
     # Unlike domstate, dumpxml queues for the same threads of libvirt as a command for the agent.
     if timeout 10 virsh --quiet --connect qemu:///system dumpxml {vm} > /dev/null 2>&1; then
-        end=$((2 * SECONDS - asked + 1))  # the queue may have cleared only now
+        read_uptime
+        end=$((2 * now - asked + 1))  # the queue may have cleared only now
         agent {vm} && why="the guest agent answers late" && return
         started=$(stat --format=%Y /run/libvirt/qemu/driver.pid 2> /dev/null) || return
-        printf -v now '%(%s)T' -1
-        ((started <= now && now - SECONDS <= started + {recovery})) || return
+        printf -v clock '%(%s)T' -1
+        ((started <= clock && clock - (now - began) <= started + {recovery})) || return
     fi
     why="libvirt cannot ask the guest agent now"
 }}
 """
 _TAIL = """
-until checks; do
-    if ((SECONDS >= end)); then
+until is_unknown=''; checks; do
+    read_uptime
+    if ((now >= end)); then
         status=1
+        if [[ $is_unknown ]]; then status=126 why="this host cannot run the check"; fi
         if [[ ! $KVMHA_STARTING ]] && {excuses}; then status=0; fi
         echo "$why"
         exit $status

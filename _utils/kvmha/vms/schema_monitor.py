@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, part
+from kvmha.schema.fields import field, optional_field, part
 
 _URL = re.compile(r"http://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)?")
 
@@ -58,6 +58,11 @@ class Monitor:
         default=20_000,
         minimum=1000,
         example="20s",
+    )
+    reboot_timeout: int | None = optional_field(
+        "duration",
+        "How long a guest that reboots, or writes much, may fail its checks. Default: 30min.",
+        example="1h",
     )
 
 

@@ -13,7 +13,7 @@ from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.system_guest import Guest
 
 _IO_ERROR = "paused (I/O error)"
-_RESUMABLE = (_IO_ERROR, "paused (user)", "paused (watchdog)", "paused (unknown)")
+_RESUMABLE = (_IO_ERROR, *(f"paused ({it})" for it in ("user", "watchdog", "unknown", "api error")))
 _RETRY_SECONDS = 2.0  # for QEMU to repeat the failed writes
 
 

@@ -6,10 +6,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.agents.state import ARRIVING, KEEP, UNCHECKED
 from kvmha.core import printable
 
-# With a resource's id, the node attribute that pins it: ARRIVING, or "TIME TARGET REASON".
-KEEP, ARRIVING = "kvmha-keep-", "arriving"
 _MEMBERS = "status/node_state[@join='member'][@crmd='online' or @crmd > 0]"
 _PINS = f"{_MEMBERS}/transient_attributes/*/nvpair[starts-with(@name, '{KEEP}')]"
 _PENDING = "-1"
@@ -56,6 +55,14 @@ class Activity:
         """Return ``web1 is starting on ha-host1``."""
         where = f"from {self.node} to {self.target}" if self.target else f"on {self.node}"
         return f"{self.resource.removeprefix('vm-')} is {self.state} {where}"
+
+
+def suspended_checks(root: Any, now: float) -> dict[str, int]:
+    """Return the resources whose guest checks are suspended at ``now``, each with the end."""
+    xpath = f"{_MEMBERS}/transient_attributes/*/nvpair[starts-with(@name, $name)][@value > $now]"
+    pairs = root.xpath(xpath, name=UNCHECKED, now=now)
+    ends = ((it.get("name").removeprefix(UNCHECKED), int(float(it.get("value")))) for it in pairs)
+    return dict(sorted(ends))
 
 
 def pins(root: Any) -> dict[tuple[str, str], str]:

@@ -149,6 +149,7 @@ def marks(root: Any, desired: Any = None, now: float = 0.0) -> tuple[Mark, ...]:
         *_hold_marks(configuration, now),
         *_transient_marks(root),
         *_pins(root),
+        *_suspensions(root, now),
     )
 
 
@@ -268,6 +269,14 @@ def _pins(root: Any) -> Iterator[Mark]:
         yield Mark(
             where, "MIGRATION_FAILED", item.text(), item.resource, detail, "", "", lasting=False
         )
+
+
+def _suspensions(root: Any, now: float) -> Iterator[Mark]:
+    for resource, end in history.suspended_checks(root, now).items():
+        vm, where = resource.removeprefix("vm-"), f"cib:status/unchecked/{resource}"
+        detail = f"until {utc(end)}, or until: salt-run kvmha.suspend_checks {vm} duration=0"
+        event = f"the guest checks of {vm} are suspended"
+        yield Mark(where, "CHECKS_SUSPENDED", event, "", detail, "", "", lasting=False)
 
 
 # --- constraints -------------------------------------------------------------------------------

@@ -66,7 +66,7 @@ class Migration:
     options: str = field(
         "text",
         "Options for `virsh migrate`. The default slows down a guest that changes its memory "
-        "faster than it can be sent.",
+        "faster than it can be sent. Options for post-copy are ignored.",
         default="--auto-converge",
         example="--auto-converge --p2p --tunnelled",
     )

@@ -1,0 +1,47 @@
+"""The job of ``salt-run kvmha.suspend_checks``."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
+
+from kvmha.calls.system_node_calls import vms_named
+from kvmha.core.errors import KvmhaError
+from kvmha.core.values import milliseconds, whole_seconds
+from kvmha.jobs.system_focus import Focus
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import BASIC
+from kvmha.operations.vm_checks import system_node
+from kvmha.salt_adapter.system_salt_master import Master
+
+_LONGEST_SECONDS = 24 * 3600
+
+
+def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) -> dict[str, Any]:
+    """Suspend the guest checks of ``vms`` for ``duration`` from now; 0 resumes them."""
+    vms_named(master.cluster(None)[1], vms)
+    work = partial(_work, vms=tuple(vms), seconds=_seconds(duration))
+    title, focus = f"the checks of {', '.join(vms)}", Focus(tuple(vms), any_node=True)
+    return run(master, title, work, test=test, needs=BASIC, focus=focus)
+
+
+def _seconds(duration: str) -> int:
+    try:
+        seconds = whole_seconds(milliseconds(duration))
+    except ValueError:
+        text = f"duration: {duration!r} is not a number with a unit"
+        raise KvmhaError(text, hint="for example duration=30min or duration=2h") from None
+    if seconds > _LONGEST_SECONDS:
+        hint = "use duration=24h at most, or remove the VM's monitor from the pillar"
+        raise KvmhaError(f"duration: {duration} is more than a day", hint=hint)
+    return seconds
+
+
+def _work(job: Job, vms: tuple[str, ...], seconds: int) -> Work:
+    leader = job.leader(preferring=job.hosts(vms))
+    if not (todo := job.ask(leader, system_node.plan, vms, seconds)):
+        return Work(notes=todo.notes)
+    act = partial(job.ask, leader, system_node.apply, vms, seconds)
+    return Work([Step(todo, act, f"{'suspending' if seconds else 'resuming'} the checks")])

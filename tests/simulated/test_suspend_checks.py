@@ -1,0 +1,22 @@
+"""The master's side of kvmha.suspend_checks; tests/contract has that of the nodes."""
+
+from __future__ import annotations
+
+
+def test_it_is_previewed_refuses_wrong_times_and_can_be_ended(site_with, changed):
+    site = site_with()
+    site.document = changed(site.document, {"vms[0].monitor": {"tcp": {"host": "a", "port": 1}}})
+    assert site.type("deploy").status == 0
+
+    def says(arguments, status=0):
+        outcome = site.type(f"suspend_checks {arguments}")
+        assert outcome.status == status, outcome.problems
+        return str(outcome.answer)
+
+    assert "not a number with a unit" in says("web1 duration=30", 1)
+    assert "more than a day" in says("web1 duration=25h", 1)
+    assert "no VM 'web'" in says("web", 1)
+    assert "suspend its checks for 60min" in says("web1 test=True")
+    assert "are not suspended" in says("web1 duration=0")
+    assert "are suspended until" in says("web1 duration=2h")
+    assert "count again" in says("web1 duration=0")
