@@ -2,33 +2,41 @@
 
 # The rank of a device is the highest of those below it, so a container's veth hides no dead card.
 # Without a link it is one less.
-readonly NO_UPLINK=0 VIRTUAL=2 CARD=4
+readonly ISOLATED=0 VIRTUAL=2 CARD=4
 readonly net=$KVMHA_ROOT/sys/class/net
 
 has_link() { ((rank == VIRTUAL || rank == CARD)); }
 
-read_file() { value=''; read -r value 2> /dev/null < "$1"; }
+read_value() { # file; sets `value`
+    value=''
+    read -r value 2> /dev/null < "$1"
+}
 
 # Sets `below` and `bond_of` for Open vSwitch. They stay as they are while its database is away.
 read_switch() {
-    local text line bridge port name first IFS=$'\n'
-    [[ -S ${OVS_RUNDIR:-/run/openvswitch}/db.sock ]] || return
-    text=$(ovs-vsctl --timeout=5 show 2> /dev/null) || return
+    local text lines line bridge port name first
+    if [[ ! -S ${OVS_RUNDIR:-/run/openvswitch}/db.sock ]]; then return; fi
+    if ! text=$(call ovs-vsctl --timeout=5 show 2> /dev/null); then
+        enter_for /switch blind "Open vSwitch does not respond; its last known ports are watched"
+        return
+    fi
+    leave_for /switch "Open vSwitch responds again"
     below=() bond_of=()
-    for line in ${text//\"/}; do
+    split_lines "${text//\"/}"
+    for line in "${lines[@]}"; do
         case $line in
             *'  Bridge '*) bridge=switch:${line##* } ;;
             *'  Port '*) port=${line##* } first='' ;;
             *'  Interface '*)
                 name=${line##* }
                 below[$bridge]+=" $name"
-                [[ ! $first ]] || bond_of[$first]=$port bond_of[$name]=$port
+                if [[ $first ]]; then bond_of[$first]=$port bond_of[$name]=$port; fi
                 first=$name
                 ;;
             *'  type: internal' | *'  type: patch')
                 below[$bridge]=${below[$bridge]% *} below[$name]=$bridge
                 ;;
-            *'  options: {peer='*) line=${line#*=} && below[$bridge]+=" ${line%%[,\}]*}" ;;
+            *'  options: {peer='*) line=${line#*=} below[$bridge]+=" ${line%%[,\}]*}" ;;
         esac
     done
 }
@@ -37,7 +45,7 @@ list_lower() { # sets `lower`: the ports of a bridge, the members of a bond, the
     local - path
     set +o noglob
     for path in "$net/$1"/lower_*; do
-        [[ ! -L $path || -e $path/tun_flags ]] || lower+=" ${path##*/lower_}"
+        if [[ -L $path && ! -e $path/tun_flags ]]; then lower+=" ${path##*/lower_}"; fi
     done
 }
 
@@ -46,64 +54,68 @@ list_network() { # sets `lower`
     local file=$KVMHA_ROOT/run/libvirt/network/$1.xml text
     local forwards="<forward [^>]*mode='(bridge|private|vepa)'"
     local device="<(bridge name|interface dev)='([^']+)'(.*)"
-    [[ -r $file ]] || file=$KVMHA_ROOT/etc/libvirt/qemu/networks/$1.xml
+    if [[ ! -r $file ]]; then file=$KVMHA_ROOT/etc/libvirt/qemu/networks/$1.xml; fi
     read -r -d '' text 2> /dev/null < "$file"
-    [[ $text =~ $forwards ]] || return
+    if [[ ! $text =~ $forwards ]]; then return; fi
     while [[ $text =~ $device ]]; do
         lower+=" ${BASH_REMATCH[2]}" text=${BASH_REMATCH[3]}
     done
 }
 
 rate_all() { # devices, the devices above them, their bond if any; sets `rank`
-    local device bond best=$NO_UPLINK
+    local device bond best=$ISOLATED
     for device in $1; do
         rate "$device" "$2"
         bond=${3:-${bond_of[$device]}}
-        [[ ! $bond ]] || has_link || note_fault "member=$bond=$device"
-        ((rank < best)) || best=$rank
+        if [[ $bond ]] && ! has_link; then note_fault "member=$bond=$device"; fi
+        if ((rank > best)); then best=$rank; fi
     done
     rank=$best
 }
 
 rate() { # device or network:NAME, the devices above it; sets `rank`
     local lower=${below[$1]} path=$net/$1 value
-    rank=$NO_UPLINK
-    [[ "$2 " != *" $1 "* ]] || return # patch ports lead back
-    [[ $1 != network:* ]] || list_network "${1#*:}"
-    [[ ! $lower ]] || { rate_all "$lower" "$2 $1"; return; }
-    [[ -d $path && ! -e $path/tun_flags ]] || return # a guest's tap always has a carrier
+    rank=$ISOLATED
+    if [[ "$2 " == *" $1 "* ]]; then return; fi # patch ports lead back
+    if [[ $1 == network:* ]]; then list_network "${1#*:}"; fi
+    if [[ $lower ]]; then
+        rate_all "$lower" "$2 $1"
+        return
+    fi
+    if [[ ! -d $path || -e $path/tun_flags ]]; then return; fi # a guest's tap always has a carrier
     list_lower "$1"
     if [[ -e $path/device ]]; then
         rank=$CARD
     elif [[ $lower && -d $path/bonding ]]; then
         rate_all "$lower" "$2 $1" "$1"
         # A bond without link monitoring stays with a dead member.
-        read_file "$path/bonding/active_slave"
-        [[ ! $value ]] || rate "$value" "$2 $1"
+        read_value "$path/bonding/active_slave"
+        if [[ $value ]]; then rate "$value" "$2 $1"; fi
     elif [[ $lower || -d $path/bridge ]]; then
         rate_all "$lower" "$2 $1"
     else
         rank=$VIRTUAL
     fi
-    has_link || return
-    read_file "$path/bonding_slave/mii_status"
-    [[ $value == down ]] || read_file "$path/carrier"
-    [[ $value == 1 ]] || ((rank--))
+    if ! has_link; then return; fi
+    read_value "$path/bonding_slave/mii_status"
+    if [[ $value != down ]]; then read_value "$path/carrier"; fi
+    if [[ $value != 1 ]]; then ((rank--)); fi
 }
 
 # Sets `lacks` of a network. Having no uplink at all is a loss only if this host has had one, or
 # another host has a card in it.
 examine() {
     local rank
-    [[ ! ${lacks[$1]} ]] || return
+    if [[ ${lacks[$1]} ]]; then return; fi
     rate "$1" ''
     lacks[$1]=no
-    ((rank == NO_UPLINK)) || had[$1]=1
-    ((rank <= VIRTUAL)) || report+=",card=$1"
-    ! has_link && [[ ${had[$1]} || ${reports[*]} == *",card=$1,"* ]] || return
+    if ((rank != ISOLATED)); then had[$1]=1; fi
+    if ((rank > VIRTUAL)); then report+=",card=$1"; fi
+    if has_link; then return; fi
+    if [[ ! ${had[$1]} && ${reports[*]} != *",card=$1,"* ]]; then return; fi
     lacks[$1]=yes
     # A host that never had the device may be one that its VMs avoid.
-    [[ ! ${had[$1]} && ! -d $net/$1 ]] || note_fault "down=$1"
+    if [[ ${had[$1]} || -d $net/$1 ]]; then note_fault "down=$1"; fi
 }
 
 note_fault() { began[$1]=${began[$1]:-$now} seen[$1]=$now; }

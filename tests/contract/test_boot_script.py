@@ -21,13 +21,16 @@ from kvmha.resources import desired
 
 # Each pause between two rounds runs the next of the test's events; without one, the script ends.
 STANDINS = r"""
+timeout() { "${@:3}"; }
+logger() { echo "${*: -1}" >> journal; }
 systemctl() {
     local unit=${*: -1}
+    [[ ! -e silent ]] || return 1
     case $* in
         *is-enabled*)
             [[ -e $unit ]] && cat "$unit" && return 1
             [[ $1 == --quiet ]] || echo enabled ;;
-        *is-active*) [[ -e active ]] ;;
+        *is-active*) [[ -e active ]] || return 3 ;;
         *is-failed*) return 1 ;;
         *start\ pacemaker*) echo start >> log; [[ ! -e broken && ! -e $hold ]] && : > active ;;
     esac

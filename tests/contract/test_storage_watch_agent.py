@@ -69,12 +69,13 @@ def test_a_host_whose_filesystem_has_shut_down_asks_for_fencing(hosts, sound, de
     assert hosts.having("terminate") == ["b"]
 
 
-def test_short_stalls_do_not_add_up(hosts):
+@pytest.mark.parametrize(("fault", "calm"), [(Hosts.hang, 5), (Hosts.fail, 30)])
+def test_short_stalls_and_rare_errors_do_not_add_up(hosts, fault, calm):
     for _ in range(3):
-        hosts.fail("a")
+        fault(hosts, "a")
         hosts.wait(25)
         hosts.heal("a")
-        hosts.wait(5)
+        hosts.wait(calm)
         assert not hosts.lost
 
 

@@ -106,7 +106,7 @@ def test_no_vm_is_stopped_to_make_room(pillar, example, tmp_path, *, memory, los
     hosts = Hosts(tmp_path)
     hosts.link(0, A)
     assert hosts.wait(80, step=20) == lost
-    assert ("Stop vm-db" in (tmp_path / A / "log").read_text()) == (not lost)
+    assert ("stop vm-db" in (tmp_path / A / "log").read_text()) == (not lost)
 
 
 def test_a_cluster_gets_and_loses_the_watch_without_a_restart(pillar):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import re
 import shutil
 
 import pytest
@@ -42,7 +43,7 @@ def test_a_link_that_flaps_after_its_loss_is_one_verdict_and_one_message(hosts):
         hosts.wait(20)
         assert [text.partition(".")[0] for text in told(hosts)] == [f"{A} lost the uplink of eth0"]
     assert (hosts.folder / B / "kvmha-has-uplink-eth0").read_text() == "1\n"
-    assert (hosts.folder / A / "log").read_text().count("\n") == 1
+    assert re.findall(r"\[(\w+)\]", (hosts.folder / A / "log").read_text()) == ["down", "lost"]
     hosts.wait(40)
     assert (hosts.lost(), hosts.drawing(), told(hosts)) == (set(), set(), [])
 

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.agents.state import STORAGE_REPORT
 from kvmha.core import files
 from kvmha.core.wait import eventually
 from kvmha.notifications.system_watcher import Observer
 from kvmha.pacemaker.system import LOG
-from kvmha.resources.agents.storage_watch import REPORT
 from tests.contract.cluster_of_one import Inside, started
 
 
@@ -25,8 +25,8 @@ def until(condition):
 
 
 def report(node, text):
-    node.run(["attrd_updater", "--name", REPORT, "--private", "--update", text])
-    until(lambda: text in node.run(["attrd_updater", "-Q", "-n", REPORT], ok=None).stdout)
+    node.run(["attrd_updater", "--name", STORAGE_REPORT, "--private", "--update", text])
+    until(lambda: text in node.run(["attrd_updater", "-Q", "-n", STORAGE_REPORT], ok=None).stdout)
 
 
 def test_only_a_change_makes_the_watcher_ask_again(node):

@@ -6,13 +6,18 @@ asked. test_uplink_watch_cluster.py uses the real programs.
 
 from __future__ import annotations
 
+from kvmha.agents.state import HAS_UPLINK, NO_UPLINK
 from kvmha.core.runner import Runner
-from kvmha.resources.agents.uplink_watch import LINKED_PREFIX, LOST_PREFIX, SCRIPT
+from kvmha.resources.agents.uplink_watch import SCRIPT
 
 STANDINS = r"""
-timeout() { "${@:2}"; }
+timeout() { [[ $1 != --* ]] || shift; "${@:2}"; }
 logger() { echo "${*: -1}" >> "$KVMHA_ROOT/log"; }
-cibadmin() { [[ ! -e $SITE/cib.xml ]] || cat "$SITE/cib.xml"; }
+cibadmin() {
+    [[ -e $SITE/cib.xml ]] || { echo '<cib/>'; return; }
+    CIB_file=${CIB_file:-$SITE/cib.xml} command cibadmin "$@"
+}
+sh() ( script=${2//exec /}; shift 3; eval "$script" ) # so that it finds these functions
 crm_simulate() { [[ ! -e $SITE/cib.xml ]] || command crm_simulate "$@"; }
 crm_node() { echo "$HOSTS"; }
 attrd_updater() {
@@ -75,7 +80,7 @@ class Hosts:
         return lost
 
     def drawing(self):
-        return {file.parent.name for file in self.folder.glob(f"*/{LINKED_PREFIX}*")}
+        return {file.parent.name for file in self.folder.glob(f"*/{HAS_UPLINK}*")}
 
     def lost(self, group="*"):
-        return {file.parent.name for file in self.folder.glob(f"*/{LOST_PREFIX}{group}")}
+        return {file.parent.name for file in self.folder.glob(f"*/{NO_UPLINK}{group}")}

@@ -20,22 +20,21 @@ from tests.conftest import ROOT
 
 RELEASE = "1e032b12"  # its hosts ask for fencing without counting who is left
 STANDIN_CLOCK = """
-read() {
-    [[ $* == '-r now _' ]] || { builtin read "$@"; return; }
-    now=$UPTIME.00
-    unset -f read
+read() { # of the uptime
+    if [[ $2$3 == now_ ]]; then now=$UPTIME; else builtin read "$@"; fi
 }
+timeout() { [[ $1 != --* ]] || shift; "${@:2}"; }
 logger() { echo "${@: -1}" >> "$KVMHA_RUN/log"; }
 exec 9>&1 # the caller waits for each check in the background that has not closed it
 """
 _STANDINS = r"""
-timeout() { "${@:2}"; }
 crm_mon() { cat "$WORLD/crm_mon"; }
 cibadmin() { cat "$WORLD/cibadmin"; }
 corosync-quorumtool() { cat "$WORLD/quorumtool"; }
-corosync-cmapctl() { cat "$WORLD/cmapctl"; }
+corosync-cmapctl() { :; }
 dd() {
     local disk=${1#if=}
+    [[ ! -e $KVMHA_RUN/broken-dd ]] || return 126
     [[ " $FAILING " != *" $disk "* ]] || return
     [[ " $WAITING " == *" $disk "* ]] || return 0
     exec 8<> "$KVMHA_RUN/$disk" && : > "$KVMHA_RUN/$disk.waits"
@@ -44,12 +43,13 @@ dd() {
 }
 attrd_updater() {
     local - value file=$WORLD/attributes/$2@$OCF_RESKEY_CRM_meta_on_node
+    [[ ! -e $KVMHA_RUN/broken-attrd ]] || return 102
     set +o noglob
     case $* in
         *--query*) for file in "$file"*; do
             [[ -e $file ]] && read -r value < "$file" &&
                 echo "name=\"$2\" host=\"${file##*@}\" value=\"$value\""
-        done ;;
+        done; true ;;
         *--delete*) rm -f "$file" ;;
         *--update*) echo "${@: -1}" > "$file" ;;
     esac
@@ -208,7 +208,11 @@ class Hosts:
 
     def _await_result(self, host, disk):
         result = f"storage/probes/{disk}.result"
-        eventually(lambda: "" if self.text(host, result) else "reads", timeout=120, interval=0.001)
+        eventually(
+            lambda: "" if self.text(host, result)[:1].isdigit() else "reads",
+            timeout=120,
+            interval=0.001,
+        )
 
     def _describe_cluster(self):
         status, resources, asking = [], ["<resources>"], self.asking

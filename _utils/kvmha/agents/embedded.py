@@ -10,19 +10,18 @@ SOURCES["Filesystem"] = r"""#!/bin/bash
 #  * No failure on one host stops the filesystem on the others.
 #  * A stop succeeds only when the filesystem is no longer mounted.
 # Installed by kvmha, which overwrites changes.
+source prelude.sh
+
 set -o noglob
-export LC_ALL=C
-readonly FAILED=1 FATAL_EVERYWHERE=6 NOT_RUNNING=7
-export OCF_ROOT=${OCF_ROOT:-/usr/lib/ocf}
+readonly FATAL_EVERYWHERE=6
 # fuser looks at the open files of all processes, and hangs at one on a dead NAS.
 export OCF_RESKEY_force_unmount=${OCF_RESKEY_force_unmount:-safe}
 readonly stock=$OCF_ROOT/resource.d/heartbeat/Filesystem
 readonly device=$OCF_RESKEY_device directory=$OCF_RESKEY_directory fstype=${OCF_RESKEY_fstype:-auto}
 
-fail() {
-    echo "ocf-exit-reason:$*" >&2
-    exit $FAILED
-}
+source stock.sh
+
+# -- The kernel's mount table --------------------------------------------------------------------
 
 # Sets `number`, `path` and `source` of the last mount whose device number or path is $1.
 find_mount() {
@@ -31,38 +30,78 @@ find_mount() {
         before=${lines[*]}
         mapfile -t lines < /proc/self/mountinfo
     done
+    if ((${#lines[@]} == 0)); then end_as_unknown "cannot read /proc/self/mountinfo"; fi
     for ((i = ${#lines[@]} - 1; i >= 0; i--)); do
-        # shellcheck disable=SC2206 # a here-string would need free space in /tmp
+        # shellcheck disable=SC2206 # noglob is set
         words=(${lines[i]})
         number=${words[2]} source=${words[-2]}
         printf -v path %b "${words[4]//\\/\\0}"
-        [[ $1 == "$number" || $1 == "$path" ]] || continue
-        [[ $fstype == "${words[-3]}" || $fstype == auto ]] && return
+        if [[ $1 != "$number" && $1 != "$path" ]]; then continue; fi
+        if [[ $fstype == "${words[-3]}" || $fstype == auto ]]; then return 0; fi
     done
     return 1
 }
 
-is_mounted() { find_mount "${directory%/}" || find_mount "$(readlink -m -- "$directory")"; }
+is_canonical() { # the path $1 has no link and no detour, so the kernel lists it as it is
+    local rest=${1%/}
+    if [[ $rest != /* || $rest/ =~ /\.{0,2}/ ]]; then return 1; fi
+    while [[ $rest ]]; do
+        if [[ -L $rest ]]; then return 1; fi
+        rest=${rest%/*}
+    done
+}
+
+is_mounted() { # sets what find_mount sets; ends the action if that is unknown
+    if find_mount "${directory%/}"; then return 0; fi
+    # In a subshell, because a filesystem above the directory may hang.
+    if read -r -t 5 _ < <(is_canonical "$directory" && echo yes); then return 1; fi
+    if ! capture within "$action_timeout" readlink -m -- "$directory"; then
+        end_as_unknown "cannot resolve the links in $directory: see namei $directory"
+    fi
+    find_mount "$output"
+}
 
 # The stock agent knows a mount only by the name that its disk had when it was mounted.
-on_mount() { OCF_RESKEY_device=$source OCF_RESKEY_directory=$path "$stock" "$1"; }
+on_mount() { OCF_RESKEY_device=$source OCF_RESKEY_directory=$path run_stock "$1"; }
+
+# -- Actions -------------------------------------------------------------------------------------
+
+read_device() {
+    within "$action_timeout" dd if="$device" of=/dev/null bs=4096 count=1 iflag=direct status=none
+}
 
 # A disk that is away is left to StorageWatch. It cannot see that one has returned as a new device,
 # which the old mount never reaches.
 monitor() {
-    is_mounted || return $NOT_RUNNING
-    [[ $number == 0:* || -e /sys/dev/block/$number || ! -b $device ]] ||
+    local status
+    if ! is_mounted; then
+        if ((interval > 0)); then enter failed "$directory is not mounted"; fi
+        return $OCF_NOT_RUNNING
+    fi
+    if [[ $number != 0:* && ! -e /sys/dev/block/$number && -b $device ]]; then
         fail "$directory is mounted from the removed device $number, and $device is a new one"
+    fi
     case ${OCF_CHECK_LEVEL:-0} in
-        0) ;;
-        10) dd if="$device" of=/dev/null bs=4096 count=1 iflag=direct status=none ;;
+        0) return $OCF_SUCCESS ;;
+        10) read_device ;;
         *) on_mount monitor ;;
-    esac || return $FAILED
+    esac
+    status=$?
+    if has_not_run $status; then end_as_unknown "the check of $directory cannot be run"; fi
+    if ((status)); then fail "$directory fails the check of depth $OCF_CHECK_LEVEL: see dmesg"; fi
 }
 
 start() {
-    is_mounted || "$stock" start || return $(($? == FATAL_EVERYWHERE ? FAILED : $?))
-    is_mounted || fail "$directory has a mount that is not $fstype: see findmnt $directory"
+    local status
+    if is_mounted; then return $OCF_SUCCESS; fi
+    enter mounting "$device on $directory"
+    run_stock start
+    status=$?
+    if ((status == FATAL_EVERYWHERE)); then status=$OCF_ERR_GENERIC; fi
+    if ((status)); then end_as_stock "$status"; fi
+    if ! is_mounted; then
+        fail "$directory has a mount that is not $fstype: see findmnt $directory"
+    fi
 }
 
 stop() {
@@ -70,135 +109,102 @@ stop() {
     while is_mounted; do
         disk=$number
         while find_mount "$disk"; do # its bind mounts come first
-            [[ $last != "$disk $path" ]] || fail "$path is still mounted: see fuser -vm $path"
+            if [[ $last == "$disk $path" ]]; then
+                fail "$path is still mounted: see fuser -vm $path"
+            fi
             last="$disk $path"
+            enter unmounting "$path"
             on_mount stop
         done
     done
-    return 0
+    return $OCF_SUCCESS
 }
 
-case $1:$device in
-    start:/dev/* | stop:/dev/* | monitor:/dev/*) "$1" ;;
+case $action:$device in
+    start:/dev/*) start ;;
+    stop:/dev/*) stop ;;
+    monitor:/dev/*) monitor ;;
+    start:* | stop:* | monitor:*)
+        run_stock "$action"
+        end_as_stock $?
+        ;;
     *) exec "$stock" "$@" ;;
 esac
 """
 
 SOURCES["Retry"] = r"""#!/bin/bash
 # Clears the failures that Pacemaker has recovered from, unless that would disturb a running VM
-# of the same or a higher priority.
+# of the same or a higher priority. Each monitor begins a round in the background.
+# The stop also starts the watcher during a power-off: see wake_watcher.
+#
+# Phases in the journal: retrying, displacing, banned; blind while Pacemaker does not respond, and
+# watching when that is over.
 # Installed by kvmha, which overwrites changes.
-export LC_ALL=C
-readonly retried="/cib/configuration/resources//primitive[@provider='kvmha' or @id='dlm' or @id='lvmlockd' or @id='clvmd' or starts-with(@id, 'vm-') or starts-with(@id, 'fs-') or starts-with(@id, 'lv-') or starts-with(@id, 'vg-') or starts-with(@id, 'fencing-') or starts-with(@id, 'up-') or starts-with(@id, 'vip-')][not((ancestor-or-self::* | /cib/configuration/rsc_defaults)/meta_attributes/nvpair[@name='failure-timeout'])][not(operations/op[@on-fail='stop' or @on-fail='standby'])]"
-readonly helpers='fs-|lv-|vg-|fencing-|up-|vip-' # these may move: the VMs on them show the harm
-readonly pause=${OCF_RESKEY_pause:-60} memory=${OCF_RESKEY_memory:-3600}
-readonly run=${KVMHA_RUN:-/run/kvmha}/retry here=$OCF_RESKEY_CRM_meta_on_node
+source prelude.sh
 
-readonly members="/cib/status/node_state[@join='member']" histories='lrm/*/lrm_resource'
-readonly values='transient_attributes/*/nvpair'
-readonly failure="*[contains(@id, '_last_failure_0')][@rc-code != 0]"
-readonly last="*[@id = concat(../@id, '_last_0')]"
-readonly ended="@operation='stop' and @rc-code = 0"
-readonly absent="@operation='monitor' and (@rc-code = 2 or @rc-code = 5 or @rc-code = 7)"
-readonly stopped="${last}[$ended or $absent][not(../*/@call-id > @call-id)]"
-readonly slow="$members/${histories}[${failure}[@exec-time > 30000]][@id = /cib/*/resources/*/@id]"
+set -o noglob -o pipefail
+readonly dir=$run/retry pause=${OCF_RESKEY_pause:-60} memory=${OCF_RESKEY_memory:-3600}
+readonly HELPERS='^(fs|lv|vg|fencing|up|vip)-' # these may move: the VMs on them show the harm
+
+# kvmha's resources, except those for which somebody has chosen how long a failure lasts.
+# The library reads this XPath from here, so it must contain no variable.
+readonly RETRIED="/cib/configuration/resources//primitive
+    [@provider='kvmha' or @id='dlm' or @id='lvmlockd' or @id='clvmd' or starts-with(@id, 'vm-')
+        or starts-with(@id, 'fs-') or starts-with(@id, 'lv-') or starts-with(@id, 'vg-')
+        or starts-with(@id, 'fencing-') or starts-with(@id, 'up-') or starts-with(@id, 'vip-')]
+    [not((ancestor-or-self::* | /cib/configuration/rsc_defaults)
+        /meta_attributes/nvpair[@name='failure-timeout'])]
+    [not(operations/op[@on-fail='stop' or @on-fail='standby'])]"
+
+# Parts of XPaths: the histories of a host, and the operations in one.
+readonly HISTORIES='lrm/*/lrm_resource'
+readonly FAILURE="*[contains(@id, '_last_failure_0')][@rc-code != 0]"
+readonly LAST="*[@id = concat(../@id, '_last_0')]"
+readonly ENDED="@operation='stop' and @rc-code = 0"
+readonly ABSENT="@operation='monitor' and (@rc-code = 2 or @rc-code = 5 or @rc-code = 7)"
+readonly STOPPED="${LAST}[$ENDED or $ABSENT][not(../*/@call-id > @call-id)]"
+readonly SLOW="$MEMBERS/${HISTORIES}[${FAILURE}[@exec-time > 30000]][@id = /cib/*/resources/*/@id]"
+
+# Kept between rounds, by resource. All times are uptimes.
+declare -A seen_actions # the keys of its last actions
+declare -A rests_since  # when those were first seen
+declare -A pushed       # when it last pushed other VMs aside
+
+# Found by each round, by resource.
+declare -A last_actions is_slow
 
 meta_data() {
-    cat << END
-<?xml version="1.0"?>
-<resource-agent name="Retry" version="1.0">
+    echo "<?xml version='1.0'?>
+<resource-agent name='Retry' version='1.0'>
 <version>1.1</version>
-<longdesc lang="en">Has Pacemaker try kvmha's resources again where they have failed.</longdesc>
-<shortdesc lang="en">Retries failed resources</shortdesc>
+<longdesc lang='en'>Has Pacemaker try kvmha's resources again where they have failed.</longdesc>
+<shortdesc lang='en'>Retries failed resources</shortdesc>
 <parameters>
-<parameter name="pause"><longdesc lang="en">Seconds between two rounds of starts.</longdesc>
-<shortdesc lang="en">Pause</shortdesc><content type="integer" default="60"/></parameter>
-<parameter name="memory"><longdesc lang="en">Seconds that a resource must run until its failures
+<parameter name='pause'><longdesc lang='en'>Seconds between two rounds of starts.</longdesc>
+<shortdesc lang='en'>Pause</shortdesc><content type='integer' default='60'/></parameter>
+<parameter name='memory'><longdesc lang='en'>Seconds that a resource must run until its failures
 on that host no longer count. Also the least time between two starts that push other VMs aside.
 </longdesc>
-<shortdesc lang="en">Memory</shortdesc><content type="integer" default="3600"/></parameter>
+<shortdesc lang='en'>Memory</shortdesc><content type='integer' default='3600'/></parameter>
 </parameters>
 <actions>
-<action name="start" timeout="60s"/>
-<action name="stop" timeout="60s"/>
-<action name="monitor" timeout="60s" interval="15s"/>
-<action name="meta-data" timeout="5s"/>
+<action name='start' timeout='60s'/>
+<action name='stop' timeout='60s'/>
+<action name='monitor' timeout='60s' interval='15s'/>
+<action name='meta-data' timeout='5s'/>
 </actions>
-</resource-agent>
-END
+</resource-agent>"
 }
 
-log() { logger -t Retry -p daemon.notice -- "$*"; }
+source watching.sh
 
-limited() { timeout --signal=KILL 60 "$@"; }
+remember() { save_state pushed rests_since seen_actions; }
 
-query() { limited cibadmin --query --no-children --xpath "$1" 2> /dev/null; }
+# -- Questions to Pacemaker. Each function fails if the answer is unknown. -----------------------
 
-cib_has() { query "$1" > /dev/null; }
+history_of() { echo "${MEMBERS}[@uname='$2']/${HISTORIES}[@id='$1']"; } # resource, host; as XPath
 
-list() { query "$2" | sed -n "s/.* $1=\"\([^\"]*\)\".*/\1/p"; } # an attribute of each match
-
-history_on() { echo "${members}[@uname='$1']/${histories}[@id='$resource']"; }
-
-# Prints the resources with failures, on the first of the hosts that run this agent. A migration
-# is left in peace: Pacemaker would plan again, and starts nothing before its end anyway.
-failed_resources() { # a condition for their fail counts
-    local own="${histories}[@type='Retry']/*[@interval > 0][@call-id > ../$last/@call-id]"
-    local is_first="${members}[@uname='$here'][not(@id > ${members}[$own]/@id)]"
-    local migrates="$members/$histories/*[@migrate_target][@op-status = -1]"
-    local hosts="/cib[$is_first][not($migrates)]/status/node_state[@join='member']"
-    local counts="$hosts/${values}[starts-with(@name, 'fail-count-')]$1"
-    query "$hosts/${histories}[$failure][$stopped] | $counts" |
-        sed -nE 's/.*(<lrm_resource.* id="| name="fail-count-)([^"#]*).*/\2/p' | sort -u
-}
-
-# Sets `last_actions` by resource. Slow failures share theirs, under /slow, and so their pause: the
-# cluster must come to rest.
-read_last_actions() {
-    local key line id
-    while read -r key line; do
-        id=${line#* id=\"} id=${id%%_last_0\"*}
-        [[ $line != *' op-status="-1"'* ]] || key=pending
-        [[ $slow_ones != *" $id "* ]] || id=/slow
-        last_actions[$id]+=$key,
-    done < <(
-        query "$members/$histories/$last" | sed -nE 's/.* transition-key="([^"]+)".*/\1 &/p' | sort
-    )
-}
-
-# Sets `rest` to the seconds since the last action; fails during one.
-measure_rest() {
-    local actions=${last_actions[${is_slow:-$resource}]} since before
-    [[ $actions && $actions != *pending* ]] || return
-    [[ ! -e $run/$resource.rest ]] || read -r since before < "$run/$resource.rest"
-    if [[ $actions != "$before" ]]; then
-        since=$now
-        echo "$since $actions" > "$run/$resource.rest"
-    fi
-    rest=$((now - since))
-}
-
-# Prints the hosts whose failures may go, the oldest first. Pacemaker must have stopped the resource
-# since, or a probe has found that it cannot run there.
-due_hosts() {
-    local own="${histories}[@id='$resource']" node
-    local count="${values}[starts-with(@name, 'fail-count-$resource#')]"
-    local is_due="($count or $own/$failure) and $own/$stopped"
-    local restarted="${last}[@rc-code = 0][not(@call-id <= ../$failure/@call-id)]"
-    ((rest < memory)) || is_due+=" or $count and $own/$restarted"
-    for node in $(list uname "${members}[$is_due]"); do
-        echo "$(list last-rc-change "$(history_on "$node")/$failure") $node"
-    done | sort -n | cut -d' ' -f2
-}
-
-plan_without() { # the failures on the host $1
-    local name=${resource//./\\.}
-    printf '%s\n' "$cib" | sed "/<node_state .*uname=\"$1\"/,/<\/node_state>/ {
-        / name=\"fail-count-$name#/d; / id=\"${name}_last_/ { / rc-code=\"0\"/!d } }" |
-        limited crm_simulate --xml-pipe --run 2> /dev/null | tr -s ' '
-}
-
-harm_in() { printf '%s\n' "$1" | grep -oE "\* ($verbs) [^ ]+" | grep -vE " ($helpers)"; }
+counts_of() { echo "${VALUES}[starts-with(@name, 'fail-count-$1#')]"; } # resource; as XPath
 
 priority_of() { # as XPath; INFINITY is not a number there, and so is neither higher nor lower
     local value="meta_attributes/nvpair[@name='priority']/@value"
@@ -206,100 +212,222 @@ priority_of() { # as XPath; INFINITY is not a number there, and so is neither hi
     echo "sum(($own | /cib/*/rsc_defaults[not($own)]/$value)[last()])"
 }
 
-# A VM that is down may push less important VMs aside. It may be broken, so it does that seldom.
-claim_precedence() { # over the VMs in `harm`
-    local stamp=$run/$resource.pushed other
-    [[ $resource == vm-* && $plan == *" Start $resource ("* ]] || return
-    [[ ! -e $stamp ]] || ((now - $(< "$stamp") >= memory)) || return
-    while read -r _ _ other; do
-        [[ $other == vm-* ]] || return
-        cib_has "/cib/status[$(priority_of "$other") < $(priority_of "$resource")]" || return
-    done < <(printf '%s\n' "$harm")
-    echo "$now" > "$stamp" || return
-    log "$resource has the higher priority, which causes: ${harm//$'\n'/ }"
+# Prints the resources with failures, on the first of the hosts that run this agent. A migration
+# is left in peace: Pacemaker would plan again, and starts nothing before its end anyway.
+failed_resources() { # a condition for their fail counts
+    local own="${HISTORIES}[@type='Retry']/*[@interval > 0][@call-id > ../$LAST/@call-id]"
+    local is_first="${MEMBERS}[@uname='$here'][not(@id > ${MEMBERS}[$own]/@id)]"
+    local migrates="$MEMBERS/$HISTORIES/*[@migrate_target][@op-status = -1]"
+    local hosts="/cib[$is_first][not($migrates)]/status/node_state[@join='member']"
+    local counts="$hosts/${VALUES}[starts-with(@name, 'fail-count-')]$1"
+    local text lines line name='(<lrm_resource.* id="| name="fail-count-)([^"#]*)'
+    text=$(cib_query "$hosts/${HISTORIES}[$FAILURE][$STOPPED] | $counts") || return
+    if [[ ! $text ]]; then return 0; fi
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        if [[ $line =~ $name ]]; then echo "${BASH_REMATCH[2]}"; fi
+    done | call sort -u
 }
 
+# Sets `is_slow` and `last_actions`. Slow failures share their actions, under /slow, and so their
+# pause: the cluster must come to rest.
+read_last_actions() {
+    local text lines line resource key
+    text=$(cib_list id "$SLOW") || return
+    for resource in $text; do is_slow[$resource]=/slow; done
+    text=$(cib_query "$MEMBERS/$HISTORIES/$LAST" | call sort) || return
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        if [[ ! $line =~ \ transition-key=\"(-?[^\"-]+) ]]; then continue; fi
+        key=${BASH_REMATCH[1]} resource=${line#* id=\"} resource=${resource%%_last_0\"*}
+        if [[ $line == *' op-status="-1"'* ]]; then key=pending; fi
+        last_actions[${is_slow[$resource]:-$resource}]+=$key,
+    done
+}
+
+# Prints the hosts whose failures may go, the oldest first. Pacemaker must have stopped the resource
+# since, or a probe has found that it cannot run there.
+due_hosts() { # resource
+    local own="${HISTORIES}[@id='$1']" count is_due hosts host time by_time=()
+    local restarted="${LAST}[@rc-code = 0][not(@call-id <= ../$FAILURE/@call-id)]"
+    count=$(counts_of "$1")
+    is_due="($count or $own/$FAILURE) and $own/$STOPPED"
+    if has_rested "$1" "$memory"; then is_due+=" or $count and $own/$restarted"; fi
+    hosts=$(cib_list uname "${MEMBERS}[$is_due][${RETRIED}[@id='$1']]") || return
+    for host in $hosts; do
+        time=$(cib_list last-rc-change "($(history_of "$1" "$host")/$FAILURE)[1]") || return
+        by_time[time]+=" $host"
+    done
+    echo "${by_time[*]}"
+}
+
+delete_failures() { # resource, host; only for simulate_after
+    cib_delete "${MEMBERS}[@uname='$2']/$(counts_of "$1")
+        | $(history_of "$1" "$2")/*[starts-with(@id, '$1_last_')][@rc-code != 0]"
+}
+
+# Prints ACTION:RESOURCE for each disturbance in the plan $2 that is caused by retrying $1.
 # Storage that returns to a host may attract VMs live, as a host that returns does.
-may_lift() { # the ban from the host $1; sets `plan`
-    local verbs='Stop|Restart|Move' harm
-    ((rest >= memory)) || [[ $resource != vm-* ]] || verbs+='|Migrate'
-    plan=$(plan_without "$1")
-    [[ $plan == *'Node List'* ]] || return
-    harm=$(harm_in "$plan") || return 0
-    harm=$(printf '%s\n' "$harm" | grep -vxF -e "$(harm_in "$(plan_without '')")") || return 0
-    claim_precedence && return
-    ((rest >= 3 * pause)) || log "$resource stays banned from $1, to avoid: ${harm//$'\n'/ }"
-    return 1
+harm_in() {
+    local verbs='stop|restart|move' lines line found=() anyway
+    if [[ $1 == vm-* ]] && ! has_rested "$1" "$memory"; then verbs+='|migrate'; fi
+    split_lines "$2"
+    for line in "${lines[@]}"; do
+        if [[ ! ${line#* } =~ $HELPERS && $line =~ ^($verbs)\ [^\ ]+ ]]; then
+            found+=("${BASH_REMATCH[0]}")
+        fi
+    done
+    if ((${#found[@]} == 0)); then return 0; fi
+    anyway=$(simulate_after true) || return
+    for line in "${found[@]}"; do
+        if ! has_action "$anyway" "$line"; then echo "${line/ /:}"; fi
+    done
+}
+
+# -- Decisions -----------------------------------------------------------------------------------
+
+has_action() { [[ $'\n'$1 == *$'\n'"$2 "* ]]; } # plan, "ACTION RESOURCE"
+
+has_rested() { ((now - ${rests_since[$1]} >= $2)); } # resource, seconds since its last action
+
+measure_rest() { # resource; fails during an action
+    local actions=${last_actions[${is_slow[$1]:-$1}]}
+    if [[ ! $actions || $actions == *pending* ]]; then return 1; fi
+    if [[ $actions != "${seen_actions[$1]}" ]]; then
+        seen_actions[$1]=$actions rests_since[$1]=$now
+    fi
+}
+
+# A VM that is down may push less important VMs aside. It may be broken, so it does that seldom.
+claim_precedence() { # resource, plan, harm
+    local entry is_lower last=${pushed[$1]}
+    if [[ $1 != vm-* ]] || ! has_action "$2" "start $1"; then return 1; fi
+    if [[ ! $last ]]; then read -r last 2> /dev/null < "$dir/$1.pushed"; fi # of kvmha 1.1
+    if [[ $last ]] && ((now - last < memory)); then return 1; fi
+    for entry in $3; do
+        if [[ $entry != *:vm-* ]]; then return 1; fi
+        is_lower=$(cib_match "/cib/status[$(priority_of "${entry#*:}") < $(priority_of "$1")]")
+        if [[ $is_lower == unknown ]]; then log "cannot read the priority of ${entry#*:}"; fi
+        if [[ $is_lower != yes ]]; then return 1; fi
+    done
+    pushed[$1]=$now
+    remember || return
+    enter displacing "$1 has the higher priority, which causes: ${3//$'\n'/ }"
 }
 
 # A refresh deletes the fail count first, and its second half could meet the start. So it comes in a
-# later round, unless the ban is that of a hard error. A change by cibadmin would cause an election.
-forget() {
-    local counts name inactive
-    inactive="$(history_on "$1")[$stopped]/$failure"
-    counts=$(list name "${members}[@uname='$1']/$values" | grep "^fail-count-${resource//./\\.}#")
-    log "clearing the failures of $resource on $1"
-    if cib_has "$inactive${counts:+[@rc-code >= 2][@rc-code <= 6]}"; then
-        limited crm_resource --refresh --force --resource "$resource" --node "$1"
-        return
-    fi
-    for name in ${counts//fail-count-/last-failure-} $counts; do
-        limited attrd_updater --name "$name" --node "$1" --delete
-    done
+# later round, unless the ban is that of a hard error. A change of the CIB would cause an election.
+clear_failures() { # resource, host
+    local counts name needs_refresh
+    counts=$(cib_list name "${MEMBERS}[@uname='$2']/$(counts_of "$1")") || return
+    needs_refresh="$(history_of "$1" "$2")[$STOPPED]/$FAILURE"
+    if [[ $counts ]]; then needs_refresh+='[@rc-code >= 2][@rc-code <= 6]'; fi
+    case $(cib_match "$needs_refresh") in
+        yes) refresh "$1" "$2" ;;
+        no)
+            for name in ${counts//fail-count-/last-failure-} $counts; do
+                attribute "$name" --node "$2" --delete || return
+            done
+            ;;
+        *) return 1 ;;
+    esac
 }
 
-# A start holds up all other work of Pacemaker, so a slow one gets one host in each round.
-retry() {
-    local resource=$1 rest=$2 is_slow=$3 cib plan node nodes=()
-    [[ -e $run/active ]] && cib_has "${retried}[@id='$resource']" || return
-    for node in $(due_hosts); do
-        : "${cib:=$(limited cibadmin --query)}"
-        may_lift "$node" || continue
-        nodes+=("$node")
-        [[ $is_slow && $plan == *" Start $resource ("* ]] && break
+retry() { # resource; fails if an answer is unknown
+    local hosts host plan harm chosen=()
+    hosts=$(due_hosts "$1") || return
+    for host in $hosts; do
+        plan=$(simulate_after delete_failures "$1" "$host") || return
+        harm=$(harm_in "$1" "$plan") || return
+        if [[ $harm ]] && ! claim_precedence "$1" "$plan" "$harm"; then
+            enter_for "$1/$host" banned "$1 stays banned from $host, to avoid: ${harm//$'\n'/ }"
+            continue
+        fi
+        chosen+=("$host")
+        unset "phases[$1/$host]"
+        enter retrying "clearing the failures of $1 on $host"
+        # A start holds up all other work of Pacemaker, so a slow one gets one host in each round.
+        if [[ ${is_slow[$1]} ]] && has_action "$plan" "start $1"; then break; fi
     done
-    for node in "${nodes[@]}"; do forget "$node" & done
+    for host in "${chosen[@]}"; do
+        if ! clear_failures "$1" "$host"; then
+            log "cannot clear the failures of $1 on $host; the next round tries again"
+        fi &
+    done
     wait
 }
 
-# All are measured first: the start of one slow resource would end the pause of the next.
-round() {
-    local now resource rest is_slow i due=() failed slow_ones stopped_ones
+retry_all() { # fails if an answer is unknown
+    local resource failed stopped needed status=0
     local counted="substring-before(substring-after(@name, 'fail-count-'), '#')"
-    local is_stopped="[$counted = ../../../${histories}[$stopped]/@id]"
-    local -A last_actions
-    IFS=. read -r now _ < /proc/uptime # the clock may jump after a blackout
-    failed=$(failed_resources '')
-    [[ $failed ]] || return 0
-    slow_ones=" $(list id "$slow" | tr '\n' ' ') "
-    stopped_ones=" $(failed_resources "$is_stopped" | tr '\n' ' ') "
-    read_last_actions
+    failed=$(failed_resources '') || return
+    if [[ ! $failed ]]; then return 0; fi
+    stopped=$(failed_resources "[$counted = ../../../${HISTORIES}[$STOPPED]/@id]") || return
+    # Only once: the start of one slow resource would end the pause of the next.
+    read_last_actions || return
     for resource in $failed; do
-        is_slow=
-        [[ $slow_ones != *" $resource "* ]] || is_slow=/slow
-        { measure_rest && ((rest >= pause)); } || continue
-        [[ $stopped_ones == *" $resource "* ]] || ((rest >= memory)) || continue
-        due+=("$resource" "$rest" "$is_slow")
+        if [[ ! -e $dir/active ]]; then break; fi
+        needed=$((memory > pause ? memory : pause))
+        if [[ " ${stopped//$'\n'/ } " == *" $resource "* ]]; then needed=$pause; fi
+        if measure_rest "$resource" && has_rested "$resource" "$needed"; then
+            retry "$resource" || status=1
+        fi
     done
-    for ((i = 0; i < ${#due[@]}; i += 3)); do retry "${due[@]:i:3}"; done
+    return $status
+}
+
+# -- Actions -------------------------------------------------------------------------------------
+
+round() {
+    lift_deadline
+    if [[ -e $dir/state ]]; then source "$dir/state"; fi
+    if retry_all; then
+        leave_for /cib "queries and simulations work again"
+    else
+        enter_for /cib blind "a query or a simulation has failed; the next round tries again"
+    fi
+    remember
+}
+
+monitor() {
+    if [[ ! -e $dir/active ]]; then return $OCF_NOT_RUNNING; fi
+    local script='flock --nonblock --conflict-exit-code 0 "$1" "$2" round || "$2" round-failed'
+    if ! call setsid --fork sh -c "$script" sh "$dir/lock" "$0" < /dev/null &> /dev/null; then
+        log "cannot begin a round; the next monitor tries again"
+    fi
+    return $OCF_SUCCESS
 }
 
 # A power-off stops this clone on every host. Only the watcher can do the host's further part.
 wake_watcher() {
-    [[ $(timeout 5 attrd_updater --query --name=kvmha-poweroff 2>&1) != *' value="'[0-9]* ]] ||
-        timeout 5 systemctl start --no-block kvmha-notifications.service
+    local requests
+    if ! requests=$(attribute_values $POWEROFF); then
+        log "cannot read $POWEROFF: starting the watcher, in case this is a power-off"
+    elif [[ $'\n'$requests == *$'\n'"$here "[0-9]* ]]; then
+        log "starting the watcher for the power-off"
+    else
+        return
+    fi
+    if ! call systemctl start --no-block kvmha-notifications.service; then
+        log "cannot start the watcher: see systemctl status kvmha-notifications"
+    fi
 }
 
-case $1 in
+stop() {
+    wake_watcher
+    if ! remove_files "$dir/active"; then log "cannot remove $dir/active"; fi
+    return $OCF_SUCCESS # a failed stop would fence the host
+}
+
+case $action in
     meta-data) meta_data ;;
-    start) mkdir -p "$run" && : > "$run/active" ;;
-    stop) wake_watcher; rm -f "$run/active" ;;
-    monitor)
-        [[ -e $run/active ]] || exit 7
-        setsid --fork flock --nonblock "$run/lock" "$0" round < /dev/null &> /dev/null ;;
+    start) create_marker "$dir/active" ;;
+    stop) stop ;;
+    monitor) monitor ;;
     round) round ;;
+    round-failed) log "cannot lock $dir/lock or finish the round; the next monitor tries again" ;;
     validate-all) ;;
-    *) exit 3 ;;
+    *) exit $OCF_ERR_UNIMPLEMENTED ;;
 esac
 """
 
@@ -314,48 +442,62 @@ SOURCES["StorageWatch"] = r"""#!/bin/bash
 # host in maintenance runs no monitors, and its last report proves nothing.
 #
 # Nothing here touches a cluster filesystem: one host that hangs can block that on all hosts.
+#
+# Phases in the journal: stalled, flapping, waiting, lost, fencing; blind while the agent cannot
+# check or compare; watching when one of these is over.
 # Installed by kvmha, which overwrites changes.
-export LC_ALL=C
+source prelude.sh
+
 set -o noglob
-readonly NOT_RUNNING=7 UNIMPLEMENTED=3
-readonly REPORT=kvmha-storage LOST=kvmha-lost-
 readonly SILENCE=20 # seconds without a report after which the count begins again
 readonly UNEVEN=180 # seconds by which an array may return later to one host than to another
-readonly TURN=120 # seconds in which Pacemaker finds out whether a host must be fenced
-readonly me=$OCF_RESKEY_CRM_meta_on_node
-readonly dir=${KVMHA_RUN:-/run/kvmha}/storage
-readonly timeout=${OCF_RESKEY_timeout:-0}
+readonly TURN=120   # seconds in which Pacemaker finds out whether a host must be fenced
+readonly dir=$run/storage timeout=${OCF_RESKEY_timeout:-0}
 
-# What is kept between monitors. By storage: its state, since when it fails, since when another
-# host reads it meanwhile, when that was last confirmed, when it last stalled on any host and on
-# another one, and when and why it last could not be given up.
-declare -A state since alone confirmed stalls shared refused reasons
-declare -A silent # by disk or filesystem: since when it has given no good answer
-declare -A unused # by storage: when it last failed while this host held nothing of it
-declare -A reports # by host
+# Kept between monitors. All times are uptimes. By storage:
+declare -A state     # stalled or lost
+declare -A since     # since when it fails
+declare -A alone     # since when another host reads it meanwhile
+declare -A confirmed # when that was last confirmed
+declare -A stalls    # when it last stalled on any host
+declare -A shared    # when it last stalled on another host
+declare -A refused   # when it last could not be given up
+declare -A unused    # when it last failed while this host held nothing of it
+# By disk or filesystem:
+declare -A silent                      # since when it has given no good answer
+declare -A error_time last_error trend # see count_errors
+# By host:
+declare -A reports
 previous=0 published='' turn_ends=0 format=1
 
+# Found by each monitor. By storage:
+declare -A quiet # the beginning of the longest silence among its disks
+declare -A fails # set if a check has just failed, or waits
+declare -A hangs # set if a read waits
+declare -A held  # a path that this host has in use and could not release
+# By disk or filesystem:
+declare -A answers silent_before
+blindness='' has_reports='' own_report='' renewed='' is_witness='' wants_turn=0
+
 meta_data() {
-    cat << END
-<?xml version="1.0"?>
-<resource-agent name="StorageWatch" version="1.0">
+    echo "<?xml version='1.0'?>
+<resource-agent name='StorageWatch' version='1.0'>
 <version>1.1</version>
-<longdesc lang="en">Detects that this host cannot reach storage that another host can. Sets the
-node attribute ${LOST}NAME, and requests fencing if the host cannot release the storage.</longdesc>
-<shortdesc lang="en">Watches shared disks</shortdesc>
+<longdesc lang='en'>Detects that this host cannot reach storage that another host can. Sets the
+node attribute ${STORAGE_LOST}NAME, and requests fencing if the host cannot release the storage.</longdesc>
+<shortdesc lang='en'>Watches shared disks</shortdesc>
 <parameters>
-$(parameter disks string "Disks to read: NAME=DEVICE;DEVICE NAME=DEVICE ...")
-$(parameter holds string "Mount points and devices that need fencing: NAME=PATH;PATH ...")
-$(parameter timeout integer "Seconds until storage is given up; 0 only reports it")
+$(parameter disks string 'Disks to read: NAME=DEVICE;DEVICE NAME=DEVICE ...')
+$(parameter holds string 'Mount points and devices that need fencing: NAME=PATH;PATH ...')
+$(parameter timeout integer 'Seconds until storage is given up; 0 only reports it')
 </parameters>
 <actions>
-<action name="start" timeout="60s"/>
-<action name="stop" timeout="60s"/>
-<action name="monitor" timeout="60s" interval="5s"/>
-<action name="meta-data" timeout="5s"/>
+<action name='start' timeout='60s'/>
+<action name='stop' timeout='60s'/>
+<action name='monitor' timeout='60s' interval='5s'/>
+<action name='meta-data' timeout='5s'/>
 </actions>
-</resource-agent>
-END
+</resource-agent>"
 }
 
 parameter() {
@@ -363,149 +505,89 @@ parameter() {
     echo "<shortdesc lang='en'>$1</shortdesc><content type='$2'/></parameter>"
 }
 
-log() { logger -t StorageWatch -p daemon.warning -- "$*" 2> /dev/null; }
+source watching.sh
 
-# -- This host -----------------------------------------------------------------------------------
-
-# Sets `answers` of $1 to good, bad or none by the last run of a check, and begins the next run
-# unless that one still waits.
-probe() { # path, check
-    [[ ! ${answers[$1]} ]] || return
-    local file=$dir/probes/${1//\//!} pid result
-    [[ ! -r $file ]] || read -r pid < "$file"
-    [[ ! -r $file.result ]] || read -r result < "$file.result"
-    if [[ ! $result && $pid && -d /proc/$pid ]]; then
-        answers[$1]=none
-        return
-    fi
-    ((result)) && answers[$1]=bad || answers[$1]=good
-    : > "$file.result"
-    {
-        "$2" "$1"
-        echo $(($? > 0)) > "$file.result"
-    } < /dev/null &> /dev/null &
-    echo $! > "$file"
-}
-
-reads() { dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct; }
-
-writes() { # a full filesystem has not shut down
-    local answer
-    answer=$(mktemp "$1/.kvmha-XXXXXX" 2>&1) && rm -f "$answer"
-    [[ $answer != *": Read-only "* && $answer != *"Input/output error" ]]
-}
-
-is_nonzero() { # a file that matches the pattern $1
-    local - file number
-    set +o noglob
-    for file in $1; do
-        read -r number 2> /dev/null < "$file" && ((number)) && return
-    done
-    return 1
-}
-
-# A filesystem that has shut itself down stays so when its disks return.
-has_shut_down() { # storage, device, mount point, type, options
-    case $4,$5, in
-        ocfs2,ro,* | ext4,ro,* | ext4,*,emergency_ro,* | ext4,*,shutdown,*) return ;;
-        gfs2,*) is_nonzero "/sys/fs/gfs2/*:${1#fs-}/withdraw" && return ;;
-        xfs,*) probe "$3" stat ;;
-        ext4,*) # some kernels, such as 6.12, still list it as writable
-            local device
-            device=$(realpath -m "$2")
-            is_nonzero "/sys/fs/ext4/${device##*/}/errors_count" && probe "$3" writes
-            ;;
-    esac
-    [[ ${answers[$3]} == bad ]]
-}
-
-note_silence() { # storage, its disk or filesystem
-    [[ $format == 1 && ${state[$1]} == lost ]] && silent_before[$2]=${since[$1]}
-    silent[$2]=${silent_before[$2]:-$previous}
-    ((${quiet[$1]:-now} < ${silent[$2]})) || quiet[$1]=${silent[$2]}
-}
-
-# Sets, for a storage: `quiet` to the beginning of the longest silence among its disks, `hangs` if
-# a read waits, and `held` to a path that this host has in use and could not release.
-examine() { # storage, disks
-    local entry paths device path type options
-    for device in ${2//;/ }; do
-        probe "$device" reads
-        [[ ${answers[$device]} == good ]] || note_silence "$1" "$device"
-        [[ ${answers[$device]} != none ]] || hangs[$1]=1
-    done
-    for entry in $OCF_RESKEY_holds; do
-        [[ ${entry%%=*} == "$1" ]] && paths=";${entry#*=};"
-    done
-    for path in ${paths//;/ }; do
-        [[ $path == /dev/* && -b $path ]] && held[$1]=$path
-    done
-    [[ $paths ]] && while read -r device path type options _; do
-        [[ $paths == *";$path;"* ]] || continue
-        held[$1]=$path
-        has_shut_down "$1" "$device" "$path" "$type" "$options" || continue
-        # A single mount whose disks respond can be unmounted.
-        [[ ${quiet[$1]} || $type == ocfs2 || $type == gfs2 ]] || unset "held[$1]"
-        note_silence "$1" "$path"
-    done < /proc/mounts
-}
-
-reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment
-    local device lead=0
-    for device in ${SBD_DEVICE//;/ }; do
-        probe "$device" reads
-        if [[ ${answers[$device]} == good ]]; then ((++lead)); else ((lead--)); fi
-    done
-    [[ ! $device ]] || ((lead > 0))
-}
+source storage/disks.sh
 
 # -- The other hosts -----------------------------------------------------------------------------
 
-read_reports() { # sets `reports`, `own_report`, and adds hosts with a new report to `renewed`
-    local line host pattern='host="([^"]*)" value="([0-9][^"]*)"'
+# Sets `reports` and `own_report`, and adds hosts with a new report to `renewed`. If the reports are
+# unknown, it fails, and the last ones stay.
+read_reports() {
+    local text lines line host report
     local -A before
+    if ! text=$(attribute_values $STORAGE_REPORT); then
+        enter_for /reports blind "Pacemaker does not give the other hosts' reports"
+        return 1
+    fi
+    leave_for /reports "Pacemaker gives the other hosts' reports again"
     for host in "${!reports[@]}"; do before[$host]=${reports[$host]}; done
-    reports=() own_report=
-    while read -r line; do
-        [[ $line =~ $pattern ]] || continue
-        host=${BASH_REMATCH[1]}
-        [[ $host == "$me" ]] && own_report=${BASH_REMATCH[2]}, && continue
-        reports[$host]=${BASH_REMATCH[2]},
-        [[ ${before[$host]:-${reports[$host]}} == "${reports[$host]}" ]] || renewed+=" $host"
-    done <<< "$(
-        unset OCF_RESKEY_CRM_meta_on_node # or Pacemaker 2.1.5 ignores --all
-        attrd_updater --name $REPORT --query --all 2> /dev/null
-    )"
+    reports=() own_report='' has_reports=1
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        host=${line%% *} report=${line#* },
+        if [[ $host == "$here" ]]; then
+            own_report=$report
+        elif [[ $report == [0-9]* ]]; then
+            reports[$host]=$report
+            if [[ ${before[$host]:-$report} != "$report" ]]; then renewed+=" $host"; fi
+        fi
+    done
 }
 
 is_reached_by() { # storages, hosts: one of them reaches all
     local host storage
     for host in $2; do
         for storage in $1; do
-            [[ ${reports[$host]} == *":$storage,"* ]] && continue 2
+            if [[ ${reports[$host]} == *":$storage,"* ]]; then continue 2; fi
         done
         return 0
     done
     return 1
 }
 
+publish() {
+    local storage report=''
+    for storage in "${!state[@]}"; do report+=",${state[$storage]}:$storage"; done
+    if ! reaches_sbd; then report+=,no-sbd; fi
+    if ((wants_turn || now < turn_ends)); then report+=,leaving; fi
+    if [[ $has_reports && ! $own_report ]]; then published=''; fi # it has been deleted
+    if [[ ! $is_witness && $published == "sent$report" ]]; then return 0; fi
+    if ! attribute $STORAGE_REPORT --private --update "$now$report"; then
+        log "cannot set $STORAGE_REPORT; the next monitor tries again"
+        published=''
+        return 1
+    fi
+    published="sent$report"
+}
+
 source storage/takeover.sh
 
 # -- Decisions -----------------------------------------------------------------------------------
 
-reached() {
-    [[ ${shared[$1]} != "$now" ]] || is_witness=1
-    [[ ${state[$1]} ]] || return
-    [[ ${state[$1]} != lost ]] || attrd_updater --name "$LOST$1" --delete || return
-    log "$1 responds again after $((now - ${since[$1]})) s"
-    unset "state[$1]" "refused[$1]" "reasons[$1]" "unused[$1]"
+lift_ban() { # storage
+    if [[ ${state[$1]} == lost ]] && ! attribute "$STORAGE_LOST$1" --delete; then
+        log "cannot delete $STORAGE_LOST$1; the next monitor tries again"
+        return 1
+    fi
 }
 
-not_reached() {
+reached() { # storage
+    if [[ ${shared[$1]} == "$now" ]]; then is_witness=1; fi
+    if [[ ${state[$1]} ]] && lift_ban "$1"; then
+        enter watching "$1 responds again after $((now - ${since[$1]})) s"
+        unset "state[$1]" "refused[$1]" "phases[$1]" "unused[$1]"
+    fi
+}
+
+not_reached() { # storage
     # Slow disks may never all have answered at the same monitor.
-    [[ ${state[$1]} == lost ]] && ((now - ${quiet[$1]} < timeout)) && reached "$1"
+    if [[ ${state[$1]} == lost ]] && ((now - ${quiet[$1]} < timeout)); then
+        reached "$1"
+        if [[ ${state[$1]} ]]; then return; fi # the ban could not be lifted
+    fi
     if [[ ! ${state[$1]} ]]; then
-        log "$1 fails or does not respond"
+        enter_for "$1" stalled "$1 fails or does not respond"
         state[$1]=stalled since[$1]=$previous alone[$1]=$previous confirmed[$1]=$previous
     fi
     if [[ ! ${held[$1]} ]]; then
@@ -513,130 +595,158 @@ not_reached() {
     elif [[ ${unused[$1]} ]] && ((now - ${unused[$1]} < SILENCE)); then
         return # it has just been mounted or activated: the read that failed may be older
     fi
-    if [[ ${state[$1]} == lost ]]; then
-        [[ ${held[$1]} ]] && may_give_up "$1" && request_fencing "$1"
-    else
+    if [[ ${state[$1]} == stalled ]]; then
         stalls[$1]=$now
-        ((timeout)) && is_overdue "$1" && may_give_up "$1" || return
-        log "giving up $1: only other hosts have reached it for $((now - ${alone[$1]})) s"
-        state[$1]=lost
-        write_unreachable # VirtualDomain reads it when Pacemaker reacts
-        [[ ! ${held[$1]} ]] || request_fencing "$1"
+        if is_overdue "$1" && may_give_up "$1"; then give_up "$1"; fi
+    elif [[ ${held[$1]} ]] && may_give_up "$1"; then
+        request_fencing "$1"
     fi
-    attrd_updater --name "$LOST$1" --update 1
+    if [[ ${state[$1]} == lost ]] && ! attribute "$STORAGE_LOST$1" --update 1; then
+        log "cannot set $STORAGE_LOST$1; the next monitor tries again"
+    fi
 }
 
 # If another host has stalled too, the cause is probably the array, and this host's turn will come.
 was_shared() { [[ ${shared[$1]} ]] && ((${shared[$1]} >= ${quiet[$1]} - SILENCE)); }
 
-is_overdue() {
+is_overdue() { # storage
     local limit=$timeout
-    ((format == 1 && ${alone[$1]} > ${since[$1]})) && shared[$1]=$now
+    if ((timeout == 0)); then return 1; fi
+    if ((format == 1 && ${alone[$1]} > ${since[$1]})); then shared[$1]=$now; fi
     if ! is_reached_by "$1" "${!reports[*]}" || ((now - ${confirmed[$1]} > SILENCE)); then
         alone[$1]=$now confirmed[$1]=$now
         return 1
     fi
-    is_reached_by "$1" "$renewed" || return
+    if ! is_reached_by "$1" "$renewed"; then return 1; fi
     confirmed[$1]=$now
-    was_shared "$1" && ((limit += UNEVEN))
+    if was_shared "$1"; then ((limit += UNEVEN)); fi
     ((now - ${alone[$1]} >= limit && now - ${quiet[$1]} >= limit))
 }
 
-may_give_up() {
-    local obstacle risks_fencing
-    find_obstacle "$1"
-    if [[ $obstacle ]]; then
-        [[ ${reasons[$1]} == "$obstacle" ]] || log "waiting for $1: $obstacle"
-        refused[$1]=$now reasons[$1]=$obstacle
-        return 1
+may_give_up() { # storage
+    local obstacle="Pacemaker does not respond"
+    if [[ ! ${fails[$1]} ]]; then return 1; fi # it has flapped, and that may be over
+    if look_at_cluster; then obstacle=$(obstacle_to_takeover "$1"); fi
+    if [[ $obstacle != none ]]; then
+        refused[$1]=$now
+    elif was_shared "$1" && ((now - ${refused[$1]:-0} < timeout)); then
+        obstacle="it may just have returned to another host, and may return here too"
+    elif risks_fencing "$1" && ! take_turn; then
+        obstacle="another host may be fenced first"
+    else
+        return 0
     fi
-    # The storage may have just returned to the host that was missing for a takeover.
-    was_shared "$1" && ((now - ${refused[$1]:-0} < timeout)) && return 1
-    [[ ! $risks_fencing ]] || take_turn
+    enter_for "$1" waiting "not giving up $1: $obstacle"
+    return 1
+}
+
+give_up() { # storage
+    local seconds=$((now - ${alone[$1]}))
+    enter_for "$1" lost "giving up $1: only other hosts have reached it for $seconds s"
+    state[$1]=lost
+    write_unreachable # VirtualDomain reads it when Pacemaker reacts
+    if [[ ${held[$1]} ]]; then request_fencing "$1"; fi
 }
 
 # The request is never withdrawn: SBD on a host without disks resets it only while Pacemaker calls
 # the host unclean, and the other hosts rely on that. Pacemaker erases it when the host has left.
-request_fencing() {
-    log "requesting fencing: ${held[$1]} cannot be released without $1"
-    attrd_updater --name terminate --update true
+request_fencing() { # storage
+    enter_for "$1" fencing "requesting fencing: ${held[$1]} cannot be released without $1"
+    if ! attribute terminate --update true; then
+        log "cannot set terminate; the next monitor tries again"
+    fi
 }
 
+decide() {
+    local entry storage
+    for entry in $OCF_RESKEY_disks; do
+        storage=${entry%%=*}
+        if [[ ${reports[*]} == *"stalled:$storage,"* ]]; then
+            shared[$storage]=$now stalls[$storage]=$now
+        fi
+        if [[ ${quiet[$storage]} ]]; then not_reached "$storage"; else reached "$storage"; fi
+    done
+    for storage in "${!state[@]}"; do # those that are no longer watched
+        if [[ " $OCF_RESKEY_disks" != *" $storage="* ]]; then reached "$storage"; fi
+    done
+}
+
+# -- Files for VirtualDomain and the status ------------------------------------------------------
+
 write_unreachable() {
-    local storage text=
+    local storage text=''
     for storage in "${!state[@]}"; do
         text+="${state[$storage]} $storage $((now - ${since[$storage]}))"$'\n'
     done
-    [[ $text || -s $dir/unreachable ]] || return 0
-    printf %s "$text" > "$dir/unreachable.new" && mv -f "$dir/unreachable"{.new,}
+    if [[ $text ]]; then
+        write_file "$dir/unreachable" "${text%$'\n'}"
+    elif [[ -s $dir/unreachable ]] && ! true > "$dir/unreachable"; then
+        log "cannot write $dir/unreachable"
+    fi
 }
 
 write_stalls() {
-    local storage text=
+    local storage text=''
+    if [[ " ${stalls[*]} " != *" $now "* ]]; then return; fi
     for storage in "${!stalls[@]}"; do text+="$storage ${stalls[$storage]}"$'\n'; done
-    [[ $text ]] && [[ " ${stalls[*]} " == *" $now "* ]] || return 0
-    printf %s "$text" > "$dir/stalls.new" && mv -f "$dir/stalls"{.new,}
-}
-
-publish() {
-    local storage report=
-    for storage in "${!state[@]}"; do report+=",${state[$storage]}:$storage"; done
-    reaches_sbd || report+=,no-sbd
-    ((wants_turn || now < turn_ends)) && report+=,leaving
-    [[ $is_witness || $published != "sent$report" ]] || return 0
-    attrd_updater --name $REPORT --private --update "$now$report" && published="sent$report"
+    write_file "$dir/stalls" "${text%$'\n'}"
 }
 
 # -- Actions -------------------------------------------------------------------------------------
 
+remember() {
+    save_state previous published turn_ends format state since alone confirmed stalls shared \
+        refused unused silent error_time last_error trend reports
+}
+
 monitor() {
-    [[ -e $dir/state ]] || return $NOT_RUNNING
+    local entry
     source "$dir/state"
-    local entry storage now is_witness renewed own_report wants_turn=0
-    local -A answers quiet hangs held silent_before
-    read -r now _ < /proc/uptime
-    now=${now%.*}
-    ((now - previous >= 3)) || return 0 # the reads have had no time yet
+    if ((now - previous < 3)); then return; fi # the reads have had no time yet
+    remember || return # without its memory, each report of this host would seem renewed
     for entry in "${!silent[@]}"; do silent_before[$entry]=${silent[$entry]}; done
     silent=()
     read_reports
-    for entry in $OCF_RESKEY_disks; do examine "${entry%%=*}" "${entry#*=}"; done
-    for entry in $OCF_RESKEY_disks; do
-        storage=${entry%%=*}
-        [[ ${reports[*]} != *"stalled:$storage,"* ]] || shared[$storage]=$now stalls[$storage]=$now
-        if [[ ${quiet[$storage]} ]]; then not_reached "$storage"; else reached "$storage"; fi
-    done
-    for storage in "${!state[@]}"; do
-        [[ " $OCF_RESKEY_disks" == *" $storage="* ]] || reached "$storage" # no longer watched
-    done
-    write_unreachable
-    write_stalls
-    publish
+    for entry in $OCF_RESKEY_disks; do examine_disks "${entry%%=*}" "${entry#*=}"; done
+    for entry in $OCF_RESKEY_holds; do examine_holds "${entry%%=*}" "${entry#*=}"; done
+    if [[ $blindness ]]; then
+        enter_for /checks blind "this host gives nothing up, and is no witness: $blindness"
+        for entry in "${!silent_before[@]}"; do
+            if [[ ${answers[$entry]} == unknown ]]; then silent[$entry]=${silent_before[$entry]}; fi
+        done
+    else
+        leave_for /checks "the disks are checked again"
+        decide
+        write_unreachable
+        write_stalls
+        publish
+    fi
     previous=$now format=2 # format 1 has neither `shared` nor `silent`
-    declare -p state since alone confirmed stalls shared refused reasons silent unused reports \
-        previous published turn_ends format > "$dir/state"
-    return 0
+    remember
 }
 
 start() {
-    mkdir -p "$dir/probes" && : >> "$dir/state"
+    if ! call mkdir -p "$dir/probes"; then fail "cannot create $dir/probes: see df $run"; fi
+    create_marker "$dir/state"
 }
 
 stop() {
     local storage
-    [[ -e $dir/state ]] || return 0
     source "$dir/state"
-    for storage in "${!state[@]}"; do attrd_updater --name "$LOST$storage" --delete; done
-    attrd_updater --name $REPORT --private --delete
-    rm -rf "$dir"
-    return 0
+    if ! attribute $STORAGE_REPORT --private --delete; then log "cannot delete $STORAGE_REPORT"; fi
+    for storage in "${!state[@]}"; do
+        lift_ban "$storage" || return # the state stays, so that the ban is not forgotten
+    done
+    if ! call rm -rf "$dir"; then log "cannot remove $dir"; fi
 }
 
-case $1 in
+case $action in
     meta-data) meta_data ;;
-    start | stop | monitor) "$1" ;;
+    start) start ;;
+    stop) if [[ -e $dir/state ]]; then supervise stop; fi ;;
+    monitor) if [[ -e $dir/state ]]; then supervise monitor; else exit $OCF_NOT_RUNNING; fi ;;
     validate-all) ;;
-    *) exit $UNIMPLEMENTED ;;
+    *) exit $OCF_ERR_UNIMPLEMENTED ;;
 esac
 """
 
@@ -650,37 +760,51 @@ SOURCES["UplinkWatch"] = r"""#!/bin/bash
 # attributes together. Otherwise VMs would move between two hosts that are equally well off.
 #
 # Each host reports through a private node attribute: `TIME,STATE:GROUP,card=NETWORK,...`, and for
-# people `down=NETWORK` and `member=BOND=DEVICE`. It renews TIME while another host needs a witness:
-# a host in maintenance runs no monitors, and its last report proves nothing.
+# people `down=NETWORK`, `member=BOND=DEVICE` and `tap=BRIDGE=VM`. It renews TIME while another host
+# needs a witness: a host in maintenance runs no monitors, and its last report proves nothing.
+#
+# Phases in the journal: down, waiting, lost; detached and reconnected for a guest's tap; blind
+# while a program does not respond; watching when one of these is over.
 # Installed by kvmha, which overwrites changes.
-export LC_ALL=C
-set -o noglob -o pipefail
-readonly NOT_RUNNING=7 UNIMPLEMENTED=3 TIMED_OUT=124
-readonly REPORT=kvmha-uplinks LOST=kvmha-no-uplink- LINKED=kvmha-has-uplink-
-# In seconds:
-readonly SILENCE=20 # for which a report proves something
-readonly UNEVEN=180 # by which a switch may return later to one host than to another
-readonly TOGETHER=15 # for which Pacemaker collects changes of an attribute
-readonly RETRY=60 # between two runs of the scheduler
-readonly MOMENT=10 CALM=60 # until a fault is reported, and until its end is
-readonly me=$OCF_RESKEY_CRM_meta_on_node
-readonly dir=$KVMHA_ROOT/run/kvmha/uplinks
-readonly timeout=${OCF_RESKEY_timeout:-0}
+source prelude.sh
 
-# Kept between monitors. By group: its state, when its links last came or went, when all hosts last
-# lacked them, whether Pacemaker has the verdict, and whether no host has a verdict or draws VMs.
-declare -A state since shared marked quiet
-declare -A reports heard # by host: its report, and when that last changed
-declare -A had below bond_of # by device
-declare -A began seen # by fault
+set -o noglob
+# In seconds:
+readonly SILENCE=20        # for which a report proves something
+readonly UNEVEN=180        # by which a switch may return later to one host than to another
+readonly TOGETHER=15       # for which Pacemaker collects changes of an attribute
+readonly RETRY=60          # between two runs of the scheduler, or two attempts to reconnect a tap
+readonly MOMENT=10 CALM=60 # until a fault is reported, and until its end is
+readonly dir=$run/uplinks timeout=${OCF_RESKEY_timeout:-0}
+
+# Kept between monitors. All times are uptimes. By group:
+declare -A state
+declare -A since    # when its links came; or when they went, less the earlier downtime
+declare -A downtime # the seconds without a link since it was last `up`
+declare -A shared   # when all hosts last lacked its links
+declare -A marked   # whether Pacemaker has the verdict: yes or perhaps
+declare -A quiet    # set if no host has a verdict or draws VMs
+# By host: its report, and when that last changed.
+declare -A reports heard
+# By device: whether it has had an uplink; its lower devices and its bond in Open vSwitch.
+declare -A had below bond_of
+# By detached tap: when to look at it next, and its fault.
+declare -A tap_due tap_fault
+# By fault: when it was first and last seen.
+declare -A began seen
 answer='' previous=0 next_try=0
+
+# Found by each monitor.
+declare -A lacks # by network: yes or no
+overdue=()       # the groups whose VMs should leave now
+report='' own_report='' has_reports='' was_away='' is_witness=''
 
 meta_data() {
     echo "<?xml version='1.0'?>
 <resource-agent name='UplinkWatch' version='1.0'>
 <version>1.1</version>
 <longdesc lang='en'>Detects that this host lacks an uplink that another host has, and sets the
-node attribute ${LINKED}NAME on the other hosts.</longdesc>
+node attribute ${HAS_UPLINK}NAME on the other hosts.</longdesc>
 <shortdesc lang='en'>Watches the uplinks of VMs</shortdesc>
 <parameters>
 <parameter name='networks'><shortdesc lang='en'>networks</shortdesc><content type='string'/>
@@ -697,225 +821,317 @@ node attribute ${LINKED}NAME on the other hosts.</longdesc>
 </resource-agent>"
 }
 
-log() { logger -t UplinkWatch -p daemon.warning -- "$*" 2> /dev/null; }
-
-# Many calls that hang must not add up to the action's timeout.
-attribute() { ((SECONDS < 90)) && timeout 10 attrd_updater --name "$@" 2> /dev/null; }
+source watching.sh
 
 source uplink/devices.sh
 
+source uplink/taps.sh
+
 # -- The other hosts -----------------------------------------------------------------------------
 
-query() (
-    unset OCF_RESKEY_CRM_meta_on_node # or Pacemaker 2.1.5 ignores --all
-    attribute "$1" --query --all
-)
-
-hosts_with() { # an attribute, which need not exist
-    query "$1" | sed -n 's/.*host="\([^"]*\)" value="1".*/ \1 /p'
-    ((PIPESTATUS[0] != TIMED_OUT))
+hosts_with() { # attribute; prints each host between blanks. Fails if they are unknown.
+    local text lines line
+    text=$(attribute_values "$1") || return
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        if [[ $line == *' 1' ]]; then echo " ${line% *} "; fi
+    done
 }
 
-members() { ((SECONDS < 90)) && timeout 10 crm_node --partition 2> /dev/null; }
-
-read_reports() { # sets `reports`, `heard` and `own_report`
-    local text line host pattern='host="([^"]+)" value="([0-9][^"]*)"'
+# Sets `reports`, `heard` and `own_report`. If the reports are unknown, the last ones stay.
+read_reports() {
+    local text lines line host value listing=''
     local -A before
+    if ! text=$(attribute_values $UPLINK_REPORT); then
+        enter_for /reports blind "Pacemaker does not give the other hosts' reports"
+        return
+    fi
+    leave_for /reports "Pacemaker gives the other hosts' reports again"
     for host in "${!reports[@]}"; do before[$host]=${reports[$host]}; done
-    reports=()
-    text=$(query $REPORT) || return
-    local IFS=$'\n'
-    for line in $text; do
-        [[ $line =~ $pattern ]] || continue
-        host=${BASH_REMATCH[1]}
-        [[ $host == "$me" ]] && own_report=${BASH_REMATCH[2]} && continue
-        reports[$host]=${BASH_REMATCH[2]},
-        [[ ${before[$host]:-${reports[$host]}} == "${reports[$host]}" ]] || heard[$host]=$now
+    reports=() has_reports=1
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        host=${line%% *} value=${line#* }
+        listing+="name=\"$UPLINK_REPORT\" host=\"$host\" value=\"$value\""$'\n'
+        if [[ $host == "$here" ]]; then
+            own_report=$value
+        elif [[ $value == [0-9]* ]]; then
+            reports[$host]=$value,
+            if [[ ${before[$host]:-$value,} != "$value," ]]; then heard[$host]=$now; fi
+        fi
     done
-    [[ $text != "$answer" ]] || return
-    echo "$text" > "$dir/reports.new" && mv -f "$dir/reports"{.new,} && answer=$text
+    write_reports "${listing%$'\n'}"
+}
+
+write_reports() { # for the status and the watcher, which asks Pacemaker if the file is missing
+    if [[ $1 == "$answer" && -e $dir/reports ]]; then return; fi
+    if write_file "$dir/reports" "$1"; then answer=$1; else remove_files "$dir/reports"; fi
+}
+
+publish() {
+    local entry
+    for entry in $OCF_RESKEY_networks; do report+=",${state[${entry%%=*}]}:${entry%%=*}"; done
+    report_faults
+    if [[ ! $is_witness && ,${own_report#*,} == "$report" ]]; then return; fi
+    if ! attribute $UPLINK_REPORT --private --update "$now$report"; then
+        log "cannot set $UPLINK_REPORT; the next monitor tries again"
+    fi
 }
 
 another_is() { [[ ${reports[*]} =~ ,($1):"$2", ]]; } # states, group
 
-has_witness() {
+has_witness() { # group
     local host
     for host in "${!heard[@]}"; do
-        [[ ${reports[$host]} == *",up:$1,"* ]] && ((now - ${heard[$host]} <= SILENCE)) && return
+        if [[ ${reports[$host]} == *",up:$1,"* ]] && ((now - ${heard[$host]} <= SILENCE)); then
+            return 0
+        fi
     done
     return 1
 }
 
-# Sets `harm` if Pacemaker would stop a VM or push one aside to make room for those that leave.
-find_harm() { # groups
-    local hosts host group pairs script='' leaving=' ' count=0 actions line
-    local move=' (Move|Migrate) vm-[^ ]+ \( ([^ ]+) -> ([^ ]+) \)'
-    hosts=$(members) || harm='crm_node has failed'
-    for group; do script+="s|name=\"$LINKED$group\"|name=\"$REPORT\"|;"; done # as if deleted
+# -- What a verdict would cause ------------------------------------------------------------------
+
+hands_over() { # host, groups: one of them
+    local group
+    if [[ $1 == "$here" ]]; then return 0; fi
+    for group in "${@:2}"; do
+        if [[ ${reports[$1]} =~ ,(due|lost|back|ready):"$group", ]]; then return 0; fi
+    done
+    return 1
+}
+
+assume_verdicts() { # hosts, groups; only for simulate_after
+    local hosts=$1 host group id pairs names='false()' nodes='' count=0
+    shift
+    for group; do names+=" or @name='$HAS_UPLINK$group'"; done
+    cib_delete "//nvpair[$names]" || return
     for host in $hosts; do
         pairs=''
         for group; do
-            if [[ $host == "$me" || ${reports[$host]} =~ ,(due|lost|back|ready):"$group", ]]; then
-                leaving+="$host "
-            else
-                pairs+="<nvpair id='$REPORT-$((++count))' name='$LINKED$group' value='1'/>"
-            fi
+            if hands_over "$host" "$group"; then continue; fi
+            pairs+="<nvpair id='$UPLINK_REPORT-$((++count))' name='$HAS_UPLINK$group' value='1'/>"
         done
-        [[ $pairs ]] || continue
-        pairs="<instance_attributes id='$REPORT-$((++count))'>$pairs</instance_attributes>"
-        script+="/<node .*uname=\"$host\"/ { s|/>|></node>|; s|>|>$pairs| };"
+        if [[ ! $pairs ]]; then continue; fi
+        pairs="<instance_attributes id='$UPLINK_REPORT-$((++count))'>$pairs</instance_attributes>"
+        id=$(cib_list id "/cib/configuration/nodes/node[@uname='$host']") || return
+        if [[ $id ]]; then nodes+="<node id='$id'>$pairs</node>"; fi
     done
-    actions=$(timeout 40 cibadmin --query | sed "$script" |
-        timeout 40 crm_simulate --xml-pipe --run | tr -s ' ') || harm='crm_simulate has failed'
-    local IFS=$'\n'
-    for line in $actions; do
-        if [[ $line =~ $move && $leaving != *" ${BASH_REMATCH[2]} "* ]]; then
-            [[ ${BASH_REMATCH[1]} == Move || $leaving == *" ${BASH_REMATCH[3]} "* ]] || continue
-        else
-            [[ $line == *' Stop vm-'* && $line != *\)*blocked* ]] || continue
+    cib_modify /cib/configuration/nodes "<nodes>$nodes</nodes>"
+}
+
+is_harmful() { # action, resource, from, to, groups that are handed over
+    case $1:$2 in
+        stop:vm-*) return 0 ;;
+        move:vm-*) ! hands_over "$3" "${@:5}" ;;
+        migrate:vm-*) ! hands_over "$3" "${@:5}" && hands_over "$4" "${@:5}" ;;
+        *) return 1 ;;
+    esac
+}
+
+# Prints none, unless Pacemaker would stop a VM or push one aside to make room for those that leave.
+obstacle_to_verdicts() { # groups
+    local hosts plan lines line
+    if ! hosts=$(partition_members) || ! plan=$(simulate_after assume_verdicts "$hosts" "$@"); then
+        echo "the simulation of their move has failed"
+        return
+    fi
+    split_lines "$plan"
+    for line in "${lines[@]}"; do
+        # shellcheck disable=SC2086 # the line has four words
+        if is_harmful $line "$@"; then
+            echo "Pacemaker would also ${line% * *}"
+            return
         fi
-        harm="Pacemaker would also do this:${line#*\*}"
     done
-} 2> /dev/null
+    echo none
+}
 
 # -- Decisions -----------------------------------------------------------------------------------
 
-linked() {
+linked() { # group
     case ${state[$1]} in
-        '' | down | due) state[$1]=fresh since[$1]=$now ;;
+        '') state[$1]=fresh since[$1]=$now ;;
+        down | due) state[$1]=fresh downtime[$1]=$((now - ${since[$1]})) since[$1]=$now ;;
         lost) state[$1]=back since[$1]=$now ;;
     esac
     # After a standby for the repair, the VMs are about to be brought back.
-    [[ $was_away ]] && state[$1]=fresh
+    if [[ $was_away ]]; then state[$1]=fresh; fi
     local age=$((now - ${since[$1]}))
     if ((age < timeout)); then
         return
     elif [[ ${marked[$1]} ]] && ((age < 3 * timeout)) && another_is back "$1"; then
         state[$1]=ready
     else
-        state[$1]=up
+        state[$1]=up downtime[$1]=0 shared[$1]=''
+        leave_for "$1" "$1 has had its uplink again for $age s"
     fi
 }
 
-not_linked() { # adds the group to `overdue` if its VMs should leave now
+not_linked() { # group; adds it to `overdue` if its VMs should leave now
     case ${state[$1]} in
-        lost | back | ready) ((timeout)) && state[$1]=lost && return ;;
+        lost | back | ready)
+            if ((timeout)); then state[$1]=lost; else state[$1]=down; fi
+            return
+            ;;
         down | due) ;;
+        fresh) since[$1]=$((now - ${downtime[$1]:-0})) ;; # the outages of a flapping link add up
         *) since[$1]=$now shared[$1]='' ;;
     esac
     state[$1]=down
-    ! another_is 'up|fresh' "$1" && another_is 'down|due' "$1" && shared[$1]=$now
+    if [[ ! ${phases[$1]} ]]; then enter_for "$1" down "$1 has no uplink"; fi
+    if ! another_is 'up|fresh' "$1" && another_is 'down|due' "$1"; then shared[$1]=$now; fi
     local age=$((now - ${since[$1]}))
-    [[ ! ${shared[$1]} ]] || age=$((now - ${shared[$1]} - UNEVEN))
-    ((timeout && age >= timeout)) && has_witness "$1" || return
-    state[$1]=due
-    ((age < 3 * timeout)) && another_is 'down|fresh' "$1" || overdue+=("$1")
+    if ((timeout == 0 || age < timeout)); then return; fi
+    if [[ ${shared[$1]} ]]; then age=$((now - ${shared[$1]} - UNEVEN)); fi
+    if ((age < timeout)); then
+        keep_vms "$1" "all hosts have lost it, and it may return to them $UNEVEN s apart"
+    elif ! has_witness "$1"; then
+        keep_vms "$1" "no other host is known to have it"
+    elif ((age < 3 * timeout)) && another_is 'down|fresh' "$1"; then
+        state[$1]=due
+        keep_vms "$1" "it has just come or gone on another host"
+    else
+        state[$1]=due overdue+=("$1")
+    fi
+}
+
+keep_vms() { enter_for "$1" waiting "the VMs on $1 stay without an uplink: $2"; } # group, reason
+
+judge() { # group, its networks
+    local network is_linked=1
+    if [[ $was_away ]]; then since[$1]=$now downtime[$1]=0 shared[$1]=''; fi
+    for network in ${2//;/ }; do
+        examine "$network"
+        if [[ ${lacks[$network]} == yes ]]; then is_linked=''; fi
+    done
+    if [[ $is_linked ]]; then linked "$1"; else not_linked "$1"; fi
+    if [[ ${state[$1]} == up ]] && another_is 'down|due' "$1"; then is_witness=1; fi
 }
 
 hand_over() { # groups
-    local group harm
-    (($# && now >= next_try)) || return
-    find_harm "$@"
-    if [[ $harm ]]; then
-        log "the VMs on $* stay without an uplink: $harm"
-        next_try=$((now + RETRY))
-    else
-        for group; do state[$group]=lost; done
-    fi
+    local group obstacle
+    if (($# == 0 || now < next_try)); then return; fi
+    obstacle=$(obstacle_to_verdicts "$@")
+    for group; do
+        if [[ $obstacle == none ]]; then
+            state[$group]=lost
+            enter_for "$group" lost "handing over the VMs on $group: other hosts have the uplink"
+        else
+            keep_vms "$group" "$obstacle"
+            next_try=$((now + RETRY))
+        fi
+    done
 }
 
 mark() { # brings the verdict on a group in line with its state
     if [[ ${state[$1]} =~ lost|back|ready ]]; then
         # Pacemaker forgets all attributes of a host that leaves the cluster.
-        [[ ${marked[$1]} == yes && $own_report ]] && return
+        if [[ ${marked[$1]} == yes && $own_report ]]; then return 0; fi
         marked[$1]=perhaps
-        attribute "$LOST$1" --private --update 1 && marked[$1]=yes &&
-            log "handing over the VMs on $1: only other hosts have the uplink"
+        attribute "$NO_UPLINK$1" --private --update 1 || return
+        marked[$1]=yes
     elif [[ ${marked[$1]} ]]; then
-        attribute "$LOST$1" --private --delete && unset "marked[$1]" &&
-            log "taking VMs on $1 again"
+        attribute "$NO_UPLINK$1" --private --delete || return
+        unset "marked[$1]" "phases[$1]"
+        enter watching "taking VMs on $1 again"
     fi
 }
 
 # Gives the attribute to all hosts without a verdict, or to none if there is no verdict. Each host
 # does so for all: one in maintenance runs no monitor, and one may die halfway.
-draw() { # group
-    local drawing lost host hosts desired
+set_bonus() { # group
+    local name=$HAS_UPLINK$1 drawing lost host hosts desired status=0
     # In this order, a change that another host is making is never undone.
-    drawing=$(hosts_with "$LINKED$1") && lost=$(hosts_with "$LOST$1") || return
-    [[ $drawing$lost ]] || { quiet[$1]=1 && return; }
-    [[ ! $lost ]] || hosts=$(members) || return
-    for host in $hosts; do [[ $lost == *" $host "* ]] || desired+=" $host "; done
+    drawing=$(hosts_with "$name") || return
+    lost=$(hosts_with "$NO_UPLINK$1") || return
+    if [[ $lost ]]; then
+        hosts=$(partition_members) || return
+    elif [[ ! $drawing ]]; then
+        quiet[$1]=1
+    fi
+    for host in $hosts; do
+        if [[ $lost != *" $host "* ]]; then desired+=" $host "; fi
+    done
     for host in $desired $drawing; do
         if [[ $desired != *" $host "* ]]; then
-            attribute "$LINKED$1" --node "$host" --delete --delay $TOGETHER
+            attribute "$name" --node "$host" --delete --delay $TOGETHER || status=1
         elif [[ $drawing != *" $host "* ]]; then
             # With --update, Pacemaker 2.1.5 ignores the delay.
-            attribute "$LINKED$1" --node "$host" --update-both 1 --delay $TOGETHER
+            attribute "$name" --node "$host" --update-both 1 --delay $TOGETHER || status=1
         fi
     done
+    return $status
+}
+
+draw() { # group
+    if ! set_bonus "$1"; then log "cannot update $HAS_UPLINK$1; the next monitor tries again"; fi
+}
+
+update_attributes() { # group
+    if [[ " $OCF_RESKEY_networks" != *" $1="* ]]; then state[$1]=''; fi # no longer watched
+    if ! mark "$1"; then log "cannot update $NO_UPLINK$1; the next monitor tries again"; fi
+    if [[ ! $own_report || $was_away || ${marked[$1]} ]]; then quiet[$1]=''; fi
+    if [[ ! ${quiet[$1]} ]]; then draw "$1"; fi
+    if another_is 'down|due|lost|back|ready' "$1"; then quiet[$1]=''; fi
 }
 
 # -- Actions -------------------------------------------------------------------------------------
 
-monitor() {
-    [[ -e $dir/started ]] || return $NOT_RUNNING
-    local entry group network decide now own_report report was_away is_witness overdue=()
-    local -A lacks
-    if [[ $OCF_RESKEY_CRM_meta_interval == 0 ]]; then
-        # A probe. If Pacemaker was restarted in maintenance, this host has VMs and no attributes.
-        for entry in $OCF_RESKEY_networks; do draw "${entry%%=*}"; done
-        return 0
-    fi
-    source "$dir/state"
-    read -r now _ < "$KVMHA_ROOT/proc/uptime"
-    now=${now%.*}
-    ((now - previous <= 2 * CALM)) || was_away=1
-    read_reports
-    read_switch
-    for entry in $OCF_RESKEY_networks; do
-        group=${entry%%=*} entry=${entry#*=} decide=linked
-        [[ ! $was_away ]] || since[$group]=$now shared[$group]=''
-        for network in ${entry//;/ }; do
-            examine "$network"
-            [[ ${lacks[$network]} == no ]] || decide=not_linked
-        done
-        $decide "$group"
-        [[ ${state[$group]} == up ]] && another_is 'down|due' "$group" && is_witness=1
-    done
-    hand_over "${overdue[@]}"
-    for group in "${!state[@]}"; do
-        [[ " $OCF_RESKEY_networks" == *" $group="* ]] || state[$group]=''
-        mark "$group"
-        [[ $own_report && ! $was_away && ! ${marked[$group]} ]] || quiet[$group]=''
-        [[ ${quiet[$group]} ]] || draw "$group"
-        another_is 'down|due|lost|back|ready' "$group" && quiet[$group]=''
-    done
-    for entry in $OCF_RESKEY_networks; do report+=",${state[${entry%%=*}]}:${entry%%=*}"; done
-    report_faults
-    if [[ $is_witness || ,${own_report#*,} != "$report" ]]; then
-        attribute $REPORT --private --update "$now$report"
-    fi
-    previous=$now
-    declare -p state since shared marked quiet reports heard had below bond_of began seen \
-        answer previous next_try > "$dir/state"
-    return 0
+remember() {
+    save_state previous next_try state since downtime shared marked quiet reports heard had \
+        below bond_of tap_due tap_fault began seen answer
 }
 
-start() { mkdir -p "$dir" && echo 'had=()' >> "$dir/state" && : > "$dir/started"; }
+# If Pacemaker was restarted in maintenance, this host has VMs and no attributes.
+probe() {
+    local entry
+    for entry in $OCF_RESKEY_networks; do draw "${entry%%=*}"; done
+}
+
+monitor() {
+    local entry group
+    if [[ -e $dir/state ]]; then source "$dir/state"; fi
+    if ((now - previous > 2 * CALM)); then was_away=1; fi
+    read_reports
+    read_switch
+    for entry in $OCF_RESKEY_networks; do judge "${entry%%=*}" "${entry#*=}"; done
+    if [[ $has_reports ]]; then hand_over "${overdue[@]}"; fi
+    for group in "${!state[@]}"; do update_attributes "$group"; done
+    examine_taps
+    publish
+    previous=$now
+    remember
+}
+
+forget_uplinks() { # so that a restart ends the report of one that was removed on purpose
+    source "$dir/state"
+    had=()
+    remember
+}
+
+start() {
+    create_marker "$dir/started"
+    if [[ -e $dir/state ]]; then supervise forget_uplinks; fi
+}
 
 # The verdicts stay: a restart for a new parameter must not draw VMs to a host without the link.
 stop() {
-    rm -f "$dir/started"
-    attribute $REPORT --private --delete
-    return 0
+    if ! remove_files "$dir/started"; then log "cannot remove $dir/started"; fi
+    if ! attribute $UPLINK_REPORT --private --delete; then log "cannot delete $UPLINK_REPORT"; fi
+    return $OCF_SUCCESS # a failed stop would fence the host
 }
 
-case $1 in
+case $action in
     meta-data) meta_data ;;
-    start | stop | monitor) "$1" ;;
+    start) start ;;
+    stop) stop ;;
+    monitor)
+        if [[ ! -e $dir/started ]]; then exit $OCF_NOT_RUNNING; fi
+        if ((interval == 0)); then supervise probe; else supervise monitor; fi
+        ;;
     validate-all) ;;
-    *) exit $UNIMPLEMENTED ;;
+    *) exit $OCF_ERR_UNIMPLEMENTED ;;
 esac
 """
 
@@ -1144,154 +1360,236 @@ SOURCES["kvmha-boot"] = r"""#!/bin/bash
 #   cluster   starts them when they can, until Pacemaker runs resources here; never stops them
 #   san       logs in to iSCSI portals and scans for disks, until all are there
 # Settings are read in each round, since a deployment may correct them meanwhile.
+#
+# Phases in the journal: waiting, starting, failed, searching, finished.
 # Installed by kvmha, which overwrites changes.
 # shellcheck disable=SC2317,SC2329 # `begin` calls functions by their names
-export LC_ALL=C
+source prelude.sh
+
+lift_deadline
 shopt -s nullglob
-readonly root=${KVMHA_ROOT:-}
-readonly reason=$root/run/kvmha/boot/reason hold=$root/run/kvmha/boot/hold
+readonly root=${KVMHA_ROOT:-} reason=$run/boot/reason hold=$run/boot/hold
+readonly LONGEST_START=1800 # seconds; it includes SBD's delay, and systemd goes on afterwards
 declare -A tasks answers
 
 is_busy() { [[ ${tasks[$1]} ]] && kill -0 "${tasks[$1]}" 2> /dev/null; }
 
 # What hangs on a disk cannot be killed, so each task runs in the background, and once at a time.
 begin() { # name, command...
-    is_busy "$1" && return
+    if is_busy "$1"; then return; fi
     "${@:2}" < /dev/null &
     tasks[$1]=$!
 }
 
-# -- Disks ---------------------------------------------------------------------------------------
+# -- systemd -------------------------------------------------------------------------------------
+
+is_active() { # service; prints yes, no or unknown
+    call systemctl --quiet is-active "$1.service"
+    case $? in
+        0) echo yes ;;
+        3 | 4) echo no ;;
+        *)
+            log "systemd does not say whether $1 is active"
+            echo unknown
+            ;;
+    esac
+}
+
+is_enabled() { # service; prints yes, no, masked or unknown
+    capture call systemctl is-enabled "$1.service"
+    case $?:${output##*$'\n'} in
+        0:*) echo yes ;;
+        *:masked*) echo masked ;;
+        *:disabled | *:linked* | *:not-found | 1:*'unit file'*'No such file'*) echo no ;;
+        *)
+            log "systemd does not say whether $1 is enabled"
+            echo unknown
+            ;;
+    esac
+}
+
+is_wanted() { # the cluster services; prints yes, no or unknown
+    case $(is_enabled pacemaker):$(is_enabled corosync) in
+        yes:yes | yes:no) echo yes ;;
+        no:* | *masked*) echo no ;;
+        *) echo unknown ;;
+    esac
+}
+
+# -- Disks. A function that prints them fails if they are unknown. -------------------------------
 
 sbd_disks() {
-    systemctl --quiet is-enabled sbd.service 2> /dev/null || return
-    sed -n 's/^\s*SBD_DEVICE=\([^#]*\).*/\1/p' "$root"/etc/{default,sysconfig}/sbd 2> /dev/null |
-        tail -n 1 | grep -o "/[^;\"' ]*"
+    local file found devices=''
+    if [[ $(is_enabled sbd) =~ ^(no|masked)$ ]]; then return 0; fi
+    for file in "$root"/etc/{default,sysconfig}/sbd; do
+        if [[ ! -e $file ]]; then continue; fi
+        found=$(call sed -n 's/^\s*SBD_DEVICE=\([^#]*\).*/ \1/p' "$file") || return
+        if [[ $found ]]; then devices=${found##*$'\n'}; fi
+    done
+    echo "${devices//[;\"\']/ }"
 }
 
 data_disks() {
-    sed -n '/<primitive.* id="storage-watch"/,/<\/primitive>/ {
-        / name="disks"/ s/.* value="\([^"]*\)".*/\1/p
-    }' "$root/var/lib/pacemaker/cib/cib.xml" 2> /dev/null | grep -o '/[^; ]*' | sort -u
+    local file=$root/var/lib/pacemaker/cib/cib.xml entries entry
+    local parameter="//primitive[@id='storage-watch']/instance_attributes/nvpair[@name='disks']"
+    if [[ ! -e $file ]]; then return 0; fi
+    entries=$(CIB_file=$file cib_list value "$parameter") || return
+    for entry in ${entries//;/ }; do echo "/${entry#*/}"; done
 }
 
 reads() { # a disk whose size could not be read is empty, and gives no error
     [[ $(dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct 2>&1) == '1+0 '* ]]
 }
 
-read_disks() { # sets `sbd`, `data`, and the `answers` of each: good, bad or none
-    local disk patience=10
-    mapfile -t sbd < <(sbd_disks)
-    mapfile -t data < <(data_disks)
+# Sets `sbd`, `data`, and the `answers` of each disk: good, bad or none. Fails if a list is unknown.
+read_disks() {
+    local disk patience=10 status=0
+    sbd=$(sbd_disks) || status=1
+    data=$(data_disks) || status=1
     answers=()
-    for disk in "${sbd[@]}" "${data[@]}"; do
-        answers[$disk]=none
-        begin "$disk" reads "$disk"
-    done
+    for disk in $sbd $data; do answers[$disk]=none; done
+    for disk in "${!answers[@]}"; do begin "$disk" reads "$disk"; done
     for disk in "${!answers[@]}"; do
-        while is_busy "$disk" && ((patience-- > 0)); do sleep 1; done
-        is_busy "$disk" && continue
-        wait "${tasks[$disk]}" && answers[$disk]=good || answers[$disk]=bad
-        tasks[$disk]=
+        while is_busy "$disk" && ((patience-- > 0)); do pause 1; done
+        if is_busy "$disk"; then continue; fi
+        if wait "${tasks[$disk]}"; then answers[$disk]=good; else answers[$disk]=bad; fi
+        tasks[$disk]=''
     done
+    return $status
 }
 
 # -- The cluster services ------------------------------------------------------------------------
 
-is_wanted() {
-    [[ $(systemctl is-enabled pacemaker.service) == enabled* &&
-        $(systemctl is-enabled corosync.service) != masked* ]]
-}
-
-has_address() { # of any link; a host name, which ip refuses, is left to corosync
-    local address found=unknown
-    while read -r address; do
-        found=$(ip -o address show to "$address" 2>&1)
-        [[ $found ]] && break
-    done < <(sed -n 's/^\s*ring[0-9]_addr\s*:\s*//p' "$root/etc/corosync/corosync.conf")
-    [[ $found ]]
+lacks_address() { # of every link. If that is unknown, as with a host name, corosync decides.
+    local file=$root/etc/corosync/corosync.conf addresses address found
+    if ! addresses=$(call sed -n 's/^\s*ring[0-9]_addr\s*:\s*//p' "$file"); then
+        log "cannot read $file, so the start does not wait for an address"
+        return 1
+    fi
+    for address in $addresses; do
+        found=$(call ip -o address show to "$address" 2> /dev/null) || return 1
+        if [[ $found ]]; then return 1; fi
+    done
+    [[ $addresses ]]
 }
 
 # A data disk that is absent or fails holds nothing up: other VMs can run, and the host's vote
 # counts. On one that hangs, a start could not be undone, and Pacemaker would fence the host.
-find_obstacle() {
-    local disk missing=() hanging=()
-    obstacle=
-    systemctl --quiet is-active corosync.service && return
-    has_address || { obstacle="this host's address in the cluster network" && return; }
-    read_disks
-    for disk in "${sbd[@]}"; do [[ ${answers[$disk]} == good ]] || missing+=("$disk"); done
-    for disk in "${data[@]}"; do [[ ${answers[$disk]} != none ]] || hanging+=("$disk"); done
-    if ((2 * ${#missing[@]} > ${#sbd[@]})); then # sbd needs one of two disks, or two of three
+find_obstacle() { # sets `obstacle`
+    local disk readable=0 missing=() hanging=()
+    obstacle=''
+    if [[ $(is_active corosync) == yes ]]; then return; fi
+    if lacks_address; then
+        obstacle="this host's address in the cluster network"
+        return
+    fi
+    # Only a Pacemaker that runs replaces a damaged CIB, so a wait for the list would never end.
+    if ! read_disks && ! read_disks; then
+        log "cannot read SBD's settings or the stored CIB; the start does not wait for their disks"
+    fi
+    for disk in $sbd; do
+        if [[ ${answers[$disk]} == good ]]; then ((++readable)); else missing+=("$disk"); fi
+    done
+    for disk in $data; do
+        if [[ ${answers[$disk]} == none && " ${hanging[*]} " != *" $disk "* ]]; then
+            hanging+=("$disk")
+        fi
+    done
+    if ((${#missing[@]} > readable)); then # sbd needs one of two disks, or two of three
         obstacle="SBD disks that cannot be read: ${missing[*]}"
     elif ((${#hanging[@]})); then
         obstacle="disks that do not respond: ${hanging[*]}"
     fi
 }
 
-report() {
-    [[ -e $reason && $(< "$reason") == "$1" ]] && return
-    echo "the cluster services $1"
-    echo "$1" > "$reason.new" && mv -f "$reason"{.new,}
+report() { # phase, the rest of the sentence
+    enter "$1" "the cluster services $2"
+    if [[ -e $reason && $(< "$reason") == "$2" ]]; then return; fi
+    echo "the cluster services $2" # for systemctl status
+    write_file "$reason" "$2"
+}
+
+release() {
+    if ! remove_files "$hold" "$reason"; then log "cannot remove $hold and $reason"; fi
 }
 
 check() {
     find_obstacle
     if [[ $obstacle ]]; then
-        report "wait for $obstacle"
-        : > "$hold"
+        report waiting "wait for $obstacle"
+        if ! call touch "$hold"; then log "cannot create $hold, so systemd may start them"; fi
         return 1
     fi
-    [[ ! -e $hold ]] || rm -f "$hold" "$reason"
+    if [[ -e $hold ]]; then release; fi
 }
 
 start() { # this job mode never cancels a stop that somebody has asked for
-    if systemctl --quiet is-enabled corosync-qdevice.service 2> /dev/null; then
-        systemctl --job-mode=fail --no-block start corosync-qdevice.service
+    if [[ ! -e $reason ]]; then enter starting "nothing holds the cluster services back"; fi
+    if [[ $(is_enabled corosync-qdevice) =~ yes|unknown ]]; then
+        if ! call systemctl --job-mode=fail --no-block start corosync-qdevice.service; then
+            log "cannot start corosync-qdevice: see systemctl status corosync-qdevice"
+        fi
     fi
-    systemctl --job-mode=fail start pacemaker.service && return
-    report "failed to start, and are tried again"
-    return 1
+    if within $LONGEST_START systemctl --job-mode=fail start pacemaker.service; then
+        release
+    else
+        report failed "failed to start, and are tried again"
+    fi
 }
 
 # A start is not yet the end: on a host that joins while the others fence it for being absent,
 # Pacemaker exits permanently. Once resources run here, failures are a matter for fencing alone.
 cluster() {
-    until [[ -e $root/run/kvmha/storage/state ]]; do
-        if ! systemctl --quiet is-active pacemaker.service; then
-            is_wanted || break
-            check && start && rm -f "$reason"
-        else
-            rm -f "$hold" "$reason"
-            [[ $(data_disks) ]] || break # no storage-watch will start
-        fi
-        sleep 10
+    until [[ -e $run/storage/state ]]; do
+        case $(is_active pacemaker):$(is_wanted) in
+            yes:*)
+                release
+                if data=$(data_disks) && [[ ! $data ]]; then
+                    enter finished "Pacemaker runs, and has no shared storage"
+                    return
+                fi
+                ;;
+            no:no)
+                enter finished "the cluster services are disabled or masked"
+                return
+                ;;
+            no:yes) if check; then start; fi ;;
+        esac
+        pause 10
     done
+    enter finished "Pacemaker runs resources on this host"
 }
 
 # -- The SAN -------------------------------------------------------------------------------------
 
-sessions() { # prints TARGET/ADDRESS,PORT of each
+sessions() { # prints TARGET/ADDRESS,PORT of each, between blanks
     local session link
     for session in "$root"/sys/class/iscsi_session/session*; do
-        [[ $(< "$session/state") == LOGGED_IN ]] || continue
+        if [[ $(< "$session/state") != LOGGED_IN ]]; then continue; fi
         link=$root/sys/class/iscsi_connection/connection${session##*session}:0/persistent
-        echo "$(< "$session/targetname")/$(< "${link}_address"),$(< "${link}_port")"
+        echo " $(< "$session/targetname")/$(< "${link}_address"),$(< "${link}_port") "
     done
 }
 
-log_in() { # fails if a session was missing; a dead portal delays no other
-    local record target address port established status=0
+log_in() { # adds each portal without a session to `awaited`; a dead one delays no other
+    local record target address port established
     established=$(sessions)
     for record in "$root"/{etc,var/lib}/iscsi/nodes/*/*; do
-        grep -rqx 'node.startup = automatic' "$record" || continue
-        IFS=/, read -r target address port _ <<< "${record##*/nodes/}"
-        grep -qxF "$target/$address,$port" <<< "$established" && continue
-        [[ $address != *:* ]] || address=[$address]
-        begin "$record" iscsiadm --mode node --target "$target" --portal "$address:$port" --login
-        status=1
+        if [[ ! $record =~ /nodes/([^/]+)/([^/,]+),([0-9]+)[^/]*$ ]]; then continue; fi
+        target=${BASH_REMATCH[1]} address=${BASH_REMATCH[2]} port=${BASH_REMATCH[3]}
+        if [[ $established == *" $target/$address,$port "* ]]; then continue; fi
+        if [[ $address == *:* ]]; then address=[$address]; fi
+        call grep -rqx 'node.startup = automatic' "$record"
+        case $? in
+            0)
+                awaited+=", the portal $address:$port"
+                begin "$record" within 600 \
+                    iscsiadm --mode node --target "$target" --portal "$address:$port" --login
+                ;;
+            1) ;;
+            *) awaited+=", the settings in $record" ;;
+        esac
     done
-    return $status
 }
 
 scan_adapter() { echo '- - -' > "$root/sys/class/scsi_host/$1/scan"; }
@@ -1299,9 +1597,10 @@ scan_adapter() { echo '- - -' > "$root/sys/class/scsi_host/$1/scan"; }
 # Repeats what kernel and udev do only once: size, partitions, and the links in /dev/disk.
 identify() { # folder in /sys/block
     local holders=("$1"/holders/*)
-    ((${#holders[@]})) || grep -qs ^LVM- "$1/dm/uuid" && return
+    if ((${#holders[@]})); then return; fi
+    if [[ -e $1/dm/uuid && $(< "$1/dm/uuid") == LVM-* ]]; then return; fi
     if [[ -e $1/device/rescan ]]; then
-        [[ $(< "$1/size") != 0 ]] || echo 1 > "$1/device/rescan"
+        if [[ $(< "$1/size") == 0 ]]; then echo 1 > "$1/device/rescan"; fi
         partx --add "/dev/${1##*/}" &> /dev/null
     fi
     echo change > "$1/uevent"
@@ -1313,27 +1612,38 @@ scan() {
         begin "$each" scan_adapter "${each##*/}"
     done
     for each in "$root"/sys/block/{sd,dm-}*; do begin "$each" identify "$each"; done
-    systemctl --quiet is-active multipathd.service && begin maps multipath -v0
+    if [[ $(is_active multipathd) == yes ]]; then begin maps multipath -v0; fi
 }
 
 san() {
-    local is_complete
-    while :; do
-        log_in && is_complete=1 || is_complete=
-        read_disks
-        [[ ${answers[*]} != *bad* ]] || scan
-        [[ $is_complete && ! ${answers[*]} =~ bad|none ]] && break
-        sleep 20
+    local awaited disk
+    while true; do
+        awaited=''
+        log_in
+        if ! read_disks; then awaited+=", the disks' names in SBD's settings and the stored CIB"; fi
+        for disk in "${!answers[@]}"; do
+            if [[ ${answers[$disk]} != good ]]; then awaited+=", $disk"; fi
+        done
+        if [[ ! $awaited ]]; then break; fi
+        enter searching "waiting for ${awaited#, }"
+        if [[ ${answers[*]} == *bad* ]]; then scan; fi
+        pause 20
     done
+    enter finished "all portals and disks respond"
     # Only while it is active does this unit log out at shutdown.
-    systemctl --quiet is-failed iscsi.service && systemctl --no-block start iscsi.service
+    if call systemctl --quiet is-failed iscsi.service; then
+        if ! call systemctl --no-block start iscsi.service; then log "cannot start iscsi"; fi
+    fi
 }
 
-case $1 in
-    check) is_wanted && check ;;
+case $action in
+    check) if [[ $(is_wanted) != no ]]; then check; fi ;;
     cluster) cluster ;;
     san) san ;;
-    *) echo "usage: $0 check|cluster|san" >&2 && exit 2 ;;
+    *)
+        echo "usage: $0 check|cluster|san" >&2
+        exit 2
+        ;;
 esac
 exit 0
 """
@@ -1438,36 +1748,81 @@ SOURCES["lvmlockd"] = r"""#!/bin/bash
 # host would be fenced. A restore or a deployment activates volumes that have no resource yet, and
 # leaves them active if it is killed. So the stop ends their users and deactivates them.
 # Installed by kvmha, which overwrites changes.
-export LC_ALL=C OCF_ROOT=${OCF_ROOT:-/usr/lib/ocf}
-readonly NOT_RUNNING=7
+source prelude.sh
 
-# Unlike fuser, this does not touch the open files, so it does not hang at one on a dead NAS.
-end_users() {
-    find /proc/[0-9]*/fd -lname "$(readlink -f -- "$1")" 2> /dev/null | cut -d/ -f3 | sort -u |
-        xargs --no-run-if-empty kill -KILL
+readonly stock=$OCF_ROOT/resource.d/heartbeat/lvmlockd
+
+source stock.sh
+
+# -- Volumes without a resource ------------------------------------------------------------------
+
+# Prints yes, no or unknown. lvs reads the disks, which may be gone; lvmlockctl does not.
+has_locked_volumes() {
+    local answer=no
+    if ! capture call lvmlockctl --info; then answer=unknown; fi
+    if [[ $output =~ LK\ LV\ (ex|sh) ]]; then answer=yes; fi
+    echo $answer
 }
 
-# lvs reads the disks, which may be gone; lvmlockctl does not.
-release_volumes() {
-    local path
-    while [[ $(timeout 10 lvmlockctl --info 2> /dev/null) =~ LK\ LV\ (ex|sh) ]]; do
-        ((SECONDS < ${OCF_RESKEY_CRM_meta_timeout:-90000} * 2 / 3000)) || return
-        for path in $(lvs --noheadings -o lv_path -S 'vg_lock_type=dlm && lv_active_locally=1'); do
-            echo "deactivating $path, which has no started resource" >&2
-            end_users "$path"
-            lvchange --activate n "$path"
-        done
-        sleep 0.5
+# Unlike fuser, this does not touch the open files, so it does not hang at one on a dead NAS.
+end_users() { # volume
+    local device link
+    if ! device=$(call readlink -f -- "$1"); then
+        log "cannot find the device of $1"
+        return
+    fi
+    for link in $(call find /proc/[0-9]*/fd -lname "$device" 2> /dev/null); do
+        link=${link#/proc/}
+        if kill -KILL "${link%%/*}"; then log "killed process ${link%%/*}, which had $1 open"; fi
     done
 }
 
-case $1:$OCF_RESOURCE_INSTANCE in
+deactivate_volumes() {
+    local line volume IFS=$'\n' active='vg_lock_type=dlm && lv_active_locally=1'
+    if ! capture within 30 lvs --noheadings -o lv_path -S "$active"; then
+        enter releasing "lvs has failed: $output" # it may still have listed some
+    fi
+    for line in $output; do
+        if [[ ! $line =~ ^\ *(/dev/[^\ :]+)\ *$ ]]; then continue; fi # a warning
+        volume=${BASH_REMATCH[1]}
+        enter releasing "deactivating $volume, which has no started resource"
+        end_users "$volume"
+        if ! within 30 lvchange --activate n "$volume"; then log "cannot deactivate $volume"; fi
+    done
+}
+
+# Leaves a third of the time to the stock agent, which fails if a volume is still locked.
+release_volumes() {
+    local deadline=$((action_began + action_timeout * 2 / 3)) unanswered=0
+    while is_before $deadline && ((unanswered < 3)); do
+        case $(has_locked_volumes) in
+            no) return ;;
+            yes) deactivate_volumes ;;
+            *)
+                enter unknown "lvmlockctl does not list the locks; lvmlockd may have ended"
+                ((++unanswered))
+                ;;
+        esac
+        pause 0.5
+    done
+    log "volumes may still be locked: see lvmlockctl --info"
+}
+
+# -- Actions -------------------------------------------------------------------------------------
+
+case $action:$OCF_RESOURCE_INSTANCE in
     # This resource only shows that the agent is installed; the daemon belongs to another.
-    monitor:kvmha-switch-check-*) exit $NOT_RUNNING ;;
-    stop:kvmha-switch-check-*) exit 0 ;;
+    monitor:kvmha-switch-check-*) exit $OCF_NOT_RUNNING ;;
+    stop:kvmha-switch-check-*) exit $OCF_SUCCESS ;;
     stop:*) release_volumes ;;
+    start:* | monitor:*) ;;
+    *) exec "$stock" "$@" ;;
 esac
-exec "$OCF_ROOT/resource.d/heartbeat/lvmlockd" "$@"
+run_stock "$action"
+result=$?
+# Its monitor only looks for the process, so a hang says nothing about lvmlockd.
+if ((result == TIMED_OUT)); then end_as_unknown "$stock has not finished in time"; fi
+end_as_stock $result
 """
 
 SOURCES["names.sh"] = r"""# Generated by scripts/generate from _utils/kvmha/agents/state.py.
@@ -1732,142 +2087,380 @@ start_trace() { # into the file that the distribution's agents use
 if is_true "${OCF_TRACE_RA:-$OCF_RESKEY_trace_ra}"; then start_trace; fi
 """
 
+SOURCES["stock.sh"] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
+
+run_stock() { within "$action_timeout" "$stock" "$1"; }
+
+has_not_run() { (($1 >= 125 && $1 <= 127)); } # status of a program
+
+# For a question without an answer. A failed monitor would restart all VMs on this resource, so a
+# recurring one passes. Any other action fails.
+end_as_unknown() { # reason
+    if [[ $action == monitor ]] && ((interval > 0)); then
+        enter unknown "$1; the monitor passes"
+        exit $OCF_SUCCESS
+    fi
+    fail "$1"
+}
+
+end_as_stock() { # its status. It gives its own exit reason.
+    if has_not_run "$1"; then end_as_unknown "$stock cannot be run (status $1)"; fi
+    case $1 in
+        "$OCF_SUCCESS" | "$OCF_NOT_RUNNING") ;;
+        "$TIMED_OUT") fail "$stock has not finished in time" ;;
+        *) enter failed "$stock has failed with status $1: see journalctl -u pacemaker" ;;
+    esac
+    exit "$1"
+}
+"""
+
+SOURCES["storage/disks.sh"] = r"""# -- The disks of this host ----------------------------------------------------------------------
+
+# Sets `answers` of $1 by the last run of a check: good, bad, none while it waits, or unknown if it
+# could not run. Begins the next run unless that one still waits. A check has no deadline: nothing
+# waits for it, and reads that cannot be killed would pile up.
+probe() { # path, check
+    if [[ ${answers[$1]} ]]; then return; fi
+    local file=$dir/probes/${1//\//!} pid='' result='' process=none
+    read -r pid 2> /dev/null < "$file"
+    if [[ $pid ]]; then process=ended; fi
+    if [[ $pid && -d /proc/$pid ]]; then process=running; fi
+    read -r result 2> /dev/null < "$file.result"
+    case $process:$result in
+        running:)
+            answers[$1]=none
+            return
+            ;;
+        none: | *:0) answers[$1]=good ;;
+        *:1) answers[$1]=bad ;;
+        *) answers[$1]=unknown blindness="the check of $1 cannot be run (status ${result:-lost})" ;;
+    esac
+    if ! begin_check "$1" "$2" "$file"; then
+        answers[$1]=unknown blindness="cannot write in $dir/probes: see df $run"
+    fi
+}
+
+set_first_line() { echo "$2" 2> /dev/null 1<> "$1"; } # in place, which needs no free space
+
+begin_check() { # path, check, file for its process ID
+    set_first_line "$3" 0 || return
+    set_first_line "$3.result" '' || return
+    {
+        "$2" "$1"
+        set_first_line "$3.result" $?
+    } < /dev/null &> /dev/null &
+    set_first_line "$3" $!
+}
+
+reads() { dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct; }
+
+writes() { # a full filesystem has not shut down
+    local answer
+    if answer=$(mktemp "$1/.kvmha-XXXXXX" 2>&1); then rm -f "$answer"; fi
+    [[ $answer != *": Read-only "* && $answer != *"Input/output error" ]]
+}
+
+is_nonzero() { # the number in the file $1
+    local number
+    read -r number 2> /dev/null < "$1" && ((number))
+}
+
+has_withdrawn() { # name of a GFS2
+    local - file
+    set +o noglob
+    for file in /sys/fs/gfs2/*:"$1"/withdraw; do
+        if is_nonzero "$file"; then return 0; fi
+    done
+    return 1
+}
+
+has_ext4_errors() { # device
+    local - folder
+    set +o noglob
+    for folder in /sys/fs/ext4/*; do
+        if [[ $1 == "/dev/${folder##*/}" || $1 -ef /dev/${folder##*/} ]]; then
+            is_nonzero "$folder/errors_count"
+            return
+        fi
+    done
+    return 1
+}
+
+# A filesystem that has shut itself down stays so when its disks return.
+has_shut_down() { # storage, device, mount point, type, options
+    case $4,$5, in
+        ocfs2,ro,* | ext4,ro,* | ext4,*,emergency_ro,* | ext4,*,shutdown,*) return 0 ;;
+        gfs2,*) if has_withdrawn "${1#fs-}"; then return 0; fi ;;
+        xfs,*) probe "$3" stat ;;
+        # Some kernels, such as 6.12, still list it as writable.
+        ext4,*) if has_ext4_errors "$2"; then probe "$3" writes; fi ;;
+    esac
+    [[ ${answers[$3]} == bad ]]
+}
+
+note_silence() { # storage, its disk or filesystem
+    if [[ $format == 1 && ${state[$1]} == lost ]]; then silent_before[$2]=${since[$1]}; fi
+    silent[$2]=${silent_before[$2]:-$previous}
+    if ((${silent[$2]} <= ${quiet[$1]:-now})); then quiet[$1]=${silent[$2]}; fi
+}
+
+# A disk flaps if its errors come back and add up to the timeout, until it has had none for a whole
+# timeout. Reads that only wait do not add up: that disk may be slow.
+count_errors() { # disk
+    if [[ ${answers[$1]} == bad && ${last_error[$1]} != "$now" ]]; then
+        local step=$((now - previous > SILENCE ? 0 : now - previous))
+        error_time[$1]=$((${error_time[$1]:-0} + step)) last_error[$1]=$now
+        if [[ ${trend[$1]} == recovered ]] && ((${error_time[$1]} >= timeout)); then
+            trend[$1]=flapping
+            enter flapping "$1 fails again and again, and counts as failed in between"
+        fi
+    elif [[ ${answers[$1]} == good && ${last_error[$1]} ]]; then
+        if ((now - ${last_error[$1]} >= timeout)); then
+            unset "error_time[$1]" "last_error[$1]" "trend[$1]"
+        else
+            trend[$1]=${trend[$1]:-recovered}
+        fi
+    fi
+}
+
+examine_disks() { # storage, disks; sets its `quiet`, `fails` and `hangs`
+    local device
+    for device in ${2//;/ }; do
+        probe "$device" reads
+        count_errors "$device"
+        case ${answers[$device]} in
+            none) fails[$1]=1 hangs[$1]=1 ;;
+            bad) fails[$1]=1 ;;
+        esac
+        if [[ ${answers[$device]} =~ none|bad || ${trend[$device]} == flapping ]]; then
+            note_silence "$1" "$device"
+        fi
+    done
+}
+
+examine_holds() { # storage, mount points and volumes; sets its `held`, `quiet` and `fails`
+    local device path type options
+    for path in ${2//;/ }; do
+        if [[ $path == /dev/* && -b $path ]]; then held[$1]=$path; fi
+    done
+    while read -r device path type options _; do
+        if [[ ";$2;" != *";$path;"* ]]; then continue; fi
+        held[$1]=$path
+        if has_shut_down "$1" "$device" "$path" "$type" "$options"; then
+            # A single mount whose disks respond can be unmounted.
+            if [[ ! ${quiet[$1]} && $type != ocfs2 && $type != gfs2 ]]; then unset "held[$1]"; fi
+            fails[$1]=1
+            note_silence "$1" "$path"
+        fi
+    done < /proc/$$/mounts
+}
+
+reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment
+    local device lead=0
+    for device in ${SBD_DEVICE//;/ }; do
+        probe "$device" reads
+        if [[ ${answers[$device]} == good ]]; then ((++lead)); else ((lead--)); fi
+    done
+    [[ ! $device ]] || ((lead > 0))
+}
+"""
+
 SOURCES["storage/takeover.sh"] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
 
 declare -A needs # by VM on this host: its storage
-staying=() # by node ID: the other hosts that are not shutting down
-declare serving unclean has_other_fencing quorum_status has_looked
+staying=()       # by node ID: the other hosts that are not shutting down
+serving=''       # the other hosts that can start VMs
+unclean='' has_other_fencing='' quorum_status='' cluster_view=''
 
-xml_value() { [[ $line =~ \ $1=\"([^\"]*)\" ]] && printf -v "$2" %s "${BASH_REMATCH[1]}"; }
-
-# Sets the variables above, once in a monitor. `serving` are the other hosts that can start VMs.
-look_at_cluster() {
-    [[ ! $has_looked ]] || return "$has_looked"
-    has_looked=1
-    local status resources line host id vm value
-    status=$(timeout 15 crm_mon --output-as=xml --exclude=all --include=nodes,resources) &&
-        resources=$(timeout 15 cibadmin --query --scope resources) || return
-    quorum_status=$(timeout 10 corosync-quorumtool -s -i) # its exit status varies by version
-    while read -r line; do
-        case $line in
-            '<node'*' online='*)
-                xml_value name host && xml_value id id
-                [[ $host != "$me" && $id != *[!0-9]* ]] || continue
-                [[ $line != *' unclean="true"'* ]] || unclean=$host
-                [[ $line == *' shutdown="true"'* ]] || staying[id]=$host
-                [[ $line =~ \ (standby|maintenance|pending|shutdown)=\"true ]] && continue
-                [[ $line == *' online="true"'* && ${reports[$host]} ]] && serving+=" $host"
-                ;;
-            '<resource '*':VirtualDomain"'*) xml_value id vm ;;
-            '<resource '*)
-                vm=
-                xml_value resource_agent value
-                [[ $value == stonith:* && $value != *sbd ]] && has_other_fencing=1
-                ;;
-            '<node'*" name=\"$me\" id="*) [[ ! $vm ]] || needs[$vm]=' ' ;;
-        esac
-    done <<< "$status"
-    while read -r line; do
-        case $line in
-            '<primitive '*) xml_value id vm ;;
-            *) [[ ${needs[${vm:--}]} ]] && xml_value value value && needs[$vm]=" $value " ;;
-        esac
-    done <<< "$(grep -E '<primitive |<nvpair.* name="storage"' <<< "$resources")"
-    has_looked=0
+xml_value() { # start tag, attribute, variable to set
+    if [[ $1 =~ \ $2=\"([^\"]*)\" ]]; then printf -v "$3" %s "${BASH_REMATCH[1]}"; fi
 }
 
-# Succeeds if the other members have quorum without those on which one of the storages $1 stalls.
-# A host that has given its storage up, and was not fenced, holds nothing of it.
-others_keep_quorum() {
-    local first second third storage needed expected votes=0 has_qdevice members=() voters=()
-    while read -r first second third _; do
-        case $first in
-            Expected) expected=$third ;;
-            Quorum:) needed=$second ;;
-            0) [[ ! $has_qdevice ]] || ((votes += second)) ;; # the qdevice is the last row
-            [1-9]*)
-                members[first]=$first
-                [[ ${staying[first]} ]] || continue
-                for storage in $1; do
-                    [[ ${reports[${staying[first]}]} == *"stalled:$storage,"* ]] && continue 2
-                done
-                ((votes += second, voters[first] = 1))
-                [[ $third != A,V,* ]] || has_qdevice=1
-                ;;
-        esac
-    done <<< "$quorum_status"
-    ((needed && votes >= needed)) && return
-    [[ $quorum_status == *AutoTieBreaker* ]] && ((2 * votes == expected)) && wins_tie
+note_host() { # its start tag in the status
+    local host id
+    xml_value "$1" name host
+    xml_value "$1" id id
+    if [[ $host == "$here" || $id == *[!0-9]* ]]; then return; fi
+    if [[ $1 == *' unclean="true"'* ]]; then unclean=$host; fi
+    if [[ $1 != *' shutdown="true"'* ]]; then staying[id]=$host; fi
+    if [[ $1 =~ \ (standby|maintenance|pending|shutdown)=\"true ]]; then return; fi
+    if [[ $1 == *' online="true"'* && ${reports[$host]} ]]; then serving+=" $host"; fi
 }
 
-wins_tie() {
-    local id order
-    order=$(timeout 5 corosync-cmapctl -g quorum.auto_tie_breaker_node 2> /dev/null)
-    case $order in
-        *'= highest') order=${members[-1]} ;;
-        *'= '[0-9]*) order=${order#*= } ;;
-        *) order=${members[*]} ;;
-    esac
-    for id in $order; do
-        [[ ${members[id]} ]] && return $((!voters[id]))
+read_status() {
+    local text lines line vm agent
+    text=$(cluster_status) || return
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        case $line in
+            *'<node'*' online='*) note_host "$line" ;;
+            *'<resource '*':VirtualDomain"'*) xml_value "$line" id vm ;;
+            *'<resource '*)
+                vm=''
+                xml_value "$line" resource_agent agent
+                if [[ $agent == stonith:* && $agent != *sbd ]]; then has_other_fencing=1; fi
+                ;;
+            *'<node'*" name=\"$here\" id="*) if [[ $vm ]]; then needs[$vm]=' '; fi ;;
+        esac
+    done
+}
+
+read_needs() {
+    local text lines line vm=- storage
+    local vms="/cib/configuration/resources//primitive[@type='VirtualDomain']"
+    text=$(cib_query "$vms | $vms/instance_attributes/nvpair[@name='storage']") || return
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        if [[ $line == *'<primitive '* ]]; then
+            xml_value "$line" id vm
+        elif [[ $line == *'<nvpair '* && ${needs[$vm]} ]]; then
+            xml_value "$line" value storage
+            needs[$vm]=" $storage "
+        fi
+    done
+}
+
+look_at_cluster() { # sets the variables above, once in a monitor; fails if they are unknown
+    if [[ ! $cluster_view ]]; then
+        cluster_view=unknown
+        if [[ $has_reports ]] && read_status && read_needs; then
+            cluster_view=known
+            quorum_status=$(call corosync-quorumtool -s -i) # its exit status varies by version
+        fi
+    fi
+    [[ $cluster_view == known ]]
+}
+
+stalls_on() { # host, storages: one of them
+    local storage
+    for storage in $2; do
+        if [[ ${reports[$1]} == *"stalled:$storage,"* ]]; then return 0; fi
     done
     return 1
+}
+
+# Prints yes, no or unknown: do the other members have quorum without those on which one of the
+# storages $1 stalls? A host that has given its storage up, and was not fenced, holds nothing of it.
+others_keep_quorum() {
+    local storages=$1 lines line needed expected votes=0 has_qdevice members=() voters=''
+    split_lines "$quorum_status"
+    for line in "${lines[@]}"; do
+        # shellcheck disable=SC2086 # a member's row has its node ID, votes and qdevice flags
+        set -- $line
+        case $1 in
+            Expected) expected=$3 ;;
+            Quorum:) needed=$2 ;;
+            0) if [[ $has_qdevice ]]; then ((votes += $2)); fi ;; # the qdevice is the last row
+            [1-9]*)
+                members[$1]=$1
+                if [[ ${staying[$1]} ]] && ! stalls_on "${staying[$1]}" "$storages"; then
+                    votes=$((votes + $2)) voters+=" $1"
+                    if [[ $3 == A,V,* ]]; then has_qdevice=1; fi
+                fi
+                ;;
+        esac
+    done
+    if ((!needed)); then
+        echo unknown
+    elif ((votes >= needed)); then
+        echo yes
+    elif [[ $quorum_status == *AutoTieBreaker* ]] && ((2 * votes == expected)); then
+        wins_tie "$voters" "${members[*]}"
+    else
+        echo no
+    fi
+}
+
+wins_tie() { # node IDs of one half, those of all members in order; prints yes, no or unknown
+    local id order
+    if ! order=$(call corosync-cmapctl quorum.auto_tie_breaker_node 2> /dev/null); then
+        echo unknown
+        return
+    fi
+    case $order in
+        *'= highest') order=${2##* } ;;
+        *'= '[0-9]*) order=${order#*= } ;;
+        *) order=$2 ;;
+    esac
+    for id in $order; do
+        if [[ " $2 " == *" $id "* ]]; then break; fi
+    done
+    if [[ " $1 " == *" $id "* ]]; then echo yes; else echo no; fi
 }
 
 # Fencing by SBD needs a host that reaches its disks. Of two nodes, one without them resets itself
 # when its peer is gone.
 others_can_fence() {
     local host
-    [[ $has_other_fencing && $quorum_status != *2Node* ]] && return
+    if [[ $has_other_fencing && $quorum_status != *2Node* ]]; then return 0; fi
     for host in $serving; do
-        [[ ${reports[$host]} != *,no-sbd,* ]] && return
+        if [[ ${reports[$host]} != *,no-sbd,* ]]; then return 0; fi
     done
     return 1
 }
 
-# Sets `obstacle` to the reason against giving up the storage $1, if there is one, and
-# `risks_fencing`. A QEMU whose disk hangs cannot be ended, so its stop fences the host as well.
-find_obstacle() {
-    local vm
-    look_at_cluster || { obstacle="Pacemaker does not respond" && return; }
-    [[ ${held[$1]} || (${hangs[$1]} && ${needs[*]} == *" $1 "*) ]] && risks_fencing=1
-    for vm in "${!needs[@]}"; do
-        [[ $risks_fencing || ${needs[$vm]} == *" $1 "* ]] || continue
-        is_reached_by "${needs[$vm]}" "$serving" && continue
-        obstacle="no other host in service reaches all storage of $vm"
+# A QEMU whose disk hangs cannot be ended, so its stop fences the host as well.
+risks_fencing() { [[ ${held[$1]} || (${hangs[$1]} && ${needs[*]} == *" $1 "*) ]]; }
+
+obstacle_to_fencing() { # for the storage $1; prints it, or none
+    if [[ $unclean ]]; then
+        echo "$unclean is being fenced"
         return
+    fi
+    case $(others_keep_quorum "$1 ${!held[*]}") in
+        yes)
+            if others_can_fence; then
+                echo none
+            else
+                echo "no other host in service reaches the disks of SBD"
+            fi
+            ;;
+        no) echo "the hosts that reach the storage would have no quorum without this one" ;;
+        *) echo "corosync does not respond" ;;
+    esac
+}
+
+obstacle_to_takeover() { # of the storage $1; prints it, or none
+    local vm
+    for vm in "${!needs[@]}"; do
+        if [[ ${needs[$vm]} != *" $1 "* ]] && ! risks_fencing "$1"; then continue; fi
+        if ! is_reached_by "${needs[$vm]}" "$serving"; then
+            echo "no other host in service reaches all storage of $vm"
+            return
+        fi
     done
     if ! is_reached_by "$1" "$serving"; then
-        obstacle="no other host in service reaches it"
-    elif [[ ! $risks_fencing ]]; then
-        return
-    elif [[ $unclean ]]; then
-        obstacle="$unclean is being fenced"
-    elif ! others_keep_quorum "$1 ${!held[*]}"; then
-        obstacle="the hosts that reach the storage would have no quorum without this one"
-    elif ! others_can_fence; then
-        obstacle="no other host in service reaches the disks of SBD"
+        echo "no other host in service reaches it"
+    elif risks_fencing "$1"; then
+        obstacle_to_fencing "$1"
+    else
+        echo none
     fi
 }
 
 # Hosts leave one at a time, since each has counted on the votes of the others. All hosts get the
 # reports in the same order, so one that sees its own claim also sees each earlier one.
-take_turn() {
+claim_turn() {
     local host tries=10
-    ((now < turn_ends)) && turn_ends=$((now + TURN)) && return
     for host in $serving; do
-        [[ ${reports[$host]} == *,leaving,* && $host < $me ]] && return 1
+        if [[ ${reports[$host]} == *,leaving,* && $host < $here ]]; then return 1; fi
     done
-    ((!wants_turn)) || return # tried in this monitor, for other storage
-    wants_turn=1 published=
-    publish
-    until read_reports; [[ $own_report == "$now",*leaving, ]]; do
-        ((tries--)) || return
-        sleep 0.2
+    if ((wants_turn)); then return 1; fi # tried in this monitor, for other storage
+    wants_turn=1 published=''
+    publish || return
+    read_reports || return
+    until [[ $own_report == "$now",*leaving, ]]; do
+        if ((tries-- == 0)); then return 1; fi
+        pause 0.2
+        read_reports || return
     done
     for host in $serving; do
-        [[ ! ${reports[$host]} || ${reports[$host]} == *,leaving,* ]] && return 1
+        if [[ ! ${reports[$host]} || ${reports[$host]} == *,leaving,* ]]; then return 1; fi
     done
+}
+
+take_turn() {
+    if ((now >= turn_ends)) && ! claim_turn; then return 1; fi
     turn_ends=$((now + TURN))
 }
 """
@@ -1876,33 +2469,41 @@ SOURCES["uplink/devices.sh"] = r"""# -- This host ------------------------------
 
 # The rank of a device is the highest of those below it, so a container's veth hides no dead card.
 # Without a link it is one less.
-readonly NO_UPLINK=0 VIRTUAL=2 CARD=4
+readonly ISOLATED=0 VIRTUAL=2 CARD=4
 readonly net=$KVMHA_ROOT/sys/class/net
 
 has_link() { ((rank == VIRTUAL || rank == CARD)); }
 
-read_file() { value=''; read -r value 2> /dev/null < "$1"; }
+read_value() { # file; sets `value`
+    value=''
+    read -r value 2> /dev/null < "$1"
+}
 
 # Sets `below` and `bond_of` for Open vSwitch. They stay as they are while its database is away.
 read_switch() {
-    local text line bridge port name first IFS=$'\n'
-    [[ -S ${OVS_RUNDIR:-/run/openvswitch}/db.sock ]] || return
-    text=$(ovs-vsctl --timeout=5 show 2> /dev/null) || return
+    local text lines line bridge port name first
+    if [[ ! -S ${OVS_RUNDIR:-/run/openvswitch}/db.sock ]]; then return; fi
+    if ! text=$(call ovs-vsctl --timeout=5 show 2> /dev/null); then
+        enter_for /switch blind "Open vSwitch does not respond; its last known ports are watched"
+        return
+    fi
+    leave_for /switch "Open vSwitch responds again"
     below=() bond_of=()
-    for line in ${text//\"/}; do
+    split_lines "${text//\"/}"
+    for line in "${lines[@]}"; do
         case $line in
             *'  Bridge '*) bridge=switch:${line##* } ;;
             *'  Port '*) port=${line##* } first='' ;;
             *'  Interface '*)
                 name=${line##* }
                 below[$bridge]+=" $name"
-                [[ ! $first ]] || bond_of[$first]=$port bond_of[$name]=$port
+                if [[ $first ]]; then bond_of[$first]=$port bond_of[$name]=$port; fi
                 first=$name
                 ;;
             *'  type: internal' | *'  type: patch')
                 below[$bridge]=${below[$bridge]% *} below[$name]=$bridge
                 ;;
-            *'  options: {peer='*) line=${line#*=} && below[$bridge]+=" ${line%%[,\}]*}" ;;
+            *'  options: {peer='*) line=${line#*=} below[$bridge]+=" ${line%%[,\}]*}" ;;
         esac
     done
 }
@@ -1911,7 +2512,7 @@ list_lower() { # sets `lower`: the ports of a bridge, the members of a bond, the
     local - path
     set +o noglob
     for path in "$net/$1"/lower_*; do
-        [[ ! -L $path || -e $path/tun_flags ]] || lower+=" ${path##*/lower_}"
+        if [[ -L $path && ! -e $path/tun_flags ]]; then lower+=" ${path##*/lower_}"; fi
     done
 }
 
@@ -1920,64 +2521,68 @@ list_network() { # sets `lower`
     local file=$KVMHA_ROOT/run/libvirt/network/$1.xml text
     local forwards="<forward [^>]*mode='(bridge|private|vepa)'"
     local device="<(bridge name|interface dev)='([^']+)'(.*)"
-    [[ -r $file ]] || file=$KVMHA_ROOT/etc/libvirt/qemu/networks/$1.xml
+    if [[ ! -r $file ]]; then file=$KVMHA_ROOT/etc/libvirt/qemu/networks/$1.xml; fi
     read -r -d '' text 2> /dev/null < "$file"
-    [[ $text =~ $forwards ]] || return
+    if [[ ! $text =~ $forwards ]]; then return; fi
     while [[ $text =~ $device ]]; do
         lower+=" ${BASH_REMATCH[2]}" text=${BASH_REMATCH[3]}
     done
 }
 
 rate_all() { # devices, the devices above them, their bond if any; sets `rank`
-    local device bond best=$NO_UPLINK
+    local device bond best=$ISOLATED
     for device in $1; do
         rate "$device" "$2"
         bond=${3:-${bond_of[$device]}}
-        [[ ! $bond ]] || has_link || note_fault "member=$bond=$device"
-        ((rank < best)) || best=$rank
+        if [[ $bond ]] && ! has_link; then note_fault "member=$bond=$device"; fi
+        if ((rank > best)); then best=$rank; fi
     done
     rank=$best
 }
 
 rate() { # device or network:NAME, the devices above it; sets `rank`
     local lower=${below[$1]} path=$net/$1 value
-    rank=$NO_UPLINK
-    [[ "$2 " != *" $1 "* ]] || return # patch ports lead back
-    [[ $1 != network:* ]] || list_network "${1#*:}"
-    [[ ! $lower ]] || { rate_all "$lower" "$2 $1"; return; }
-    [[ -d $path && ! -e $path/tun_flags ]] || return # a guest's tap always has a carrier
+    rank=$ISOLATED
+    if [[ "$2 " == *" $1 "* ]]; then return; fi # patch ports lead back
+    if [[ $1 == network:* ]]; then list_network "${1#*:}"; fi
+    if [[ $lower ]]; then
+        rate_all "$lower" "$2 $1"
+        return
+    fi
+    if [[ ! -d $path || -e $path/tun_flags ]]; then return; fi # a guest's tap always has a carrier
     list_lower "$1"
     if [[ -e $path/device ]]; then
         rank=$CARD
     elif [[ $lower && -d $path/bonding ]]; then
         rate_all "$lower" "$2 $1" "$1"
         # A bond without link monitoring stays with a dead member.
-        read_file "$path/bonding/active_slave"
-        [[ ! $value ]] || rate "$value" "$2 $1"
+        read_value "$path/bonding/active_slave"
+        if [[ $value ]]; then rate "$value" "$2 $1"; fi
     elif [[ $lower || -d $path/bridge ]]; then
         rate_all "$lower" "$2 $1"
     else
         rank=$VIRTUAL
     fi
-    has_link || return
-    read_file "$path/bonding_slave/mii_status"
-    [[ $value == down ]] || read_file "$path/carrier"
-    [[ $value == 1 ]] || ((rank--))
+    if ! has_link; then return; fi
+    read_value "$path/bonding_slave/mii_status"
+    if [[ $value != down ]]; then read_value "$path/carrier"; fi
+    if [[ $value != 1 ]]; then ((rank--)); fi
 }
 
 # Sets `lacks` of a network. Having no uplink at all is a loss only if this host has had one, or
 # another host has a card in it.
 examine() {
     local rank
-    [[ ! ${lacks[$1]} ]] || return
+    if [[ ${lacks[$1]} ]]; then return; fi
     rate "$1" ''
     lacks[$1]=no
-    ((rank == NO_UPLINK)) || had[$1]=1
-    ((rank <= VIRTUAL)) || report+=",card=$1"
-    ! has_link && [[ ${had[$1]} || ${reports[*]} == *",card=$1,"* ]] || return
+    if ((rank != ISOLATED)); then had[$1]=1; fi
+    if ((rank > VIRTUAL)); then report+=",card=$1"; fi
+    if has_link; then return; fi
+    if [[ ! ${had[$1]} && ${reports[*]} != *",card=$1,"* ]]; then return; fi
     lacks[$1]=yes
     # A host that never had the device may be one that its VMs avoid.
-    [[ ! ${had[$1]} && ! -d $net/$1 ]] || note_fault "down=$1"
+    if [[ ${had[$1]} || -d $net/$1 ]]; then note_fault "down=$1"; fi
 }
 
 note_fault() { began[$1]=${began[$1]:-$now} seen[$1]=$now; }
@@ -1990,6 +2595,77 @@ report_faults() { # a link that flaps is one fault, and one that is away for a m
         elif ((${seen[$fault]} - ${began[$fault]} >= MOMENT)); then
             report+=",$fault"
         fi
+    done
+}
+"""
+
+SOURCES["uplink/taps.sh"] = r"""# -- The guests' taps ----------------------------------------------------------------------------
+# A bridge that NetworkManager or wicked has rebuilt has its uplink, but not the taps.
+
+is_attached() { # tap; it is in a bridge, and up
+    local value
+    read_value "$net/$1/flags"
+    [[ -e $net/$1/master ]] && ((value & 1))
+}
+
+# Sets `vm` and `interface`, the XML of the tap $1. Fails if no running VM has that tap.
+find_interface() {
+    local - file text target="<target dev='$1'"
+    set +o noglob
+    for file in "$KVMHA_ROOT"/run/libvirt/qemu/*.xml; do
+        text=''
+        read -r -d '' text 2> /dev/null < "$file"
+        if [[ $text != *"$target"* ]]; then continue; fi
+        vm=${file##*/} vm=${vm%.xml}
+        while read -r text; do
+            if [[ $text == '<interface '* ]]; then interface=''; fi
+            interface+=$text
+            if [[ $text == '</interface>' && $interface == *"$target"* ]]; then return 0; fi
+        done < "$file"
+    done
+    return 1
+}
+
+reconnect() { # tap; sets its `tap_fault` if it stays detached
+    local vm interface bridge obstacle pattern="<source [^>]*bridge='([^']+)'"
+    tap_fault[$1]=''
+    if ! find_interface "$1"; then return; fi
+    if [[ $interface == *"<link state='down'"* || ! $interface =~ $pattern ]]; then return; fi
+    bridge=${BASH_REMATCH[1]}
+    if [[ -e $net/$1/master ]]; then
+        obstacle="it has been set down; to undo that: ip link set $1 up"
+    elif [[ $interface =~ \<vlan|\<virtualport|isolated=.yes|macTableManager=.libvirt ]]; then
+        obstacle="only libvirt can restore the settings of its port; move the VM to another host"
+    elif [[ ! -d $net/$bridge/bridge ]]; then
+        obstacle="that bridge does not exist"
+    elif ! capture call ip link set dev "$1" master "$bridge" up; then
+        obstacle="ip link set has failed: $output"
+    else
+        enter reconnected "the tap $1 of $vm had left $bridge"
+        return
+    fi
+    enter_for "tap/$1" detached "the tap $1 of $vm is cut off from $bridge: $obstacle"
+    tap_fault[$1]="tap=$bridge=${vm//[^[:alnum:]_.-]/_}"
+}
+
+examine_taps() {
+    local - path tap
+    set +o noglob
+    for path in "$net"/*/tun_flags; do
+        tap=${path%/*} tap=${tap##*/}
+        if [[ -e $path && ! ${tap_due[$tap]} ]] && ! is_attached "$tap"; then
+            tap_due[$tap]=$((now + MOMENT)) # libvirt may be adding or removing it
+        fi
+    done
+    for tap in "${!tap_due[@]}"; do
+        if [[ ! -d $net/$tap ]] || is_attached "$tap"; then
+            leave_for "tap/$tap" "the tap $tap is no longer cut off"
+            unset "tap_due[$tap]" "tap_fault[$tap]"
+        elif ((now >= ${tap_due[$tap]})); then
+            tap_due[$tap]=$((now + RETRY))
+            reconnect "$tap"
+        fi
+        if [[ ${tap_fault[$tap]} ]]; then note_fault "${tap_fault[$tap]}"; fi
     done
 }
 """
@@ -3661,4 +4337,80 @@ locks_may_stall() {
     done
     return 1
 } 2> /dev/null
+"""
+
+SOURCES["watching.sh"] = r"""# -- Shared by the agents that watch: StorageWatch, UplinkWatch and Retry ------------------------
+# Each sets `dir` to its folder.
+
+declare -A phases # by subject; kept between monitors
+
+enter_for() { # subject, phase, reason; logs them once
+    local phase=${phases[$1]}
+    enter "$2" "$3"
+    phases[$1]=$phase
+}
+
+leave_for() { # subject, reason; logs it if the subject was in a phase
+    if [[ ${phases[$1]} ]]; then
+        enter watching "$2"
+        unset "phases[$1]"
+    fi
+}
+
+split_lines() { # text; sets `lines`
+    local IFS=$'\n'
+    # shellcheck disable=SC2206 # these agents set noglob
+    lines=($1)
+}
+
+# Runs the function $1 until the action's deadline. That limits the shell's own reads and writes
+# without a program for each. It always succeeds: a failed stop would fence the host.
+supervise() {
+    local now
+    read_uptime
+    read -r -t $((deadline > now ? deadline - now : 1)) _ < <(
+        "$1" >&2
+        echo finished
+    )
+    if (($? > 128)); then
+        kill -KILL $!
+        log "$1 has not finished in time: a program, $dir or /sys does not respond"
+    fi
+    return $OCF_SUCCESS
+}
+
+create_marker() { # file; ends the action if that fails
+    if ! call mkdir -p "${1%/*}" || ! call touch "$1"; then
+        fail "cannot create $1: see df $run"
+    fi
+}
+
+# Writes the named variables to $dir/state. The file is overwritten in place, and ends with blanks
+# that reserve room, so this still works when the filesystem has filled up.
+save_state() {
+    if ! print_state "$@" 2> /dev/null 1<> "$dir/state"; then
+        log "cannot write $dir/state, so this agent protects nothing: see df $run"
+        return 1
+    fi
+}
+
+print_state() {
+    declare -p "$@" phases || return
+    echo return || return
+    printf '%16384s\n' '' || true
+}
+
+# Prints what Pacemaker would do, as `simulate` does, after the command $@ has edited a copy of the
+# CIB. Fails if that is unknown.
+simulate_after() {
+    local copy=$dir/cib.xml status=1
+    if ! cib_copy "$copy"; then # perhaps for lack of room
+        remove_files "$copy"
+        copy=$(call mktemp /dev/shm/kvmha-cib.XXXXXX) || return
+        if ! cib_copy "$copy"; then remove_files "$copy"; fi
+    fi
+    if [[ -s $copy ]] && CIB_file=$copy "$@" > /dev/null && simulate "$copy"; then status=0; fi
+    remove_files "$copy"
+    return $status
+}
 """

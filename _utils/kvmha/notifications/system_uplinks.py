@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from kvmha.agents.state import UPLINK_REPORT
 from kvmha.core.runner import Runner
 from kvmha.host.system_uplinks import reported
 from kvmha.host.uplinks import LinkFault, faults
 from kvmha.notifications.condition import Condition
-from kvmha.resources.agents.uplink_watch import REPORT
 from kvmha.resources.uplink_watch import CLONE
 
 UPLINK_LOST, BOND_MEMBER_LOST = "uplink_lost", "bond_member_lost"
@@ -27,7 +27,7 @@ def conditions(runner: Runner, root: Path, status: Mapping[str, Any]) -> list[Co
 
 
 def _queried(runner: Runner) -> dict[str, tuple[LinkFault, ...]]:
-    argv = ["attrd_updater", "--name", REPORT, "--query", "--all"]
+    argv = ["attrd_updater", "--name", UPLINK_REPORT, "--query", "--all"]
     return faults(runner.run(argv, ok=None, timeout=10).stdout)
 
 

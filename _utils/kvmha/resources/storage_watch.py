@@ -7,11 +7,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from kvmha.agents.state import STORAGE_LOST
 from kvmha.disks import sources
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents.storage_watch import AGENT, LOST_PREFIX
+from kvmha.resources.agents.storage_watch import AGENT
 from kvmha.resources.parts import clone, op, values
 from kvmha.spec import timeouts
 from kvmha.spec import volumes as spec_volumes
@@ -82,7 +83,7 @@ def mount_constraints(spec: ClusterSpec) -> Iterator[Constraint]:
 
 
 def _ban(resource: str, storage: str) -> Constraint:
-    lost = Condition(attribute=f"{LOST_PREFIX}{storage}", operation="eq", value="1")
+    lost = Condition(attribute=f"{STORAGE_LOST}{storage}", operation="eq", value="1")
     return Constraint(
         kind="location",
         id=f"{FAMILY}{storage}-{resource}",

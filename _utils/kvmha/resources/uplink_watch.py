@@ -10,13 +10,14 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
+from kvmha.agents.state import HAS_UPLINK
 from kvmha.core import typed_values
 from kvmha.core.values import whole_seconds
 from kvmha.pacemaker.cib.document import UPLINK
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents.uplink_watch import AGENT, LINKED_PREFIX
+from kvmha.resources.agents.uplink_watch import AGENT
 from kvmha.resources.parts import clone, op, values
 from kvmha.schema.xml_fields import scalar_text
 from kvmha.spec.cluster import ClusterSpec
@@ -129,6 +130,6 @@ def _without_spare_host(spec: ClusterSpec, apart: Iterable[tuple[str, str, str, 
 
 
 def _bonus(name: str, group: str, score: int) -> Constraint:
-    linked = Condition(attribute=f"{LINKED_PREFIX}{group}", operation="defined")
+    linked = Condition(attribute=f"{HAS_UPLINK}{group}", operation="defined")
     rule = Rule(score=str(score), conditions=(linked,))
     return Constraint(kind="location", id=f"{UPLINK}{name}", rules=(rule,))

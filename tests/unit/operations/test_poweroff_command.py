@@ -108,12 +108,13 @@ def test_a_frozen_host_is_not_made_to_unmount(play, monkeypatch):
 @pytest.mark.parametrize(("value", "starts"), [("1000-1300", True), ("", False)])
 def test_the_standby_of_a_power_off_starts_a_stopped_watcher(value, starts, tmp_path):
     """Both programs are stand-ins."""
-    answer = f'[ "$2" = --name={POWEROFF} ] && echo \'name="{POWEROFF}" host="a" value="{value}"\''
-    programs = {"attrd_updater": answer, "systemctl": 'echo "$@"'}
+    answer = f'[ "$2" = {POWEROFF} ] && echo \'name="{POWEROFF}" host="a" value="{value}"\''
+    programs = {"attrd_updater": answer, "systemctl": 'echo "$@"', "logger": ""}
     for name, text in programs.items():
         (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
         (tmp_path / name).chmod(0o755)
     env = {"PATH": f"{tmp_path}:/usr/bin:/bin", "KVMHA_RUN": str(tmp_path)}
+    env["OCF_RESKEY_CRM_meta_on_node"] = "a"
     said = subprocess.check_output(
         ["bash", "-c", retry.SCRIPT, "Retry", "stop"], env=env, text=True
     )

@@ -9,20 +9,6 @@ from kvmha.agents.scripts import script
 
 AGENT = "ocf:kvmha:Retry"
 
-_HELPERS = ("fs-", "lv-", "vg-", "fencing-", "up-", "vip-")
-_IS_OURS = " or ".join(
-    [
-        "@provider='kvmha'",
-        *(f"@id='{name}'" for name in ("dlm", "lvmlockd", "clvmd")),
-        *(f"starts-with(@id, '{prefix}')" for prefix in ("vm-", *_HELPERS)),
-    ]
-)
-# XPath of kvmha's resources, except those for which somebody has chosen how long a failure lasts.
-RETRIED = (
-    f"/cib/configuration/resources//primitive[{_IS_OURS}]"
-    "[not((ancestor-or-self::* | /cib/configuration/rsc_defaults)"
-    "/meta_attributes/nvpair[@name='failure-timeout'])]"
-    "[not(operations/op[@on-fail='stop' or @on-fail='standby'])]"
-)
-
 SCRIPT = script("Retry")
+# XPath of the resources that the agent retries.
+RETRIED = " ".join(SCRIPT.split('readonly RETRIED="')[1].partition('"')[0].split())

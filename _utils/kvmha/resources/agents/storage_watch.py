@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kvmha.agents.scripts import script
+from kvmha.agents.state import STORAGE_REPORT
 
 AGENT = "ocf:kvmha:StorageWatch"
-LOST_PREFIX = "kvmha-lost-"  # of the node attribute that is 1 while the host has lost that storage
-REPORT = "kvmha-storage"  # the private node attribute in which each host reports
+REPORT = STORAGE_REPORT
 
 SCRIPT = script("StorageWatch")

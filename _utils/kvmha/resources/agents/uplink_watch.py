@@ -8,8 +8,5 @@ from __future__ import annotations
 from kvmha.agents.scripts import script
 
 AGENT = "ocf:kvmha:UplinkWatch"
-LOST_PREFIX = "kvmha-no-uplink-"  # of the private node attribute of a host that VMs should leave
-LINKED_PREFIX = "kvmha-has-uplink-"  # of the public one that all other hosts have meanwhile
-REPORT = "kvmha-uplinks"  # the private node attribute in which each host reports
 
 SCRIPT = script("UplinkWatch")
