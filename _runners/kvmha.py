@@ -123,7 +123,8 @@ def _orchestrate(sls: str, pillar: dict[str, Any], minion: str) -> Any:
         pillar = master_of(__opts__, pillar, minion).document_of_run() | pillar
     except KvmhaError as error:
         return [str(error)]
-    with progress.shown() as is_shown, _show_progress(is_shown):
+    reminders = progress.reminders(is_quiet=bool(__opts__.get("quiet")))
+    with progress.shown() as is_shown, _show_progress(is_shown), reminders:
         try:
             run = __salt__["state.orchestrate"](sls, pillar=pillar)
         finally:
@@ -392,9 +393,9 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
     """
     from kvmha.observing.views.watch.system_master import follow
 
-    answer = answer_of(
-        __opts__, follow, pillar, minion, interval=interval, count=count, silent=silent, light=light
-    )
+    options: dict[str, Any] = {"interval": interval, "count": count, "light": light}
+    with progress.awaiting(None):
+        answer = answer_of(__opts__, follow, pillar, minion, silent=silent, **options)
     return "" if "looks" in answer else exit_status(__context__, "problems" not in answer) | answer
 
 

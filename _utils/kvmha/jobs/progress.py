@@ -8,13 +8,30 @@ from __future__ import annotations
 
 import contextlib
 import sys
-from collections.abc import Iterator
+import threading
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
 from importlib import import_module
 from typing import Any, TextIO
 
 from kvmha.core import printable
 
 _displays: list[_Display] = []  # those that are shown now, one within another
+SILENCE = 25.0  # seconds without a line, after which a command says what it waits for
+
+
+@dataclass
+class _Command:
+    """The last ``line`` of the running command, and its ``waits``. Times are monotonic."""
+
+    began: float = 0.0
+    printed: float = 0.0
+    line: str = ""
+    waits: list[Callable[[], str] | None] = field(default_factory=list)
+
+
+_now = _Command()
 
 
 def say(text: str, seconds: float) -> None:
@@ -22,12 +39,54 @@ def say(text: str, seconds: float) -> None:
 
     Goes through the display that is shown, if there is one.
     """
+    _now.began, _now.line = time.monotonic() - seconds, text
+    _print(text, seconds)
+
+
+def _print(text: str, seconds: float) -> None:
+    _now.printed = time.monotonic()
     line = printable.indented(f"[{seconds:6.1f} s] {text}", 11)
     if _displays:
         _displays[-1].print_line(line, text)
         return
     sys.stderr.write(f"{line}\n")
     sys.stderr.flush()
+
+
+@contextlib.contextmanager
+def awaiting(reason: Callable[[], str] | None) -> Iterator[None]:
+    """Name the ``reason`` of a wait for ``reminders``; None for a wait that the user asked for."""
+    _now.waits.append(reason)
+    try:
+        yield
+    finally:
+        _now.waits.remove(reason)
+
+
+@contextlib.contextmanager
+def reminders(*, is_quiet: bool) -> Iterator[None]:
+    """Print the reasons of all waits, or else the last line, whenever nothing else is printed."""
+    ended = threading.Event()
+    _now.began = _now.printed = time.monotonic()
+    _now.line = "preparing the command"
+
+    def remind() -> None:
+        while not is_quiet and not ended.wait(_now.printed + SILENCE - time.monotonic()):
+            now, waits = time.monotonic(), tuple(_now.waits)
+            if None in waits:
+                _now.printed = now
+            elif now >= _now.printed + SILENCE:
+                reasons = "; ".join(filter(None, (reason() for reason in waits if reason)))
+                text = f"still waiting: {reasons}" if reasons else f"still at: {_now.line.strip()}"
+                _print(f"  {printable.short(printable.line(text), 300)}", now - _now.began)
+
+    thread = threading.Thread(target=remind, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
 
 
 def note(text: str) -> None:

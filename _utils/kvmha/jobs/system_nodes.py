@@ -12,6 +12,7 @@ from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
+from kvmha.jobs import progress
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.salt_adapter import waiting
@@ -208,8 +209,9 @@ class Nodes:
                 self.master.progress(line)
 
         marks = lock.mark_at_work(self.master, names) if function.startswith(AT_WORK) else {}
-        with world.start(list(names), function, kwargs, tell) as job:
-            replies = waiting.collect(job, world.clock, deadlines, self.limit)
+        awaited = waiting.Awaited(names)
+        with progress.awaiting(awaited.text), world.start([*names], function, kwargs, tell) as job:
+            replies = waiting.collect(job, world.clock, deadlines, self.limit, awaited)
         for minion in marks.keys() & replies.keys():
             if replies[minion] != waiting.UNSIGNED:
                 files.remove(marks[minion])

@@ -12,6 +12,7 @@ from typing import Any
 from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
+from kvmha.jobs import progress
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
@@ -103,7 +104,8 @@ def run(
         refuse_unconfirmed(confirm, work.confirm, work.effect)
     if window:
         master.progress(f"{title} {when[0]}")
-        master.world.pause(max(start.timestamp() - master.world.now(), 0))
+        with progress.awaiting(None):
+            master.world.pause(max(start.timestamp() - master.world.now(), 0))
         return run(
             master,
             title,

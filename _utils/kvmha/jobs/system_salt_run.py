@@ -9,6 +9,7 @@ from salt.exceptions import SaltException
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
 from kvmha.salt_adapter.log import keep_quiet
 from kvmha.salt_adapter.modules import exit_status, is_for_people
@@ -27,8 +28,9 @@ def answer_of(
     """Return what a function of this folder answers; an error as ``problems``."""
     given = {"spec": pillar["kvmha"]} if pillar and "kvmha" in pillar else {}
     try:
-        master = master_of(opts, pillar if needs_document else {"kvmha": {}}, minion)
-        return master.call(function, **given, **kwargs)
+        with progress.reminders(is_quiet=bool(opts.get("quiet"))):
+            master = master_of(opts, pillar if needs_document else {"kvmha": {}}, minion)
+            return master.call(function, **given, **kwargs)
     except (KvmhaError, SaltException) as error:
         return {"problems": [with_file(opts, str(error))]}
     finally:

@@ -80,7 +80,14 @@ class Master:
     def wait(self, missing: Callable[[], str], *, timeout: float, interval: float = 1.0) -> None:
         """Wait until ``missing`` returns nothing; raise TimedOut after ``timeout`` seconds."""
         clock, pause = self.world.clock, self.world.pause
-        eventually(missing, timeout=timeout, interval=interval, clock=clock, pause=pause)
+        reason = ""
+
+        def ask() -> str:
+            nonlocal reason
+            return (reason := missing())
+
+        with progress.awaiting(lambda: reason.partition("\n")[0]):
+            eventually(ask, timeout=timeout, interval=interval, clock=clock, pause=pause)
 
     def call(self, function: Callable[..., R], **kwargs: Any) -> R:
         """Call ``function`` with this master, and the error handling of ``user_errors``."""
@@ -159,7 +166,8 @@ class Master:
     def sync_minions(self, minions: list[str], seconds: int = 30) -> None:
         """Do the same for minions by their ids."""
         if minions:
-            self.world.sync(minions, seconds)
+            with progress.awaiting(lambda: "the minions fetch kvmha's modules"):
+                self.world.sync(minions, seconds)
 
     @property
     def salt_version(self) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass
 from typing import Any, Protocol
 
 from kvmha.core.errors import KvmhaError
@@ -36,11 +37,25 @@ class SaltJob(Protocol):
         """Have those of ``minions`` that still run the job reply ``WORKING``."""
 
 
+@dataclass
+class Awaited:
+    """The ``minions`` that a call waits for now; ``names`` has the node of each."""
+
+    names: Mapping[str, str]
+    minions: Collection[str] = ()
+
+    def text(self) -> str:
+        """Return that for a progress line."""
+        nodes = ", ".join(self.names[minion] for minion in self.minions)
+        return f"no result from {nodes} yet" if nodes else "the Salt master publishes a job"
+
+
 def collect(
     job: SaltJob,
     clock: Callable[[], float],
     deadlines: Callable[[Replies], Mapping[str, float]],
     limit: float = float("inf"),
+    shown: Awaited | None = None,
 ) -> Replies:
     """Return the replies to ``job``; silent minions are missing.
 
@@ -61,6 +76,8 @@ def collect(
         ]
         if not awaited:
             break
+        if shown:
+            shown.minions = awaited
         due = [
             it
             for it in awaited

@@ -1,0 +1,25 @@
+"""A command that prints nothing says what it waits for."""
+
+from __future__ import annotations
+
+from kvmha.core.wait import eventually, pause
+from kvmha.jobs import progress
+from kvmha.salt_adapter.waiting import Awaited
+
+
+def test_silence_is_broken_unless_the_user_asked_for_the_wait(monkeypatch):
+    lines = []
+    monkeypatch.setattr(progress, "SILENCE", 0.02)
+    monkeypatch.setattr(progress.sys.stderr, "write", lines.append)
+
+    def until_printed(text):
+        eventually(lambda: "" if text in "".join(lines) else text, timeout=20, interval=0.01)
+
+    with progress.awaiting(None), progress.reminders(is_quiet=False):
+        pause(0.1)
+    assert not lines
+    with progress.reminders(is_quiet=False):
+        progress.say("packages: installing", 0)
+        until_printed("still at: packages: installing")
+        with progress.awaiting(Awaited({"h1.example": "h1"}, ["h1.example"]).text):
+            until_printed("still waiting: no result from h1 yet")
