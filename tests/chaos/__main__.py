@@ -3,7 +3,8 @@
 It builds a lab of four hosts, or takes the one that ``KVMHA_LAB`` names, and ends at the first
 finding. A round depends on its own seed alone, so ``--seed`` with that number repeats its choices.
 After each round, the promises are checked as after a test. With ``--outages``, the master is off,
-and each round is a blackout, a full disk or the like, on three hosts.
+and each round is a blackout, a full disk or the like, on three hosts. With ``--daemons``, each
+round kills, freezes or restarts two daemons at once.
 """
 
 from __future__ import annotations
@@ -19,11 +20,11 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "_utils"))
 
-from tests.chaos import nights, rounds
+from tests.chaos import daemons, nights, rounds
 from tests.cluster.outages import night_of
 from tests.cluster.story import Story
 from tests.cluster.watch import Watch
-from tests.pieces.catalog import UNATTENDED
+from tests.pieces.catalog import LEASED, UNATTENDED
 from tests.pieces.piece import Site
 from tests.pieces.pillars import lived_in
 
@@ -52,11 +53,17 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m tests.chaos", description=__doc__)
     parser.add_argument("--minutes", type=float, default=60)
     parser.add_argument("--seed", type=int, default=0, help="of the first round")
-    parser.add_argument("--outages", action="store_true", help="faults that nobody repairs")
+    kinds = parser.add_mutually_exclusive_group()
+    kinds.add_argument("--daemons", action="store_true", help="two faults of daemons at a time")
+    kinds.add_argument("--outages", action="store_true", help="faults that nobody repairs")
     chosen = parser.parse_args()
     site = Site(lived_in(slots=4, linux=True), nodes=4, kernel="compiled")
-    site = UNATTENDED if chosen.outages else site
+    site = UNATTENDED if chosen.outages else LEASED if chosen.daemons else site
     with site.opened("chaos") as story, Watch(story.lab).running() as watch:
+        if chosen.daemons:
+            with night_of(story) as night:
+                repeat(story, partial(daemons.play, night, watch), chosen.seed, chosen.minutes)
+            return
         if not chosen.outages:
             repeat(story, partial(rounds.play, story, watch), chosen.seed, chosen.minutes)
             return

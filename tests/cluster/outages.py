@@ -13,6 +13,8 @@ from itertools import combinations
 
 from kvmha.core import files
 from kvmha.core.wait import pause
+from kvmha.notifications.desired import UNIT
+from kvmha.notifications.system_state import STATE
 from lab import control
 from lab.model import MASTER_ADDRESS
 from tests import receivers
@@ -56,6 +58,11 @@ class Night:
 
     def until_resolved(self, *kinds: str) -> None:
         self.story.until(lambda: all(self.messages(resolves=kind) for kind in kinds))
+
+    def forget_problems(self, node) -> None:
+        """A problem that returns within an hour stays open for long, and is not told again."""
+        node.run(f"systemctl stop {UNIT} && rm -f {STATE} && systemctl start {UNIT}")
+        self.story.until(lambda: self.story.succeeds(node.name, f"test -e {STATE}"))
 
     def print_messages(self) -> None:
         for item in self.servers.got("webhook")[self.earlier :]:

@@ -39,11 +39,13 @@ def test_damaged_caches_are_made_anew(story):
 def test_a_hung_daemon_is_named(story):
     idle = {"ha-host1", "ha-host2", "ha-host3"} - {story.host_of("web1"), story.host_of("db1")}
     node = story.lab.node(min(idle))
+    node.run("systemctl stop kvmha-notifications")  # it would restart the daemon
     node.run("virsh list && systemctl kill --kill-whom=main --signal=STOP libvirtd")
     try:
         assert f"{node.name}: cannot check libvirt" in run(story, "status silent=20", 1)
     finally:
         node.run("systemctl kill --kill-whom=main --signal=CONT libvirtd")
+        node.run("systemctl start kvmha-notifications")
 
 
 @pytest.mark.disrupts(hosts=1)

@@ -16,7 +16,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 OLD, NEW, VMS = "/srv/vmstore", GFS2["mount"], ("web1", "web2")
 ALLOW = "{resource_restart: [web2]}"
 # Freezes the move when the disk is on GFS2, and the folder still on OCFS2.
-HALF_WAY = f"""timeout 40 sh -c 'while test -e {OLD}/web1/disk0.raw; do sleep 0.3; done' &&
+HALF_WAY = f"""systemctl stop kvmha-notifications  # it would continue the minion
+timeout 40 sh -c 'while test -e {OLD}/web1/disk0.raw; do sleep 0.3; done' &&
 systemctl kill --signal=STOP salt-minion"""
 
 

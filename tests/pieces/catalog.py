@@ -43,6 +43,7 @@ _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _POWER_CUTS = Site(pillars.two_linux_guests())
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
+LEASED = Site(pillars.with_leases())
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
 
 # fmt: off
@@ -102,6 +103,12 @@ FURTHER = (
           live(coming_back=REST), UNATTENDED),
     Piece("blackouts", "all hosts lose power, or shut down on battery",
           live(coming_back=["a_blackout", "on_battery"]), UNATTENDED),
+    Piece("sick-hosts", "full system disks; libvirt, the watcher and the minion die or freeze",
+          live(sick_hosts=REST, daemons=["virt", "notifications", "minion"]), LEASED),
+    Piece("cluster-daemons", "corosync, SBD and DLM are killed, frozen and restarted",
+          live(daemons=REST), LEASED),
+    Piece("pacemaker-daemons", "Pacemaker's daemons are killed, frozen and restarted",
+          live(daemons=["pacemaker"]), LEASED),
     Piece("one-of-two", "one of two hosts returns from a blackout", live(one_of_two=REST),
           Site(pillars.lived_in(2, linux=True), nodes=2)),
 

@@ -212,6 +212,18 @@ def unattended() -> Pillar:
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD, "hook": _HOOK}}
 
 
+def with_leases() -> Pillar:
+    """Return a webhook, disk leases, and two guests that migrate; db1 has a serial check."""
+    db1 = _boot_sector("db1") | {"monitor": {"serial": {"max_age": "30s"}}}
+    pillar = cluster(
+        storage={"filesystems": [_STORE]},
+        libvirt={**_LIBVIRT, "locking": "virtlockd"},
+        vms=[vm | {"migrate": True} for vm in (_linux("web1", 1), db1)],
+        notifications={"webhook": "secret:hook"},
+    )
+    return pillar | {"kvmha_secrets": {"hook": _HOOK}}
+
+
 def _daily(directory: str, without: str) -> Pillar:
     """Return ``vm_backups`` with a schedule on which no new day begins during a test."""
     hour = (time.gmtime().tm_hour + 12) % 24

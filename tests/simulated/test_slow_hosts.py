@@ -200,3 +200,12 @@ def test_a_slow_node_lists_the_tasks_if_the_fast_one_cannot(site_with, monkeypat
     observing(monkeypatch, SPARE, lambda: {"storage": Storage(failing={mount: "hangs"})})
     outcome, seconds = timed(site, "tasks", {"ha-host2": 9, "ha-host3": 9})
     assert outcome.answer["notes"] == [] and seconds > 9
+
+
+@pytest.mark.parametrize("vm", ["db1", "web1"])
+def test_a_vm_leaves_a_host_whose_minion_is_silent(site_with, vm):
+    site = site_with()
+    command = f"move_vm {vm} to={SPARE} confirm={vm}"
+    outcome, seconds = timed(site, command, {host_of(site, vm): NEVER})
+    assert outcome.status == 0 and seconds < 30, outcome.problems
+    assert host_of(site, vm) == SPARE

@@ -23,7 +23,7 @@ class Focus:
 
     With ``any_node``, any node with their filesystems will do for VMs that do not run. Otherwise
     all members are heard then, since one might run such a VM outside the cluster.
-    The ``target`` of a move answers the last request too.
+    The ``target`` of a move answers the last request too. A move can do without the VMs' hosts.
     """
 
     vms: tuple[str, ...] = ()

@@ -132,7 +132,9 @@ class Job:
             needed = focus.needed(self.cluster, seen).difference(seen.offline)
             spared = nodes.minions.keys() - {*needed, *marked, self.node}
             idle = (it for it in seen.offline if it not in marked or is_fenced(seen, it))
-            return dict.fromkeys(idle, Wait.BRIEFLY) | dict.fromkeys(spared, Wait.NO)
+            sources = needed - {*marked, self.node} if focus.target and seen.quorate_view else ()
+            shorter = {it: Wait.BRIEFLY if it in seen.sick_hosts else Wait.LONGER for it in sources}
+            return shorter | dict.fromkeys(idle, Wait.BRIEFLY) | dict.fromkeys(spared, Wait.NO)
 
         answers = nodes.try_until(waits, nodes.minions, first_look, self.needs, focus)
         self.snapshot = snapshot(answers)

@@ -80,11 +80,16 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
 
 
 def failing_moves(
-    job: Job, todo: Plan, waited_for: Collection[str] = (), offers: Offers | None = None
+    job: Job,
+    todo: Plan,
+    waited_for: Collection[str] = (),
+    offers: Offers | None = None,
+    unheard: Collection[str] = (),
 ) -> list[str]:
     """Return why VMs that ``todo`` moves would not arrive, once those ``waited_for`` have no job.
 
-    Without a change, the moves are those of an earlier run, and under way.
+    Without a change, the moves are those of an earlier run, and under way. VMs may leave hosts that
+    are ``unheard``.
     """
     own = {f"vm-{vm.name}" for vm in job.cluster.vms}
     if Aspect.ADOPTION not in job.needs and todo.placement.keys() - own:
@@ -92,7 +97,17 @@ def failing_moves(
     planned = [
         replace(it, after_jobs=it.vm in waited_for) for it in migration.moves(todo, job.snapshot)
     ]
-    return check_moves(job.master, planned, offers=offers) if todo else []
+    if not todo:
+        return []
+    sick, hint = job.snapshot.sick_hosts, "wait until salt-run kvmha.status shows it as well"
+    if targets := sorted(sick.keys() & {move.target for move in planned}):
+        return texts(Problem(it, f"is sick, and takes no VM: {sick[it]}", hint) for it in targets)
+    # Only the target can be asked then, as for a start there.
+    planned = [
+        replace(it, source=it.target, is_live=False) if it.source in unheard else it
+        for it in planned
+    ]
+    return check_moves(job.master, planned, offers=offers)
 
 
 def check_moves(

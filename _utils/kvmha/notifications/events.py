@@ -16,7 +16,7 @@ from kvmha.notifications.look import NOTICED, Failure, Look
 FENCING, FAILOVER, VM_FAILED = "fencing", "failover", "vm_failed"
 QUORUM_LOST, STORAGE_LOST, STORAGE_FAILED = "quorum_lost", "storage_lost", "storage_failed"
 HOST_DOWN, BLACKOUT, BACKUP_FAILED = "host_down", "blackout", "backup_failed"
-FREEZE_FAILED = "freeze_failed"
+FREEZE_FAILED, MAINTENANCE_MODE = "freeze_failed", "maintenance_mode"
 RESOLVED = "resolved"  # the end of any problem: no filter for the problem's kind matches it
 
 _RECOVERY = 300.0  # seconds for the VMs of a host to start elsewhere

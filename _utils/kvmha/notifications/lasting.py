@@ -12,6 +12,7 @@ from kvmha.notifications.condition import Condition
 from kvmha.notifications.events import (
     BLACKOUT,
     HOST_DOWN,
+    MAINTENANCE_MODE,
     QUORUM_LOST,
     STORAGE_FAILED,
     STORAGE_LOST,
@@ -26,6 +27,7 @@ _ONE_BY_ONE = 120.0  # without quorum, while the nodes leave or join
 _STALL = 15.0  # a shorter one is the failover of a path
 _REBOOT = 600.0  # for a fenced host to join again
 _START = 120.0  # for a VM to start, or to fail in its start
+_FORGOTTEN = 3600.0  # in maintenance-mode
 _NEXT_LOOK = 1.0  # not 0, so that failures at the same time are gathered
 
 _FAILED, _CANNOT_START = 1, 2  # severities
@@ -50,6 +52,16 @@ def hosts(look: Look, tracker: Tracker, fenced: Sequence[str]) -> Iterator[Condi
     for host in lost.intersection(look.absent):
         text = f"Host {host} was lost, and has not come back."
         yield Condition(HOST_DOWN, host, text, f"Host {host} is back.", _REBOOT)
+
+
+def maintenance_mode(look: Look) -> Iterator[Condition]:
+    """Yield a forgotten ``maintenance-mode``; soon if a VM is down, as after a blackout."""
+    if look.is_in_maintenance_mode:
+        hint = "crm_attribute --delete --name maintenance-mode"
+        text = f"The cluster is in maintenance-mode, and starts no VM. To end that: {hint}"
+        is_urgent = any(not (vm.hosts or vm.is_stopped) for vm in look.vms.values())
+        ended, after = "The maintenance-mode has ended.", _START if is_urgent else _FORGOTTEN
+        yield Condition(MAINTENANCE_MODE, "cluster", text, ended, after, severity=int(is_urgent))
 
 
 def lost_storage(look: Look) -> Iterator[Condition]:
@@ -99,6 +111,8 @@ def ending(look: Look, condition: Condition) -> str:
         return f"Host {subject} was removed from the cluster."
     if kind == BLACKOUT:
         running = [name for name, vm in look.vms.items() if vm.hosts]
+        if look.is_in_maintenance_mode:
+            return f"{condition.ended} It starts no VM while it is in maintenance-mode."
         if look.down:
             return f"{condition.ended} VMs running: {len(running)}. Down: {listed(look.down)}."
         return f"{condition.ended} All VMs that should run are running again."

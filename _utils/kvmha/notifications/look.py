@@ -85,6 +85,7 @@ class Look:
     is_stopped: bool
     oldest_action: float
     shortages: Mapping[str, str] = field(default_factory=dict)  # why a VM has no memory
+    is_in_maintenance_mode: bool = False
 
     @property
     def is_settled(self) -> bool:
@@ -142,6 +143,7 @@ class Look:
             tuple(status["leaving"]),
             bool(status["options"].get("stop_all_resources")),
             timestamp(status["oldest_action"]) or 0.0,
+            is_in_maintenance_mode=bool(status["options"].get("maintenance_mode")),
         )
 
 

@@ -118,6 +118,7 @@ class State:
             failures = memory.new_failures(look)
             yield from self._outage(look)
             yield from lasting.hosts(look, self.tracker, memory.away)
+            yield from lasting.maintenance_mode(look)
             yield from lasting.lost_storage(look)
             yield from lasting.failed_storage(look, self.tracker, failures)
             yield from lasting.vms(look, self.tracker, failures)

@@ -6,6 +6,7 @@ import logging
 import secrets
 import time
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -19,6 +20,7 @@ log = logging.getLogger(__name__)
 ROOT = Path("/")
 FOLDER = "/var/lib/kvmha/notifications"
 OUTBOX, HISTORY = f"{FOLDER}/outbox", f"{FOLDER}/history"
+_SPARE = "/run/kvmha/notifications"  # takes the place of FOLDER while that cannot be written
 _LONGEST = 1000  # characters of a sentence
 _KEPT = 200  # messages in the history
 
@@ -48,7 +50,8 @@ def record(message: Message, root: Path) -> None:
     """Add ``message`` to the history, and drop the oldest ones."""
     store(message, root, HISTORY)
     for path in _paths(root, HISTORY)[:-_KEPT]:
-        files.remove(path)
+        with suppress(OSError):  # the disk is read-only
+            files.remove(path)
 
 
 def compose(settings: Settings, kind: str, sentence: str, to: str = "") -> Message:
@@ -60,13 +63,19 @@ def compose(settings: Settings, kind: str, sentence: str, to: str = "") -> Messa
 
 
 def store(message: Message, root: Path, folder: str = OUTBOX) -> None:
-    """Write ``message`` so that it survives a power cut."""
-    files.write(_path(message, root, folder), records.text_of(message), mode=0o600)
+    """Write ``message`` so that it survives a power cut; to memory if the disk is full."""
+    usual, spare = (place / f"{message.id}.json" for place in _places(root, folder))
+    try:
+        files.write(usual, records.text_of(message), mode=0o600)
+    except OSError:
+        files.write(spare, records.text_of(message), mode=0o600)
 
 
 def remove(message: Message, root: Path) -> None:
     """Take ``message`` out of the outbox."""
-    files.remove(_path(message, root, OUTBOX))
+    for place in _places(root, OUTBOX):
+        if (path := place / f"{message.id}.json").exists():
+            files.remove(path)
 
 
 def messages(root: Path, folder: str = OUTBOX) -> Iterator[Message]:
@@ -97,9 +106,11 @@ def read_settings(root: Path) -> Settings | None:
     return records.parse(Settings, files.read(path), path, hint=hint, is_secret=True)
 
 
-def _path(message: Message, root: Path, folder: str) -> Path:
-    return files.below(root, folder) / f"{message.id}.json"
+def _places(root: Path, folder: str) -> tuple[Path, Path]:
+    return files.below(root, folder), files.below(root, folder.replace(FOLDER, _SPARE))
 
 
 def _paths(root: Path, folder: str) -> list[Path]:
-    return sorted(files.below(root, folder).glob("*.json"))
+    usual, spare = _places(root, folder)
+    paths = {path.name: path for place in (spare, usual) for path in place.glob("*.json")}
+    return [paths[name] for name in sorted(paths)]

@@ -1,4 +1,4 @@
-"""The service ``kvmha-notifications``: it watches the cluster, and delivers the outbox.
+"""The service ``kvmha-notifications``: it watches the cluster and its host, and sends messages.
 
 It needs neither Salt nor shared storage: ``python -m kvmha.notifications.system_watcher [ROOT]``.
 """
@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import logging
 import os
+import socket
 import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import NoReturn
@@ -19,6 +21,7 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
+from kvmha.host_health.system import Care
 from kvmha.notifications import system_backups, system_boot, system_space, system_uplinks
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
@@ -27,6 +30,7 @@ from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, VM_FAILED, 
 from kvmha.notifications.look import Look
 from kvmha.notifications.state import BATTERY, State
 from kvmha.notifications.system_delivery import Courier
+from kvmha.notifications.system_host import Host
 from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff
@@ -39,6 +43,7 @@ log = logging.getLogger(__name__)
 MEMORY = f"/run/{NAME}/memory.json"  # systemd keeps it over a restart of the service
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 _LOOK, _REUSE, _DELIVER, _SAVE, _TIMEOUT = 5.0, 30.0, 1.0, 60.0, 30.0  # seconds
+_CARE = 1.0  # seconds
 _ROOM = 16 << 20  # bytes; some filesystems refuse writes before they are full
 
 # A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
@@ -212,13 +217,32 @@ def _repeat(step: Callable[[], None], seconds: float) -> NoReturn:
         pause(seconds)
 
 
+def _feed_watchdog(address: str) -> None:
+    """systemd restarts a watcher that hangs: see sd_notify(3)."""
+    with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        path = f"\0{address[1:]}" if address.startswith("@") else address
+        systemd.sendto(b"WATCHDOG=1", socket.MSG_DONTWAIT, path)
+
+
 def main(root: Path) -> NoReturn:
-    """Deliver in a thread of its own, so that a slow server delays no look."""
+    """Deliver and mend in threads, so that neither a slow server nor a daemon delays a look."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     courier = Courier(root)
     delivery = (lambda: courier.deliver(time.monotonic()), _DELIVER)
     threading.Thread(target=_repeat, args=delivery, daemon=True).start()
-    _repeat(Watcher(Runner(), root).watch, _LOOK)
+    sources, systemd = SOURCES, os.environ.pop("NOTIFY_SOCKET", "")
+    if files.below(root, "/run/systemd/system").exists():
+        host = Host(Care(Runner(), root))
+        sources += (host.sickness, host.space)
+        threading.Thread(target=_repeat, args=(host.care.step, _CARE), daemon=True).start()
+    watcher = Watcher(Runner(), root, sources)
+
+    def watch() -> None:
+        if systemd:
+            _feed_watchdog(systemd)
+        watcher.watch()
+
+    _repeat(watch, _LOOK)
 
 
 if __name__ == "__main__":

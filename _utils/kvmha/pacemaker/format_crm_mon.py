@@ -37,7 +37,7 @@ class ClusterState(TypedDict):
     running: bool
     dc: str | None
     quorate: bool
-    nodes: dict[str, dict[str, Any]]  # id, each of _NODE_FLAGS, and perhaps POWEROFF
+    nodes: dict[str, dict[str, Any]]  # id, each of _NODE_FLAGS, and any of _ATTRIBUTES
     resources: list[Resource]
     transitions: dict[str, dict[str, Any]]  # see ``transitions``
     failures: list[dict[str, Any]]  # crm_mon's attributes, ``resource`` and ``recovered``
@@ -70,6 +70,8 @@ NOT_RUNNING: ClusterState = {
 }
 
 POWEROFF = "kvmha-poweroff"  # a node attribute; a node that has it gets this key
+SICK, NO_STARTS = "kvmha-sick", "kvmha-no-starts"  # likewise: see ADR 86
+_ATTRIBUTES = (POWEROFF, SICK, NO_STARTS)
 _NODE_FLAGS = ("online", "standby", "maintenance", "unclean", "pending")
 _QUOTES = {"&apos;": "'", "&quot;": '"'}
 RUNS = ("Started", "Promoted", "Unpromoted", "Master", "Slave")
@@ -205,9 +207,9 @@ def _runs_well(name: str, node: str, resources: Sequence[Resource], *, is_given_
 
 def _node(node: Any) -> dict[str, Any]:
     path = "string(../../node_attributes/node[@name=$node]/attribute[@name=$name]/@value)"
-    request = str(node.xpath(path, node=node.get("name", ""), name=POWEROFF))
+    values = {it: str(node.xpath(path, node=node.get("name", ""), name=it)) for it in _ATTRIBUTES}
     found = {"id": node.get("id"), **{it: node.get(it) == "true" for it in _NODE_FLAGS}}
-    return found | {POWEROFF: request} if request else found
+    return found | {name: value for name, value in values.items() if value}
 
 
 def _resource(item: Any) -> Resource:

@@ -60,7 +60,7 @@ def shorthand(
             resources.append(vms.primitive(spec, vm))
             constraints += vms.constraints(spec, vm)
         if spec.moves:
-            constraints.append(vms.keep_in_place())
+            constraints += [vms.keep_in_place(), vms.avoid_sick_hosts()]
         resources += tiers.resources(spec)
         resources += retry.resources(spec)
         constraints += [*placement.constraints(spec), *tiers.constraints(spec)]

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
-from kvmha.pacemaker.cib.document import KEEP
+from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP
+from kvmha.pacemaker.format_crm_mon import NO_STARTS
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
@@ -18,7 +19,7 @@ from kvmha.storage.schema import Filesystem
 from kvmha.vms.schema import Vm
 
 TRANSPORTS = ("ssh", "tcp")
-FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY, KEEP)
+FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY, KEEP, AVOID_SICK)
 
 
 def properties(spec: ClusterSpec) -> dict[str, str]:
@@ -127,6 +128,12 @@ def keep_in_place() -> Constraint:
         rsc_pattern="^vm-.*",
         rules=(Rule(score="INFINITY", conditions=(failed,)),),
     )
+
+
+def avoid_sick_hosts() -> Constraint:
+    """Return the rule that bans VMs from a sick host, unless their stickiness keeps them there."""
+    rule = Rule(score="-1", conditions=(Condition(attribute=NO_STARTS, operation="defined"),))
+    return Constraint(kind="location", id=AVOID_SICK, rsc_pattern="^vm-.*", rules=(rule,))
 
 
 def on_filesystems(spec: ClusterSpec, vm: Vm) -> list[Constraint]:

@@ -5,6 +5,7 @@ The stand-in edits what a real crm_mon printed: tests/cases/notifications/health
 
 from __future__ import annotations
 
+import errno
 import logging
 import os
 from dataclasses import replace
@@ -297,3 +298,25 @@ def test_a_failed_mount_lasts_until_it_works_on_that_host(site):
     assert site.sent() == []
     site.place("fs-a", H1, H2)
     assert site.sent() == ["resolved storage_failed: Storage fs-a runs again on ha-host2."]
+
+
+def test_a_forgotten_maintenance_mode_is_a_daily_problem(site):
+    site.status["options"]["maintenance_mode"] = True
+    assert site.sent(3000, 600) == []
+    (first,), (reminder,) = site.sent(1200, 600), site.sent(86_400, 21_600)
+    assert first.startswith("maintenance_mode: ") and "Unresolved for 1 d" in reminder
+    site.place("vm-web1", managed=False)
+    assert site.sent() == [first]
+    site.place("vm-web1", H1)
+    site.status["options"]["maintenance_mode"] = False
+    assert site.sent() == ["resolved maintenance_mode: The maintenance-mode has ended."]
+
+
+def test_a_dc_with_a_full_disk_still_sends(site, monkeypatch):
+    def write(path, *text, real=files.write, **options):
+        if "/outbox/" in str(path) and "/var/lib/" in str(path):
+            raise OSError(errno.ENOSPC, "No space left on device")
+        real(path, *text, **options)
+
+    monkeypatch.setattr(files, "write", write)
+    site.break_web1()

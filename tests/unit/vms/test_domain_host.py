@@ -13,14 +13,19 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result
 from kvmha.pillar import load
 from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt import desired_shutdown
+from kvmha.vms.libvirt import desired_restarts, desired_shutdown
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
 from kvmha.vms.libvirt.format_virsh import domstats
 from kvmha.vms.libvirt.system import Host, apply_host, observe_host
 from kvmha.vms.libvirt.system_client import domains_of
 
-# A node that has the order of its shutdown already.
-Observed = partial(libvirt_host.Observed, drop_ins=desired_shutdown.order("libvirtd"))
+
+def drop_ins(service):
+    return desired_shutdown.order(service) | desired_restarts.drop_ins(service)
+
+
+# A node that has its drop-ins already.
+Observed = partial(libvirt_host.Observed, drop_ins=drop_ins("libvirtd"))
 
 
 @pytest.fixture(name="spec")
@@ -38,7 +43,7 @@ def test_a_bare_node_gets_every_setting(spec):
 
 def test_what_was_written_leaves_nothing_to_change(spec):
     text = libvirt_host.desired_qemu_conf(spec, Observed())
-    observed = Observed(qemu_conf=text, drop_ins=desired_shutdown.order("virtqemud"))
+    observed = Observed(qemu_conf=text, drop_ins=drop_ins("virtqemud"))
     assert libvirt_host.plan(spec, "virtqemud", observed).text() == ""
     assert libvirt_host.desired_qemu_conf(spec, observed) is None
 
@@ -161,7 +166,7 @@ def test_running_guests_outlast_the_cluster_and_needless_limits_go(spec, tmp_pat
     order, limit, calls = tmp_path / "target.d/order.conf", tmp_path / "limit.conf", []
     limit.write_text("old")
     monkeypatch.setattr(desired_shutdown, "ORDER", str(order))
-    monkeypatch.setattr(desired_shutdown, "PATHS", (str(order), str(limit)))
+    monkeypatch.setattr(libvirt_host, "DROP_INS", (str(order), str(limit)))
 
     class StandInSystemctl:
         def run(self, argv, **_options):
@@ -196,7 +201,7 @@ def test_tcp_listens_on_the_cluster_alone_and_says_that_it_is_open(
 ):
     changes = MOVING | {"libvirt.migration": {"transport": "tcp"}}
     spec = load(changed(example("lab"), changes))
-    plan = planned(spec, Observed(drop_ins=desired_shutdown.order(service)), service)
+    plan = planned(spec, Observed(drop_ins=drop_ins(service)), service)
     assert [change.address for change in plan.changes] == [
         f"{daemon}.conf:auth_tcp",
         f"file:/etc/systemd/system/{daemon}-tcp.socket.d/kvmha.conf",

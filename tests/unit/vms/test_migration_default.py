@@ -203,7 +203,10 @@ def test_an_administrators_limit_stays_unless_the_pillar_objects(spec, keys, lim
 
 def test_a_schema_without_patterns_gets_a_rule_for_each_vm(spec):
     text = deployed(spec({}), EMPTY.replace("pacemaker-3.9", "pacemaker-2.5")).text
-    assert parse(text).xpath("//*[@rsc='vm-web1']//@attribute") == ["kvmha-keep-vm-web1"]
+    assert parse(text).xpath("//*[@rsc='vm-web1']//@attribute") == [
+        "kvmha-keep-vm-web1",
+        "kvmha-no-starts",
+    ]
     assert "rsc-pattern" not in text and not deployed(spec({}), text).changes
 
 

@@ -75,6 +75,7 @@ class Crm:
     retried: tuple[str, ...] = ()  # resources whose bans the cluster lifts by itself
     fencing_history: tuple[Mapping[str, str], ...] = ()  # newest first
     options: Mapping[str, Any] = field(default_factory=dict)
+    sick_hosts: Mapping[str, str] = field(default_factory=dict)  # with the reason
 
 
 @dataclass(frozen=True)
@@ -273,9 +274,10 @@ class VmBackups:
 
 @dataclass(frozen=True)
 class Services:
-    """The fault of each of kvmha's own units that has one."""
+    """The fault of each of kvmha's own units that has one, and why no VM could start now."""
 
     failed_units: Mapping[str, str] = field(default_factory=dict)
+    host_faults: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

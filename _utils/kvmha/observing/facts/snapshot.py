@@ -250,6 +250,11 @@ class Snapshot:
         return tuple(name for name in names if not self.is_member(name))
 
     @property
+    def sick_hosts(self) -> dict[str, str]:
+        """The hosts that have told Pacemaker that they are sick, with the reason."""
+        return {host: why for view in self.views.values() for host, why in view.sick_hosts.items()}
+
+    @property
     def failed(self) -> tuple[str, ...]:
         """The resources of which Pacemaker remembers a failed action."""
         return tuple(sorted({it for crm in self.each(Crm).values() for it in crm.failed.values()}))

@@ -15,6 +15,7 @@ from kvmha.corosync import system as corosync
 from kvmha.fencing import format_log as fencing_log
 from kvmha.host import system_services
 from kvmha.host.desired_runtime import PROPERTIES, fault
+from kvmha.host_health.system import present_faults
 from kvmha.monitoring.desired import METRICS
 from kvmha.notifications.desired import SETTINGS, UNIT
 from kvmha.notifications.system_state import for_status
@@ -33,8 +34,8 @@ def authkey(look: Look) -> Authkey:
 
 
 def services(look: Look) -> Services:
-    """Ask systemd for kvmha's units."""
-    return Services(failed_units(look.runner))
+    """Ask systemd for kvmha's units, and libvirt's daemons for a sign of life."""
+    return Services(failed_units(look.runner), present_faults(Path("/"), look.seconds / 2))
 
 
 def events(_look: Look) -> Events:

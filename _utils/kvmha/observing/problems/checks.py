@@ -47,6 +47,7 @@ class Check:
 CHECKS = {
     "twice": Check((vms.twice,), (Aspect.HYPERVISOR, Aspect.HOST)),
     "answers": Check((cluster.silent,), (Aspect.MINION,)),
+    "hosts": Check((cluster.sick_hosts,), (Aspect.CRM, Aspect.SERVICES)),
     "held": Check((cluster.held,), (Aspect.HOST,)),
     "key": Check((cluster.switching,), (Aspect.AUTHKEY,)),
     "erased": Check((cluster.erased,)),

@@ -308,6 +308,16 @@ def uplinks(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                 yield Problem(node, text, hint, "UPLINK_DOWN")
 
 
+def sick_hosts(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the hosts that cannot start VMs. Pacemaker knows of those whose minion is silent."""
+    found = status.snapshot.each(Services).items()
+    present = {node: "; ".join(it.host_faults) for node, it in found if it.host_faults}
+    hint = "on the node: df -h; journalctl -u kvmha-notifications"
+    for node, reason in (status.snapshot.sick_hosts | present).items():
+        if node not in status.snapshot.out_of_service:
+            yield Problem(node, f"the host is sick: {short(reason, 300)}", hint, "HOST_SICK")
+
+
 def units(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield a dead watcher, each stopped timer, and each service whose last run has failed."""
     for node, services in status.snapshot.each(Services).items():

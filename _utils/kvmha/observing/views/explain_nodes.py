@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from kvmha.core.typed_values import INFINITY, score_text
-from kvmha.pacemaker.cib.document import KEEP, UPLINK
+from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
 from kvmha.pacemaker.cib.read import Pair, Reading, Wish, number
 from kvmha.pacemaker.format_scores import Scores
 from kvmha.resources.retries import retried
@@ -165,6 +165,8 @@ def _wishes(reading: Reading, scores: Scores, name: str, node: str) -> Iterator[
 def _wish(wish: Wish, name: str) -> str:
     if wish.id.startswith(KEEP):
         return "it stays there because its live migration failed"
+    if wish.id.startswith(AVOID_SICK):
+        return "the node is sick, and takes no new VM"
     if wish.id.startswith(UPLINK):
         return "it prefers the node because another node has lost an uplink"
     if wish.id.startswith("cli-prefer-"):

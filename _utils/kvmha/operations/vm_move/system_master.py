@@ -50,22 +50,25 @@ def apply(
 
 
 def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
-    todo = job.ask(job.leader(preferring=job.hosts(vms)), system_node.plan, vms, to)
+    sources = [job.snapshot.node(host) for host in job.hosts(vms) if host != to]
+    unheard = [it.name for it in sources if not it.answered or it.failure]
+    job.leave_out(unheard)  # Pacemaker needs no minion there
+    todo = job.ask(_leader(job, job.hosts(vms)), system_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
     is_begun = any(job.snapshot.transition(f"vm-{vm}") for vm in vms)
-    if not is_begun and failing_moves(job, todo, offers=job.answered(offer, question)):
+    if not is_begun and failing_moves(
+        job, todo, offers=job.answered(offer, question), unheard=unheard
+    ):
         # libvirt's job may be that of a backup, which the move cancels.
         tasks = job.look(job.needs | {Aspect.TASKS}).each(Tasks).values()
         ended = [vm for vm in vms if any(gives_way(it.jobs.get(vm, "")) for it in tasks)]
-        refuse(failing_moves(job, todo, waited_for=ended))
+        refuse(failing_moves(job, todo, waited_for=ended, unheard=unheard))
 
     def act() -> Plan:
         hosts = job.hosts(todo.interrupted)
         # Not the target: if that dies, the source is left to say so.
-        done = job.ask(
-            job.leader(preferring=hosts or job.hosts(vms)), system_node.move, vms, to, todo
-        )
+        done = job.ask(_leader(job, hosts or job.hosts(vms)), system_node.move, vms, to, todo)
         job.find_power_cuts(hosts)
         return done
 
@@ -73,4 +76,11 @@ def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
         [Step(todo, act, f"moving {', '.join(vms)} to {to}")],
         confirm=",".join(todo.interrupted),
         effect=f"restarts {', '.join(todo.interrupted)}",
+        notes=[f"the minion of {host} does not respond: only {to} was checked" for host in unheard],
     )
+
+
+def _leader(job: Job, preferring: Sequence[str]) -> str:
+    """A host with a full disk may answer, but cannot simulate."""
+    sick = job.snapshot.sick_hosts
+    return job.leader(preferring=preferring, without=() if job.node in sick else sick)

@@ -33,6 +33,7 @@ SECRET = "kvmha-secret"
 
 KEEP = "location-keep-vms"  # keeps a VM on its host after a failed migration
 LEASE_TIES = ("order-leases-", "colocation-leases-")  # exist while the disk leases move
+AVOID_SICK = "location-avoid-sick-hosts"
 UPLINK = "location-uplink-"  # begins the ids of the rules that draw VMs to hosts with their uplinks
 
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import canonical_name
-from kvmha.pacemaker.cib.document import KEEP, UPLINK
+from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
 from kvmha.pacemaker.options import META_ATTRIBUTES, PROPERTIES
 
 _ROLES = {"master": "Promoted", "slave": "Unpromoted"}
@@ -106,7 +106,8 @@ class Spelling:
             pair.set("name", self.option(pair.get("name")))
         for master in [] if self.has_master else list(tree.iter("master")):
             _as_promotable(master)
-        ours = f"constraints/*[@rsc-pattern][@id='{KEEP}' or starts-with(@id, '{UPLINK}')]"
+        ids = f"@id='{KEEP}' or @id='{AVOID_SICK}' or starts-with(@id, '{UPLINK}')"
+        ours = f"constraints/*[@rsc-pattern][{ids}]"
         for location in [] if self.has_patterns else tree.xpath(ours):
             _for_each_resource(location, tree.xpath("resources//primitive/@id"))
 

@@ -17,7 +17,7 @@ from kvmha.core import xml_text
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.values import utc
 from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, parse, view
+from kvmha.pacemaker.cib.document import AVOID_SICK, UPLINK, DesiredCib, parse, view
 from kvmha.pacemaker.cib.marks import HOLD
 from kvmha.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
 
@@ -198,6 +198,7 @@ def upgrade(saved: Any, current: Any) -> None:
             if primitive.get("type") == "VirtualDomain":
                 _upgrade_vm(primitive, ours[name])
     rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
+    rules += f" | constraints/rsc_location[starts-with(@id, '{AVOID_SICK}')]"
     watch = "resources/clone[primitive/@type=$kind]"
     if not saved.xpath(watch, kind="UplinkWatch"):
         rules += f" | constraints/rsc_location[starts-with(@id, '{UPLINK}')]"

@@ -14,7 +14,7 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import boolean
-from kvmha.pacemaker.cib.document import KEEP, UPLINK
+from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
 from kvmha.pacemaker.schema import Cib, Constraint
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.pacemaker.schema_resources import Resource
@@ -50,7 +50,7 @@ class Objects:
     @functools.cached_property
     def own_places(self) -> dict[str, str]:
         """The place of the shorthand behind each id that shorthands make."""
-        places = {"fencing-sbd": "fencing.sbd", KEEP: "libvirt.migration"}
+        places = {"fencing-sbd": "fencing.sbd", KEEP: "libvirt.migration", AVOID_SICK: "vms"}
         spec = self.spec
         for index, device in enumerate(spec.fencing.devices):
             places.setdefault(f"fencing-{device.name}", f"fencing.devices[{index}]")

@@ -9,7 +9,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.schema import Filesystem
-from kvmha.vms.libvirt import desired_shutdown, format_conf
+from kvmha.vms.libvirt import desired_restarts, desired_shutdown, format_conf
 from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
 
 QEMU_CONF = "/etc/libvirt/qemu.conf"
@@ -17,6 +17,7 @@ LOCKD_CONF = "/etc/libvirt/qemu-lockd.conf"
 AUTOSTART = "/etc/libvirt/qemu/autostart"
 RUNNING = "/run/libvirt/qemu"
 VIRTLOCKD = "virtlockd.socket"
+DROP_INS = (*desired_shutdown.PATHS, *desired_restarts.PATHS)
 
 _Settings = dict[str, str | int | bool]
 
@@ -95,6 +96,12 @@ def _lockd_for_now(spec: ClusterSpec, observed: Observed) -> _Settings:
     return {} if former_lockspace(spec, observed) else lockd_settings(spec)
 
 
+def drop_ins(spec: ClusterSpec, service: str) -> dict[str, str | None]:
+    """Return the text of each of ``DROP_INS``; None for one that must not exist."""
+    texts = desired_shutdown.drop_ins(spec, service) | desired_restarts.drop_ins(service)
+    return {path: texts.get(path) for path in DROP_INS}
+
+
 def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") -> Plan:
     """Return what has to change on the node of ``minion``, whose libvirt daemon is ``service``.
 
@@ -102,10 +109,8 @@ def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") 
     the lock manager reaches a domain only when it next starts.
     """
     changes = _conf_changes(spec, minion, observed)
-    drop_ins = desired_shutdown.drop_ins(spec, service)
-    for path in desired_shutdown.PATHS:
-        old, new = observed.drop_ins.get(path), drop_ins.get(path)
-        if old != new:
+    for path, new in drop_ins(spec, service).items():
+        if (old := observed.drop_ins.get(path)) != new:
             changes.append(Change.between(f"file:{path}", old, new))
     if spec.lockspace is not None and not observed.virtlockd:
         changes.append(Change(Action.RUN, f"service:{VIRTLOCKD}", None, "enable and start"))

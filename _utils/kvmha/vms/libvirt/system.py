@@ -43,7 +43,7 @@ def observe_host(runner: Runner, service: str) -> libvirt_desired.Observed:
     return libvirt_desired.Observed(
         qemu_conf=files.read(libvirt_desired.QEMU_CONF),
         lockd_conf=files.read(libvirt_desired.LOCKD_CONF),
-        drop_ins={path: files.read(path) for path in desired_shutdown.PATHS},
+        drop_ins={path: files.read(path) for path in libvirt_desired.DROP_INS},
         active=began is not None,
         stale=began is not None and any(_is_newer(Path(path), began) for path in read),
         virtlockd=_listens(locks),
@@ -77,7 +77,7 @@ def apply_host(
         runner.run(["systemctl", "disable", "--now", libvirt_tcp.socket(service)], timeout=120)
     if observed.running and f"file:{desired_shutdown.ORDER}" in addresses:
         runner.run(["systemctl", "start", desired_shutdown.GUESTS], ok=None)
-    units = dict.fromkeys(desired_shutdown.PATHS) | desired_shutdown.drop_ins(spec, service)
+    units = libvirt_desired.drop_ins(spec, service)
     _write_units(runner, units | {libvirt_tcp.drop_in_path(service): drop_in}, addresses)
     for address in sorted(addresses):
         if address.startswith("domain:"):

@@ -26,7 +26,12 @@ def service(runner: Runner, grains: Mapping[str, Any]) -> str:
 
     Starts no program where the other one is not installed.
     """
-    usual = platforms.for_grains(grains).libvirt_service
+    return in_use(runner, platforms.for_grains(grains).libvirt_service)
+
+
+def in_use(runner: Runner, usual: str = "") -> str:
+    """Do the same, given the ``usual`` daemon; by default one that is installed."""
+    usual = usual or max(_OTHER, key=_is_installed)
     names = (usual, _OTHER[usual])
     if not _is_installed(names[1]):
         return usual

@@ -144,6 +144,11 @@
           <expression id="location-keep-vms-rule-expression" attribute="kvmha-keep-%0" operation="defined"/>
         </rule>
       </rsc_location>
+      <rsc_location id="location-avoid-sick-hosts" rsc-pattern="^vm-.*">
+        <rule id="location-avoid-sick-hosts-rule" score="-1">
+          <expression id="location-avoid-sick-hosts-rule-expression" attribute="kvmha-no-starts" operation="defined"/>
+        </rule>
+      </rsc_location>
       <rsc_location id="location-uplink-br0" rsc-pattern="^vm-(web1)$">
         <rule id="location-uplink-br0-rule" score="10490">
           <expression id="location-uplink-br0-rule-expression" attribute="kvmha-has-uplink-br0" operation="defined"/>
