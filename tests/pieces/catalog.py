@@ -132,6 +132,12 @@ FURTHER = (
           Site(pillars.diskless_pair(), deployed=False)),
     Piece("firewalld", "deployment and a drill behind firewalld", live(firewalld=REST),
           Site(pillars.one_vm(), kernel="compiled", deployed=False)),
+    Piece("network", "three hosts lose the network, with and without an announcement",
+          live(network_loss=["outage", "announced"]), Site(pillars.on_both_filesystems(3))),
+    Piece("network-pair", "the same for two hosts", live(network_loss=["0-0]", "announced"]),
+          Site(pillars.on_both_filesystems(2), nodes=2)),
+    Piece("network-drill", "that outage as a drill", live(network_loss=REST),
+          Site(pillars.on_both_filesystems(3), kernel="compiled")),
     Piece("links", "one of two links is lost", live(links=REST),
           Site(pillars.two_links(), kernel="compiled", deployed=False)),
 

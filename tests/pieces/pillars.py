@@ -167,6 +167,15 @@ def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) 
     return cluster(3, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=cib)
 
 
+def on_both_filesystems(members: int) -> Pillar:
+    """Return a boot sector on OCFS2 on the first host, and one on GFS2 on the second."""
+    storage = {"filesystems": [_STORE, GFS2 | {"name": "gfs", "mount": "/srv/gfs"}]}
+    vms = [_boot_sector("ocfs1"), _boot_sector("gfs1") | {"filesystem": "gfs"}]
+    vms = [vm | {"prefer": [f"ha-host{number}"]} for number, vm in enumerate(vms, 1)]
+    cib = {"properties": {"load-threshold": "1000%"}}  # see on_storage
+    return cluster(members, storage=storage, vms=vms, cib=cib, validate={"failover": False})
+
+
 def ready_for_sles_16() -> Pillar:
     """Return two nodes with the Linux guest on GFS2, and db1 on a shared volume."""
     group = {"name": "vg", "devices": [f"{DISK}lvm"], "access": "shared"}

@@ -8,6 +8,7 @@ node, then for each node by its name (null: silent). Keys replace whole keys of 
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 
 import pytest
 import yaml
@@ -120,3 +121,10 @@ def test_the_manual_shows_what_is_printed():
     assert (FOLDER / "healthy" / "status.txt").read_text() in manual
     assert parts in manual
     assert path.read_text().partition("\n\n")[2] in manual
+
+
+def test_a_single_link_is_a_note():
+    now, answers, _ = read("healthy")
+    spec = replace(SPEC, nodes=tuple(replace(it, links=it.links[:1]) for it in SPEC.nodes))
+    assert "LINK_SINGLE" in status(spec, snapshot_from(spec, answers, now)).note_codes
+    assert "LINK_SINGLE" not in found_in("healthy").note_codes

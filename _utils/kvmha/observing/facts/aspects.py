@@ -332,6 +332,7 @@ class CorosyncSettings:
     expected_votes: int
     two_node: bool
     two_node_in_file: bool
+    network_work: bool = False  # is announced; ``token`` is the one that returns afterwards
 
 
 @dataclass(frozen=True)

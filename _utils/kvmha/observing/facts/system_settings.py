@@ -19,7 +19,7 @@ from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.facts.system_look import Look
 from kvmha.pacemaker.system_cib import require_cib
 
-_CMAP = ("totem.token", "totem.consensus", "quorum.", "runtime.votequorum.")
+_CMAP = ("totem.token", "totem.consensus", corosync_cmap.NORMAL, "quorum.", "runtime.votequorum.")
 
 
 def settings(look: Look, crm: Crm | Unknown) -> Settings | Unknown:
@@ -39,10 +39,11 @@ def of_corosync(running: dict[str, str], in_file: dict[str, str]) -> CorosyncSet
     if not running:
         return None
     return CorosyncSettings(
-        int(running.get("totem.token", 0)),
+        int(corosync_cmap.without_network_work(running).get("totem.token", 0)),
         int(running.get("runtime.votequorum.ev_barrier", 0)),
         running.get("runtime.votequorum.two_node") == "1",
         in_file.get("two_node") == "1",
+        corosync_cmap.NORMAL in running,
     )
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from kvmha.core.errors import Problem, texts
 from kvmha.core.printable import short
 from kvmha.core.unknown import Unknown
+from kvmha.corosync.warnings import single_link
 from kvmha.observing.facts import failover_result, fencing_history
 from kvmha.observing.facts.aspects import (
     BASIC,
@@ -155,6 +156,7 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
         *vms.snapshots(status.snapshot),
         *capacity.of_status(spec, status.snapshot),
         *_unproven(status),
+        *single_link(spec),
         *_locks_on_one_link(status),
         *guests.unchecked(spec, status.snapshot),
     )

@@ -27,6 +27,7 @@ _WATCHDOG_LEAST = 5  # seconds; sbd(8): below, slow storage fences healthy nodes
 
 def unsafe(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the unsafe settings of the nodes that have reported theirs."""
+    yield from _network_work(snapshot)
     disks = snapshot.each(SbdDisks)
     for node, settings in snapshot.each(Settings).items():
         lines = [*_membership(spec, it)] if (it := settings.corosync_settings) else []
@@ -39,6 +40,15 @@ def unsafe(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
             actual = _with_timeouts_in_force(spec, snapshot)
             lines = [*_properties(actual, cib.properties), *_constraints(cib)]
             yield from (Problem("", line, code=_UNSAFE) for line in lines)
+
+
+def _network_work(snapshot: Snapshot) -> Iterator[Problem]:
+    running = {node: it.corosync_settings for node, it in snapshot.each(Settings).items()}
+    if any(it and it.network_work for it in running.values()):
+        text = "network work is announced, so a failover is slow"
+        if lacking := ", ".join(node for node, it in running.items() if it and not it.network_work):
+            text += f"; not protected: {lacking}"
+        yield Problem("", text, "salt-run kvmha.network_work end=True", "NETWORK_WORK")
 
 
 def _membership(spec: ClusterSpec, corosync: CorosyncSettings) -> Iterator[str]:

@@ -10,6 +10,7 @@ from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.resources.agents import (
+    controld,
     filesystem,
     lvmlockd,
     retry,
@@ -27,6 +28,7 @@ _SCRIPTS = {
     "VirtualDomain": virtual_domain.SCRIPT,
     "StorageWatch": storage_watch.SCRIPT,
     "Filesystem": filesystem.SCRIPT,
+    "controld": controld.SCRIPT,
     "lvmlockd": lvmlockd.SCRIPT,
     "UplinkWatch": uplink_watch.SCRIPT,
 }
