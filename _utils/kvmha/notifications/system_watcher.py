@@ -17,12 +17,19 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NoReturn
 
+from kvmha.agents.state import STORAGE_REPORT
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.host_health.system import Care
-from kvmha.notifications import system_backups, system_boot, system_space, system_uplinks
+from kvmha.notifications import (
+    system_backups,
+    system_boot,
+    system_pauses,
+    system_space,
+    system_uplinks,
+)
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.desired import NAME, Settings
@@ -36,7 +43,6 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
 from kvmha.resources import system_room
-from kvmha.resources.agents.storage_watch import REPORT
 
 log = logging.getLogger(__name__)
 
@@ -53,6 +59,7 @@ SOURCES: tuple[Source, ...] = (
     system_backups.of_directory,
     system_backups.of_histories,
     system_boot.conditions,
+    system_pauses.conditions,
     system_space.conditions,
     system_uplinks.conditions,
 )
@@ -199,7 +206,7 @@ def observe(runner: Runner) -> tuple[ClusterState, str]:
     status = pacemaker.status(runner, timeout=_TIMEOUT)
     if not status["dc"]:
         return status, ""
-    query = ["attrd_updater", "--name", REPORT, "--query", "--all"]
+    query = ["attrd_updater", "--name", STORAGE_REPORT, "--query", "--all"]
     return status, runner.run(query, ok=None, timeout=_TIMEOUT).stdout  # it fails if there is none
 
 

@@ -144,6 +144,9 @@ def _former_params(spec: ClusterSpec) -> Iterator[Former]:
         param = functools.partial(Former, f"vm-{vm.name}", "instance_attributes")
         if vm.monitor is None and spec.filesystem_of(vm) is not None:
             yield from (param(name, value) for name, value in vm_monitor.params(spec, vm).items())
+        is_set = vm.monitor and vm.monitor.reboot_timeout is not None
+        if not is_set and "reboot_timeout" not in vm.params:
+            yield param("reboot_timeout")
         if not vm.migrate:
             yield from (param("migration_transport", value) for value in vms.TRANSPORTS)
         elif "libvirt" not in spec.as_found:  # only the pillar's user gets the keys
