@@ -109,7 +109,6 @@ note_status() {  # of a program, which may not have run at all
     if (($1 >= 125)); then is_unknown=1; fi
     return "$1"
 }
-}
 """
 _STALLED = """
 stalled() {{  # by a job of kvmha, during this check or just before it
