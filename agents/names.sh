@@ -12,5 +12,6 @@ readonly UPLINK_REPORT=kvmha-uplinks
 readonly NO_UPLINK=kvmha-no-uplink-
 readonly HAS_UPLINK=kvmha-has-uplink-
 readonly SICK=kvmha-sick
+readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-

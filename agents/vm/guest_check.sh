@@ -110,6 +110,10 @@ sign_of_reboot() {
 # virtlogd closes a log permanently when a write to it fails. Prints yes, no or unknown.
 serial_log_is_stuck() {
     local files output writers
+    if [[ -s $run/host/no-serial-logs ]]; then # it is frozen, and still has the log open
+        echo yes
+        return
+    fi
     writers=$(call pgrep -x virtlogd)
     if (($? > 1)); then
         echo unknown

@@ -64,6 +64,8 @@ reason_not_to_begin() {
         echo "this host has lost $(lost_storage)"
     elif [[ ! $state_before ]]; then
         echo "libvirt on $here does not answer, or does not know $name"
+    elif [[ $(attribute_on $NO_STARTS "$target") ]]; then
+        echo "$target is sick, and takes no VM; see salt-run kvmha.status"
     elif [[ -s $held && $state_before == 'paused (I/O error)' ]]; then # the target would resume it
         echo "an unfinished job needs it paused; see salt-run kvmha.status"
     elif [[ $(would_lose_its_label) != no ]]; then

@@ -25,6 +25,7 @@ EXCEPTIONS = {
     "notifications/system_space.py:_update": "a private attribute, which is not in the CIB",
     "operations/vm_checks/system_node.py:apply": "a transient attribute that no rule reads",
     "agents/state_table.py": "advice for people; it runs no program",
+    "host_health/system_marks.py:set_attributes": "transient attributes of a sick host",
     "agents/embedded.py": "the agents, which Pacemaker runs",
     "resources/agents/system_switch.py": "detached, so that its holds end if the minion dies",
     "resources/agents/system.py:apply": "repeats the probes that found no agent",

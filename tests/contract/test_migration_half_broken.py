@@ -5,12 +5,12 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.agents.state import HAS_UPLINK, NO_UPLINK
+from kvmha.agents.state import HAS_UPLINK, NO_STARTS, NO_UPLINK
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.resources.transition.outcome import MigrationFailed
 from kvmha.resources.uplink_watch import BONUS
 from tests.contract.commands_on_three import site, spec, three  # noqa: F401
-from tests.contract.test_migration_failures import ABORTED, held_move, op_id, stayed
+from tests.contract.test_migration_failures import ABORTED, BY_HAND, held_move, op_id, stayed
 
 pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
 
@@ -39,6 +39,17 @@ def test_it_does_not_begin_without_libvirt(site):
     site.db1.fail("libvirt")
     with pytest.raises(MigrationFailed, match="libvirt on ha-host1 does not answer"):
         site.move("db1", "ha-host2")
+    site.until_protected("db1", "ha-host1")
+    assert not site.db1.log()
+
+
+def test_no_wish_moves_a_vm_to_a_sick_host(site):
+    refusal = f"attrd_updater --name {NO_STARTS} --node ha-host2"
+    try:
+        site.run(f"{refusal} --update 1; {BY_HAND}")
+        site.db1.went_through("failed pinned unblocking")
+    finally:
+        site.run(f"{refusal} --delete")
     site.until_protected("db1", "ha-host1")
     assert not site.db1.log()
 

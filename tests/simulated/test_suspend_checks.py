@@ -11,7 +11,7 @@ def test_it_is_previewed_refuses_wrong_times_and_can_be_ended(site_with, changed
     def says(arguments, status=0):
         outcome = site.type(f"suspend_checks {arguments}")
         assert outcome.status == status, outcome.problems
-        return str(outcome.answer)
+        return f"{outcome.answer} {outcome.problems}"
 
     assert "not a number with a unit" in says("web1 duration=30", 1)
     assert "more than a day" in says("web1 duration=25h", 1)

@@ -1839,6 +1839,7 @@ readonly UPLINK_REPORT=kvmha-uplinks
 readonly NO_UPLINK=kvmha-no-uplink-
 readonly HAS_UPLINK=kvmha-has-uplink-
 readonly SICK=kvmha-sick
+readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 """
@@ -3077,6 +3078,10 @@ sign_of_reboot() {
 # virtlogd closes a log permanently when a write to it fails. Prints yes, no or unknown.
 serial_log_is_stuck() {
     local files output writers
+    if [[ -s $run/host/no-serial-logs ]]; then # it is frozen, and still has the log open
+        echo yes
+        return
+    fi
     writers=$(call pgrep -x virtlogd)
     if (($? > 1)); then
         echo unknown
@@ -3317,6 +3322,8 @@ reason_not_to_begin() {
         echo "this host has lost $(lost_storage)"
     elif [[ ! $state_before ]]; then
         echo "libvirt on $here does not answer, or does not know $name"
+    elif [[ $(attribute_on $NO_STARTS "$target") ]]; then
+        echo "$target is sick, and takes no VM; see salt-run kvmha.status"
     elif [[ -s $held && $state_before == 'paused (I/O error)' ]]; then # the target would resume it
         echo "an unfinished job needs it paused; see salt-run kvmha.status"
     elif [[ $(would_lose_its_label) != no ]]; then

@@ -64,5 +64,5 @@ def _markers(folder: Path) -> Iterator[str]:
     patterns = (_PLACEHOLDER.sub("*", entry.name) for entry in ENTRIES if entry.kind == "file")
     for path in sorted({path for pattern in patterns for path in folder.glob(pattern)}):
         with suppress(OSError), files.reading(path) as stream:  # it may just have been removed
-            text = stream.read(_BYTES).decode(errors="replace")
+            text = stream.read(_BYTES).decode(errors="replace").rstrip()
             yield f"{path.relative_to(folder)}: {' | '.join(text.splitlines())}"
