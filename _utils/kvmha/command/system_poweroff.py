@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from kvmha.agents.state import POWEROFF
 from kvmha.command.timetable import Timetable
 from kvmha.core import files
 from kvmha.core.in_parallel import at_once
@@ -21,7 +22,6 @@ from kvmha.fencing.system_watchdog import nowayout
 from kvmha.notifications import system_outbox as outbox
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff as poweroff
-from kvmha.pacemaker.format_crm_mon import POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
 from kvmha.storage.system_lockspaces import lockspaces
 from kvmha.vm_backup.desired import TIMER
@@ -52,7 +52,9 @@ def preview(runner: Runner, node: str, seconds: int) -> list[str]:
 def begin(runner: Runner, root: Path, node: str, seconds: int) -> list[str]:
     """Hand the power-off to systemd, without waiting for Pacemaker or anything else."""
     now, earlier = int(time.time()), poweroff.accepted(root)
-    left = age(poweroff.accept(runner, root, Request(now + seconds, now)).deadline - now)
+    asked = Request(now + seconds, now)
+    request = poweroff.accept(runner, root, asked)
+    left = age(seconds if request == asked else request.left())
     sentence = f"All VMs and hosts that {node} can reach are powering off, within {left}."
     if not earlier:
         outbox.post("powering_off", sentence, root=root)
@@ -79,7 +81,7 @@ class Shutdown:
             partial(self.runner.run, ["systemctl", "stop", "--no-block", *units], ok=None)
         )
         is_down = False
-        while time.time() < self._times.power_off:
+        while self.request.now() < self._times.power_off:
             self._attempt(self._hurry_guests)
             is_down = is_down or bool(self._attempt(self._stop_cluster))
             if is_down and self._attempt(self._all_have_left):
@@ -89,7 +91,7 @@ class Shutdown:
         if is_down and not self._attempt(partial(nowayout, self.root)):
             log.info("powering off")
             self._attempt(partial(self.runner.run, ["systemctl", "poweroff", "--no-block", "-i"]))
-            pause(max(self._times.force - time.time(), 0))
+            pause(max(self._times.force - self.request.now(), 0))
         log.warning("powering off by force")
         at_once({"sync": partial(self.runner.run, ["sync"])}, _SYNC)  # it may wait for DLM
         self.runner.run(["poweroff", "--force", "--force", "--no-sync"])
@@ -100,7 +102,7 @@ class Shutdown:
 
     def _attempt(self, step: Callable[[], object]) -> object:
         """Return the result of ``step``; neither its error nor its hanging delays the timetable."""
-        left = (moment - time.time() for moment in vars(self._times).values())
+        left = (moment - self.request.now() for moment in vars(self._times).values())
         seconds = min((each for each in left if each > 0), default=0.0)
         results, errors = at_once({"step": step}, min(max(seconds, 1), _PATIENCE))
         for error in errors.values():
@@ -109,8 +111,10 @@ class Shutdown:
 
     def _hurry_guests(self) -> None:
         """Do what the timetable demands, whatever Pacemaker does."""
-        self.request = min(self.request, poweroff.accepted(self.root) or self.request)
-        now, guests = time.time(), dict(self.guests())
+        latest = poweroff.accepted(self.root) or self.request
+        if latest != self.request and latest.left() < self.request.left():
+            self.request, self._sent = latest, {}
+        now, guests = self.request.now(), dict(self.guests())
         if now < self._times.cut_guests:
             self._tell("domjobabort", guests)  # a backup or a migration
             self._tell("shutdown", guests if now >= self._times.ignore_tiers else ())
@@ -122,7 +126,7 @@ class Shutdown:
 
     def _tell(self, verb: str, guests: Collection[str]) -> None:
         """Run virsh for each guest, without waiting long. One that boots misses the first time."""
-        now, virsh = time.time(), ["virsh", "--connect", SYSTEM, verb, "--domain"]
+        now, virsh = self.request.now(), ["virsh", "--connect", SYSTEM, verb, "--domain"]
         due = [name for name in guests if now >= self._sent.get((verb, name), 0) + _ASK_AGAIN]
         self._sent |= {(verb, name): now for name in due}
         at_once({name: partial(self.runner.run, [*virsh, name]) for name in due}, 1)
@@ -134,7 +138,7 @@ class Shutdown:
             return False
         guests = dict(self.guests())
         self._tell("shutdown", guests.keys() - _stopped_by_pacemaker(status))
-        is_late = time.time() >= self._times.stop_pacemaker
+        is_late = self.request.now() >= self._times.stop_pacemaker
         awaited = {self.node, *(() if is_late else poweroff.requests(status))}
         if (
             guests
@@ -151,7 +155,7 @@ class Shutdown:
         """Pass the request on, and then keep VMs from starting; return True when both are done."""
         asked, online = poweroff.requests(status), _online(status)
         if not status["dc"] or self.node not in online:
-            return time.time() >= self._times.ignore_tiers
+            return self.request.now() >= self._times.ignore_tiers
         if self.node not in asked or max(asked.values()) > self.request:
             poweroff.set_together(self.runner, online, POWEROFF, str(self.request))
             return False

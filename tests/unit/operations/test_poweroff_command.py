@@ -11,12 +11,14 @@ import pytest
 from kvmha.command import system_poweroff as command
 from kvmha.command.system_cluster import obstacle
 from kvmha.command.system_main import main
+from kvmha.core.runner import Runner
 from kvmha.notifications.desired import WATCHER
 from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
 from kvmha.resources.agents import retry
 from kvmha.vms.tasks import system as tasks
+from tests.small_tmpfs import fill, tmpfs
 from tests.standin_power import StandinHost
 
 ASK, ORDERLY, FORCE = "virsh --connect qemu:///system shutdown", "systemctl poweroff", "poweroff"
@@ -55,23 +57,33 @@ def test_a_request_from_before_the_boot_or_past_its_time_is_withdrawn(since_boot
 
 
 @pytest.fixture
-def play(tmp_path, monkeypatch):
+def clock(monkeypatch):
+    """The uptime is the sum of ``pauses``; the time of day is ``step`` more."""
+    clock = SimpleNamespace(pauses=[1000.0], step=0, CLOCK_BOOTTIME=None)
+    clock.time = lambda: sum(clock.pauses) + clock.step
+    clock.clock_gettime = lambda _: sum(clock.pauses)
+    for module in (command, poweroff):
+        monkeypatch.setattr(module, "time", clock)
+    return clock
+
+
+@pytest.fixture
+def play(tmp_path, monkeypatch, clock):
     """Return a function that plays 300 s, and returns the second at which each step began."""
-    clock = [1000.0]
-    monkeypatch.setattr(command, "time", SimpleNamespace(time=lambda: sum(clock)))
-    monkeypatch.setattr(command, "pause", clock.append)
+    monkeypatch.setattr(command, "pause", clock.pauses.append)
     monkeypatch.setattr(command.log, "propagate", False)  # Salt's handler prints it after pytest
     monkeypatch.setattr(tasks, "_LEAVING", tmp_path / "leaving")
 
     def run(guest_ends_at, *more):
         host, first = StandinHost(), {}
         for step in (ASK, TERM, KILL, STOP, ORDERLY, FORCE, *more):
-            host.effects[step] = lambda step=step: first.setdefault(step, sum(clock[1:]))
+            host.effects[step] = lambda step=step: first.setdefault(step, sum(clock.pauses[1:]))
 
         def guests():
             return [] if guest_ends_at in first else [("db1", 4711)]
 
-        command.Shutdown(host, tmp_path, "a", Request(1300, 1000), guests).run()
+        request = poweroff.accepted(tmp_path) or Request(1300, 1000)
+        command.Shutdown(host, tmp_path, "a", request, guests).run()
         assert (tmp_path / "leaving").read_text() == "for the power-off"
         return first
 
@@ -84,6 +96,26 @@ def test_without_pacemaker_the_host_shuts_its_guests_down(play):
 
 def test_a_slow_guest_loses_its_power_in_time(play):
     assert play(KILL) == {ASK: 0, TERM: 180, KILL: 190, STOP: 190, ORDERLY: 190, FORCE: 295}
+
+
+@pytest.mark.parametrize("step", [200, 7200, -7200])
+def test_a_step_of_the_clock_does_not_change_the_timetable(play, clock, tmp_path, step):
+    command.begin(StandinHost(), tmp_path, "a", 300)
+    clock.step = step
+    poweroff.follow(StandinHost(), tmp_path, "a", {"nodes": {"a": {POWEROFF: "1000-1300"}}})
+    assert play(TERM) == {ASK: 0, TERM: 180, STOP: 180, ORDERLY: 180, FORCE: 295}
+
+
+def test_a_full_run_does_not_prevent_it(tmp_path, monkeypatch):
+    monkeypatch.setattr(poweroff.log, "propagate", False)
+    host = StandinHost()
+    host.effects["systemd-run"] = lambda: (host.calls.clear(), Runner().run(["false"]))
+    with tmpfs(tmp_path / "run") as folder:
+        fill(folder)
+        assert main(["poweroff", "--within=5min", "--yes"], host, tmp_path) == 0
+        assert poweroff.accepted(tmp_path).applies()
+        assert (folder / "kvmha/powering-off").exists()
+    assert host.calls[0].endswith(f"kvmha {poweroff.OWN_PART}")
 
 
 def test_a_broken_pacemaker_does_not_hold_up_the_timetable(play, monkeypatch):
