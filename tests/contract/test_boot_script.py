@@ -13,7 +13,7 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.host import system_boot as boot
-from kvmha.host.desired_boot import HOLD, PROGRAM, UNITS
+from kvmha.host.desired_boot import HOLD, MOUNT, PROGRAM, UNITS
 from kvmha.notifications.system_boot import conditions
 from kvmha.pacemaker.cib import document, merge
 from kvmha.pillar import load
@@ -148,6 +148,11 @@ def test_a_host_that_was_stopped_on_purpose_stays_stopped(host, unit, state):
     assert not host.check()
 
 
+def test_a_systemd_that_does_not_answer_does_not_end_the_attempts(host):
+    host.write("silent")
+    assert host.run("cluster", "rm silent", RESOURCES_RUN) == "pause start pause"
+
+
 def test_it_logs_in_to_a_missing_portal_although_all_disks_respond(host):
     host.write("etc/iscsi/nodes/iqn.x:y/192.0.2.9,3260", "node.startup = manual\n")
     for number, (address, state) in enumerate([("192.0.2.1", "LOGGED_IN"), ("fd00::1", "FREE")]):
@@ -182,8 +187,9 @@ def test_systemd_finds_no_unknown_setting_and_no_cycle(host):
     folder = host.root / "etc/systemd/system"
     for unit in UNITS:
         host.write(folder / unit, (folder / unit).read_text().replace(PROGRAM, "/bin/true"))
-    wanted = " ".join((*UNITS, "sbd.service", "pacemaker.service", "open-iscsi.service"))
+    wanted = " ".join((*UNITS, MOUNT, "sbd.service", "pacemaker.service", "open-iscsi.service"))
     host.write(folder / "all.target", f"[Unit]\nWants={wanted}\n")
     argv = ["systemd-analyze", "verify", "--man=no", folder / "all.target"]
     done = subprocess.run(argv, capture_output=True, text=True, check=True)
-    assert "kvmha-" not in done.stderr and "cycle" not in done.stderr
+    assert "kvmha-" not in done.stderr and MOUNT not in done.stderr
+    assert "cycle" not in done.stderr

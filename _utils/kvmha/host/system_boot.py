@@ -9,7 +9,8 @@ from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host.desired_boot import FILES, HINT, HOLD, PROGRAM, PURPOSE, REASON, UNITS
+from kvmha.host import system_run_folder
+from kvmha.host.desired_boot import FILES, HINT, HOLD, MOUNT, PROGRAM, PURPOSE, REASON, UNITS
 from kvmha.host.system_services import UNIT_FOLDER
 
 _ROOT = Path("/")
@@ -19,21 +20,23 @@ def plan(root: Path = _ROOT) -> Plan:
     """Return one change unless all files are current and the services are enabled."""
     wants = files.below(root, UNIT_FOLDER) / "multi-user.target.wants"
     is_current = all(files.read(files.below(root, path)) == text for path, text in FILES.items())
-    if is_current and all((wants / unit).is_symlink() for unit in UNITS):
+    if is_current and all((wants / unit).is_symlink() for unit in (*UNITS, MOUNT)):
         return Plan()
     return Plan((Change(Action.RUN, "service:kvmha-boot.install", None, PURPOSE),))
 
 
 def install(runner: Runner, root: Path = _ROOT) -> None:
-    """Write and enable the services for the next boot. Starts and stops nothing."""
+    """Mount the tmpfs, and enable the units for the next boot. Starts and stops nothing."""
+    system_run_folder.mount(runner, root)  # first, or systemd could mount an empty one
     for path, text in FILES.items():
         files.write(files.below(root, path), text, mode=0o755 if path == PROGRAM else 0o644)
-    runner.run(["systemctl", "enable", *UNITS])  # also reads all units anew
+    runner.run(["systemctl", "enable", *UNITS, MOUNT])  # also reads all units anew
 
 
 def remove(runner: Runner, root: Path = _ROOT) -> None:
     """Stop and delete the services, if this host has them."""
     runner.run(["systemctl", "disable", "--now", *UNITS], ok=None)
+    runner.run(["systemctl", "disable", MOUNT], ok=None)  # it may still be in use
     for path in FILES:
         files.remove(files.below(root, path))
     runner.run(["systemctl", "daemon-reload"])
