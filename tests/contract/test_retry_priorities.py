@@ -8,10 +8,12 @@ import subprocess
 import pytest
 from lxml.builder import E
 
+from kvmha.core import files
 from kvmha.core.xml_text import text_of
 from kvmha.pacemaker.cib import document as cib
 from kvmha.resources.agents.retry import SCRIPT
 from tests.contract.test_room import Site, vm
+from tests.small_tmpfs import fill, tmpfs
 
 STANDINS = {"logger": "#!/bin/sh\n", "attrd_updater": '#!/bin/sh\necho "$4"\n'}
 
@@ -22,13 +24,15 @@ def install(folder, root, **more):
         (folder / name).chmod(0o755)
 
 
-def lifted(folder, memory=3600):
+def lifted(folder, memory=3600, pause=0, uptime=1000):
+    files.write(folder / "proc/uptime", f"{uptime}.00 0.00\n")
     settings = {
+        "KVMHA_ROOT": str(folder),
         "PATH": f"{folder}:{os.environ['PATH']}:/usr/sbin",
         "CIB_file": str(folder / "cib"),
         "KVMHA_RUN": str(folder / "run"),
         "OCF_RESKEY_CRM_meta_on_node": "ha-host1",
-        "OCF_RESKEY_pause": "0",
+        "OCF_RESKEY_pause": str(pause),
         "OCF_RESKEY_memory": str(memory),
     }
     argv = ["sh", "-c", "Retry start; Retry round; true"]
@@ -76,3 +80,18 @@ def test_vms_that_run_again_cost_no_query_each(example, tmp_path):
         assert not lifted(tmp_path)
         queries.add((tmp_path / "queries").read_text())
     assert len(queries) == 1
+
+
+def test_a_folder_that_has_filled_up_does_not_end_the_retries(example, tmp_path):
+    vms = [vm("b", 1, 1), vm("a", 1, 1, stopped=True)]
+    root = cib.parse(Site(example("lab"), tmp_path, vms).text)
+    install(tmp_path, root)
+    with tmpfs(tmp_path / "run") as folder:
+        assert not lifted(tmp_path)
+        fill(folder)
+        count = E.nvpair(id="n", name="fail-count-vm-a#start_0", value="INFINITY")
+        values = E.transient_attributes(E.instance_attributes(count, id="a"), id="a")
+        root.find("status/node_state").append(values)
+        install(tmp_path, root)
+        assert not lifted(tmp_path, pause=1)
+        assert lifted(tmp_path, pause=1, uptime=1001) == 1

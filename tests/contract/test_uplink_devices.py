@@ -12,6 +12,7 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.host.system_uplinks import reported
+from kvmha.notifications.system_uplinks import conditions
 from tests.contract.cluster_of_one import running
 from tests.contract.uplink_hosts import A, Hosts
 
@@ -51,7 +52,9 @@ def down(host, script="true"):
     if host.inside:
         Runner().run([*host.inside, "sh", "-ec", f"{script}; sleep 1.2"])
     host.wait(180, step=60)
-    return [f"{each.device} {each.member}".strip() for each in reported(host.folder / A)[A]]
+    return [
+        f"{each.device} {each.member}{each.vm}".strip() for each in reported(host.folder / A)[A]
+    ]
 
 
 def test_bridges_macvtap_and_the_networks_of_libvirt(host):
@@ -70,6 +73,40 @@ def test_bridges_macvtap_and_the_networks_of_libvirt(host):
     assert down(host, "ip link set port0 down") == ["br0", "network:lan"]
     assert down(host, "ip link set port0 up; ip link set port1 down") == ["network:pool", "tap1"]
     assert down(host, "ip link set port1 up; ip link delete eth0") == ["br0", "network:lan"]
+
+
+def test_a_tap_that_has_left_its_bridge_is_reconnected_or_reported(host):
+    host.networks = "br0=br0"
+    ports = {"web": "", "db": "<vlan>\n<tag id='7'/>\n</vlan>", "off": "<link state='down'/>"}
+    for vm, port in ports.items():
+        cards = (
+            f"  <interface type='bridge'>\n<source bridge='{bridge}'/>\n{port}\n"
+            f"<target dev='{tap}'/>\n  </interface>"
+            for bridge, tap in (("br1", f"{vm}01"), ("br0", f"{vm}0"))
+        )
+        host.write(A, f"run/libvirt/qemu/{vm}.xml", "\n".join(cards))
+    bridge = "ip link add br0 up type bridge; ip link set eth0 master br0"
+    taps = """for tap in web0 db0 off0 vpn0; do
+        ip tuntap add $tap mode tap; ip link set $tap master br0 up; done"""
+    assert down(host, f"{bridge}; {taps}") == []
+    down(host, f"ip link delete br0; {bridge}")
+    attached = Runner().run([*host.inside, "ls", f"{host.folder / A}/sys/class/net/br0/brif"])
+    assert attached.stdout.split() == ["eth0", "web0"]
+    assert down(host, "ip link set db0 master br0; ip link set web0 down") == []
+    host.wait(5, step=5)
+    status = {"resources": [{"clone": "uplink-watch-clone"}]}
+    (told,) = conditions(None, host.folder / A, status)
+    assert told.sentence.startswith(f"{A} lost the link between web and br0. The guest is cut off")
+
+
+def test_a_restart_forgets_an_uplink_that_was_removed(tmp_path):
+    host = Hosts(tmp_path, names=[A])
+    host.wait(10)
+    shutil.rmtree(tmp_path / A / "sys/class/net/eth0")
+    assert down(host) == ["eth0"]
+    host.act("stop", A)
+    host.act("start", A)
+    assert down(host) == []
 
 
 @pytest.mark.skipif(not shutil.which("ovs-vsctl"), reason="needs openvswitch-switch")

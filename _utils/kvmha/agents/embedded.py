@@ -1000,6 +1000,10 @@ keep_vms() { enter_for "$1" waiting "the VMs on $1 stay without an uplink: $2"; 
 
 judge() { # group, its networks
     local network is_linked=1
+    # The state file may have been deleted during a verdict.
+    if [[ ! ${state[$1]} && $own_report, =~ ,(lost|back|ready):"$1", ]]; then
+        state[$1]=lost marked[$1]=perhaps
+    fi
     if [[ $was_away ]]; then since[$1]=$now downtime[$1]=0 shared[$1]=''; fi
     for network in ${2//;/ }; do
         examine "$network"

@@ -34,7 +34,9 @@ def _queried(runner: Runner) -> dict[str, tuple[LinkFault, ...]]:
 def _condition(fault: LinkFault, hosts: Mapping[str, tuple[LinkFault, ...]]) -> Condition:
     without = sorted(host for host in hosts if fault in hosts[host])
     sentence = f"{', '.join(without)} lost {fault.link}."
-    if not fault.member:
+    if fault.vm:
+        sentence += f" The guest is cut off: {fault.hint}."
+    elif not fault.member:
         is_everywhere = len(without) == len(hosts)
         sentence += (
             " No host has it, so no VM moves."
@@ -43,7 +45,7 @@ def _condition(fault: LinkFault, hosts: Mapping[str, tuple[LinkFault, ...]]) -> 
         )
     return Condition(
         BOND_MEMBER_LOST if fault.member else UPLINK_LOST,
-        f"{fault.device} {fault.member}".strip(),
+        f"{fault.device} {fault.member or fault.vm}".strip(),
         sentence,
         f"No host in service lacks {fault.link} any more.",
         after=_ALL_REPORTED,
