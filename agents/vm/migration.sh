@@ -258,7 +258,7 @@ migrate_to() {
     fi
     forget_old_migrations "$reason" || is_forgotten=no
     if [[ $(must_leave) == yes ]] && find_qemu && pin_here "$reason"; then
-        # A failure would block the VM here. migrate_from reports it, which has the VM restarted.
+        # A failure would block the VM here. With the pin, Pacemaker or migrate_from restarts it.
         enter restarting "the VM must leave this host, and its migration has failed: $reason"
         record failed-migration
         finish_migration

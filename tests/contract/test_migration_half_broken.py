@@ -84,7 +84,9 @@ def test_a_vm_without_its_uplink_restarts_elsewhere_if_it_cannot_migrate(site, w
     site.run(f"cibadmin --create --scope constraints -X '{UPLINK_RULE}'")
     site.db1.fail("migrate_to")
     if was_pinned:
-        stayed(site, site.background(site.move, "db1", "ha-host2"), "the test has made")
+        site.run(BY_HAND)
+        site.db1.went_through("pinned recovered")
+        site.run("crm_resource -r vm-db1 --clear")
     verdict = f"attrd_updater --name {NO_UPLINK}br0 --node ha-host1 --private"
     bonus = f"attrd_updater --name {HAS_UPLINK}br0 --node ha-host2"
     report = "mkdir -p /run/kvmha/uplinks; echo 1,lost:br0 > /run/kvmha/uplinks/reports"
@@ -94,4 +96,4 @@ def test_a_vm_without_its_uplink_restarts_elsewhere_if_it_cannot_migrate(site, w
     finally:
         site.three.run(f"rm -r /run/kvmha/uplinks; {verdict} -D; {bonus} -D", "ha-host1")
     assert site.db1.starts() == ["ha-host2"]
-    site.db1.went_through("migrating restarting failed")
+    site.db1.went_through("unpinning restarting" if was_pinned else "restarting")

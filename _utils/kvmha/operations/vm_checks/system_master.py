@@ -24,7 +24,7 @@ def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) ->
     vms_named(master.cluster(None)[1], vms)
     work = partial(_work, vms=tuple(vms), seconds=_seconds(duration))
     title, focus = f"the checks of {', '.join(vms)}", Focus(tuple(vms), any_node=True)
-    return run(master, title, work, test=test, needs=BASIC, focus=focus)
+    return run(master, title, work, confirm="", test=test, needs=BASIC, focus=focus)
 
 
 def _seconds(duration: str) -> int:
