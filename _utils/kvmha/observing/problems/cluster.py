@@ -298,14 +298,13 @@ def drift(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 def uplinks(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the uplinks and the bond members that a host has lost."""
-    hint = "check cable and switch port, and run ip link on the node"
     for node, network in status.snapshot.each(Network).items():
         for fault in network.link_faults:
             text = f"{fault.link} is down, or was within the last minute"
             if fault.member:
-                yield Problem(node, text, hint, "BOND_MEMBER_DOWN")
+                yield Problem(node, text, fault.hint, "BOND_MEMBER_DOWN")
             else:
-                yield Problem(node, text, hint, "UPLINK_DOWN")
+                yield Problem(node, text, fault.hint, "UPLINK_DOWN")
 
 
 def sick_hosts(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
