@@ -38,8 +38,10 @@ pause() { within $((${1%.*} + 2)) sleep "$1"; }
 # -- The journal: journalctl -t kvmha-agent ------------------------------------------------------
 
 log() {
-    local line="${OCF_RESOURCE_INSTANCE:-${0##*/}} $action: $*"
-    if ! timeout --signal=KILL 2 logger -t "$JOURNAL_TAG" -p daemon.warning -- "$line"; then
+    local seconds=2 line="${OCF_RESOURCE_INSTANCE:-${0##*/}} $action: $*"
+    if ! is_before $((deadline - 1)); then seconds=0.5; fi
+    if ! is_before $((deadline + 2)) ||
+        ! timeout --signal=KILL $seconds logger -t "$JOURNAL_TAG" -p daemon.warning -- "$line"; then
         echo "$line" >&2 # Pacemaker logs this
     fi
 }

@@ -30,6 +30,7 @@ EXCEPTIONS = {
     "core/wait.py": {"time"},  # the only place that sleeps
     "core/cost.py": {"time"},  # measures
     "deployment/failover.py": {"time"},  # measures: its clock can be replaced
+    "jobs/progress.py": {"threading", "time"},  # reminds of a silent wait
     "loader.py": {"pathlib"},  # tells Salt where the installed modules are
     "salt_adapter/loading.py": {"pathlib"},  # reads the version of the installed library
     "salt_adapter/log.py": {"salt"},

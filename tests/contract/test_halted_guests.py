@@ -199,8 +199,8 @@ def test_a_guest_that_reboots_is_given_its_reboot_timeout(host):
     assert not host.fails(), "it shuts down"
 
     host.virsh("reset")
-    until(lambda: "connected'" in host.virsh("dumpxml").replace("disconnected", ""))
     assert host.guest.wait(timeout=200).boot != before.boot
+    until(lambda: "connected'" in host.virsh("dumpxml").replace("disconnected", ""))
     assert not host.fails(), "it has rebooted"
     host.env.append("OCF_RESKEY_reboot_timeout=3")
     assert "hung" in host.fails()

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 
-def test_it_is_previewed_refuses_wrong_times_and_can_be_ended(site_with, changed):
-    site = site_with()
-    site.document = changed(site.document, {"vms[0].monitor": {"tcp": {"host": "a", "port": 1}}})
-    assert site.type("deploy").status == 0
+def test_it_is_previewed_refuses_wrong_times_and_can_be_ended(site_with):
+    site = site_with({"vms[0].monitor": {"tcp": {"host": "192.0.2.1", "port": 22}}})
 
     def says(arguments, status=0):
         outcome = site.type(f"suspend_checks {arguments}")
