@@ -9,6 +9,7 @@ from __future__ import annotations
 import heapq
 import io
 import itertools
+import math
 import os
 import re
 import resource
@@ -29,7 +30,7 @@ from tests.sweep.namespaces import BIND, LIBC, SHARED, mount, write
 BOOTED = 1_700_000_000
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin"
 WRITE, ALL_PROGRAMS = "write", "programs"
-_GO, _STAND_IN, _FULL, _READ_ONLY = b"G", b"S", b"F", b"R"
+_GO, _STAND_IN, _TIMEOUT, _FULL, _READ_ONLY = b"G", b"S", b"T", b"F", b"R"
 _CALL, _FAILURE = 0.002, 0.25  # seconds that they take, so that time passes in a loop of them
 _STOCK = re.compile("resource.d/(heartbeat|pacemaker)/")
 _PIDFD_SEND_SIGNAL, _SI_TIMER = 424, -2
@@ -97,7 +98,7 @@ class Machine:
         self.refusals: dict[str, Answer] = {}  # what a program says without its daemon
         self.observers: list[Callable[[], None]] = []
         self.ended: dict[int, int] = {}
-        self._events: list[tuple[float, int, Callable[[], Any]]] = []
+        self._events: list[tuple[float, int, int, Callable[[], Any]]] = []
         self._order = itertools.count()
         self._alarms: dict[int, float] = {}
         self._hanging: list[Call] = []
@@ -148,8 +149,9 @@ class Machine:
             os.killpg(pid, signal.SIGKILL)
             self.ended[pid] = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 
-    def after(self, seconds: float, event: Callable[[], Any]) -> None:
-        heapq.heappush(self._events, (self.now + seconds, next(self._order), event))
+    def after(self, seconds: float, event: Callable[[], Any], pid: int = 1) -> None:
+        """Schedule ``event``, which lapses when the process ``pid`` ends."""
+        heapq.heappush(self._events, (self.now + seconds, next(self._order), pid, event))
 
     def wait(self, seconds: float, until: Callable[[], Any] = bool) -> bool:
         """Let the processes run; return True as soon as ``until`` does."""
@@ -161,10 +163,12 @@ class Machine:
                 observer()
             if until():
                 return True
+            while self._events and not self.lives(self._events[0][2]):
+                heapq.heappop(self._events)
             if not self._events or self._events[0][0] > end:
                 self._set_clock(end)
                 return False
-            due, _, event = heapq.heappop(self._events)
+            due, _, _, event = heapq.heappop(self._events)
             self._set_clock(due)
             event()
 
@@ -212,17 +216,17 @@ class Machine:
 
     def _schedule(self, call: Call) -> None:
         if call.kind == "wake":
-            self.after(float(call.path), call.line.close)
+            self.after(float(call.path), call.line.close, call.pid)
         elif call.kind != "alarm":
             self.after(_CALL, partial(self._serve, call))
         elif seconds := float(call.path):
             self._alarms[call.pid] = self.now + seconds
-            self.after(seconds, partial(self._ring, call.pid))
+            self.after(seconds, partial(self._ring, call.pid), call.pid)
         else:
             self._alarms.pop(call.pid, None)
 
     def _ring(self, pid: int) -> None:
-        if self._alarms.get(pid) == self.now and self.lives(pid):
+        if self._alarms.get(pid) == self.now:
             process = os.pidfd_open(pid)
             origin = struct.pack("iii116x", signal.SIGALRM, 0, _SI_TIMER)  # flock checks it
             LIBC.syscall(_PIDFD_SEND_SIGNAL, process, signal.SIGALRM, origin, 0)
@@ -261,6 +265,10 @@ class Machine:
             failure = self.refusals[call.name] if way == "refuses" else broken
             call.reply(_STAND_IN)
             self.after(_FAILURE, partial(self._answer, call, failure))
+        elif call.name == "timeout" and call.args[0] == "--signal=KILL":
+            call.reply(_TIMEOUT)
+            limit = float(call.args[1]) or math.inf
+            self.after(limit, partial(os.killpg, call.pid, signal.SIGKILL), call.pid)
         elif call.name in self.standins and (answer := self.standins[call.name](call)):
             call.reply(_STAND_IN)
             self._answer(call, answer)

@@ -18,7 +18,7 @@
 
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 #define ALIAS(name, of) __typeof__(name) name __attribute__((alias(#of)))
-enum { GO = 'G', STAND_IN = 'S', FULL = 'F', READ_ONLY = 'R' };
+enum { GO = 'G', STAND_IN = 'S', TIMEOUT = 'T', FULL = 'F', READ_ONLY = 'R' };
 
 static int request(const char *kind, const char *subject, char *const *argv, char *const *env) {
     struct sockaddr_un address = {AF_UNIX, "/run/sweep.socket"};
@@ -49,7 +49,15 @@ static char verdict(int line) {
 static void before_exec(const char *path, char *const *argv, char *const *env) {
     static char answer[1 << 18];
     int line = request("exec", path, argv, env);
-    if (verdict(line) == GO) return;
+    char kind = verdict(line);
+    if (kind == GO) return;
+    if (kind == TIMEOUT) { /* a stand-in for it saves a process in nearly every call */
+        setpgid(0, 0);
+        before_exec(argv[3], argv + 3, env);
+        environ = (char **)env;
+        REAL(execvp)(argv[3], argv + 3);
+        _exit(errno == ENOENT ? 127 : 126);
+    }
     for (int number = 1; number < 32; number++) /* as an exec would */
         if (signal(number, SIG_DFL) == SIG_IGN) signal(number, SIG_IGN);
     for (int file = 3; file < 64; file++)

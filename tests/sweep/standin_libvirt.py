@@ -108,6 +108,9 @@ class StandinLibvirt:
             if "--autodestroy" in words:
                 self.crash()
             return Answer()
+        if verb == "event":  # the guest never reboots
+            yield float(call.option("--timeout") or "inf")
+            return Answer("event loop timed out\nevents received: 0\n", 1)
         if verb == "migrate" and self.state:
             return (yield from self._migrate())
         return self._at_once(verb, words)
@@ -115,7 +118,7 @@ class StandinLibvirt:
     def _at_once(self, verb: str, words: list[str]) -> Answer:
         state, _, reason = self.state.partition(" ")
         row = "web1\n" if "--name" in words else f" 1   web1   {state}\n"
-        general = {"version": "Using library: libvirt 9.0.0\n", "list": row if state else ""}
+        general = {"uri": "qemu:///system\n", "list": row if state else ""}
         if verb in general:
             return Answer(general[verb])
         if not state:
