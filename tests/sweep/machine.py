@@ -31,7 +31,7 @@ BOOTED = 1_700_000_000
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin"
 WRITE, ALL_PROGRAMS = "write", "programs"
 _GO, _STAND_IN, _TIMEOUT, _FULL, _READ_ONLY = b"G", b"S", b"T", b"F", b"R"
-_CALL, _FAILURE = 0.002, 0.25  # seconds that they take, so that time passes in a loop of them
+_CALL, _FAILURE = 0.002, 0.5  # seconds that they take, so that time passes in a loop of them
 _STOCK = re.compile("resource.d/(heartbeat|pacemaker)/")
 _PIDFD_SEND_SIGNAL, _SI_TIMER = 424, -2
 

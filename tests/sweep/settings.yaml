@@ -25,3 +25,4 @@ pillar:
 accepted:
   # A read of the disk that never ends is a lost disk.
   - 'storage_healthy dd:hangs:\w+ \| a healthy host gives up'
+  - 'storage_returns dd:hangs:\w+ \| silently not'

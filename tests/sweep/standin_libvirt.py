@@ -29,6 +29,7 @@ _CUT_OFF = _error("End of file while reading data: Input/output error")
 _CONSTANT = {
     "domblklist": Answer(" vda   /srv/vmstore/web1/disk0.raw\n"),
     "blockjob": Answer(),
+    "domstats": Answer("Domain: 'web1'\n  block.count=1\n  block.0.wr.bytes=4096\n"),
     "backup-dumpxml": _error("Domain backup job id not found: no domain backup job present"),
     "undefine": _error("Requested operation is not valid: cannot undefine transient domain"),
 }
@@ -132,6 +133,7 @@ class StandinLibvirt:
             "domstate": Answer(f"{state} ({reason})\n" if "--reason" in words else f"{state}\n"),
             "dumpxml": Answer(XML.read_text()),
             "domjobinfo": Answer(f"Job type: {job if self.sent else 0}\n"),
+            "domtime": Answer(f"Time: {BOOTED}\n") if self.guest_works else silent,
             "qemu-agent-command": Answer('{"return":{}}\n') if self.guest_works else silent,
             "qemu-monitor-command": Answer(f"VM status: {status}\r\n"),
         }
