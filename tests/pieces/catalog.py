@@ -45,6 +45,11 @@ _POWER_CUTS = Site(pillars.two_linux_guests())
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
 LEASED = Site(pillars.with_leases())
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
+_OF_AGENTS = (
+    "(sweep and not single_call) or _agent.py or boot_script or firmware_state or guest_monitor"
+    " or halted_guests or suspended_checks or migration_failures or migration_queries"
+    " or network_work or retry_priorities or uplink_devices or watches_half_broken"
+)
 
 # fmt: off
 QUICK = Piece("check", "the main job with a power loss, in the lab", _MAIN_JOB,
@@ -211,6 +216,11 @@ FURTHER = (
     Piece("slow", "the tests marked slow that need no lab",
           dict.fromkeys(["simulated/", "salt/", "contract/", "unit/", "manual/"], REST),
           options=(*SIDE_BY_SIDE, "-m", "slow")),
+    Piece("sweep", "each call and each write of the agents fails and hangs", {"sweep/": REST},
+          options=("-n", "logical", "-m", "slow")),
+    Piece("bash-4.4", "the agents' tests on the bash of SLES 15; needs micromamba or conda",
+          {"sweep/": REST, "contract/": REST},
+          options=(*SIDE_BY_SIDE, "--bash=4.4", "-k", _OF_AGENTS)),
     Piece("salt-3006", "all tests of Salt, on 3006", {"salt/": REST}, options=SIDE_BY_SIDE,
           venv=".venv-3006"),
     Piece("tools", "the lab's commands; installations, restic, Borg, libguestfs; an old swtpm",
