@@ -20,16 +20,19 @@ from kvmha.core.xml_text import text_of
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_cib
 from kvmha.pacemaker.cib.document import parse
-from kvmha.pillar import load_part
-from kvmha.resources import retries
+from kvmha.pacemaker.schema import Cib
+from kvmha.pillar import load, load_part
+from kvmha.resources import retries, storage
 from kvmha.resources import system as resources
 from kvmha.resources import system as resources_system
 from kvmha.resources.agents import switch, system_switch
 from kvmha.resources.agents.system import install
 from kvmha.resources.agents.virtual_domain import AGENT, STOCK
 from kvmha.resources.desired import of_words
+from kvmha.resources.parts import clone
 from tests.conftest import ROOT
 from tests.contract.cluster_of_one import Inside, inside, started
+from tests.pieces.pillars import one_vm
 
 AGENTS = Path("/usr/lib/ocf/resource.d")
 STAND_IN = """#!/bin/sh
@@ -89,6 +92,25 @@ def assert_never_stopped(node):
 
 def agents_in_use(node):
     return parse(pacemaker.query(node)).xpath("//lrm_resource[@id='vm-switched']/@provider")
+
+
+@pytest.mark.slow
+def test_dlm_gets_its_agent_and_a_faster_monitor_without_a_restart(node, tmp_path):
+    stock = tmp_path / "resource.d/pacemaker/controld"
+    stock.rename(stock.with_name("Real"))
+    stock.write_text(STAND_IN.replace("/run/actions", "/run/dlm-actions"))
+    stock.chmod(0o755)
+    wanted = clone(storage.dlm(load(one_vm()["kvmha"])))
+    cib = of_words(Cib(resources=(wanted,)), unmanaged="keep")
+    released = of_words(Cib(resources=(wanted,)), unmanaged="keep")
+    released.tree.find(".//primitive").set("provider", "pacemaker")
+    released.tree.find(".//op[@name='monitor']").set("interval", "60s")
+    deploy(node, released)
+    assert deploy(node, cib).disruption is Disruption.NONE
+    history = "//lrm_resource[@id='dlm'][@provider='kvmha']/*[@interval='10000'][@rc-code='0']"
+    assert parse(pacemaker.query(node)).xpath(history)
+    actions = node.run(["cat", "/run/dlm-actions"]).stdout.split()
+    assert (actions.count("start"), actions.count("stop")) == (1, 0)
 
 
 @pytest.mark.slow

@@ -41,14 +41,14 @@ def until_whole(story: Story) -> None:
 
 
 def are_started(story: Story) -> bool:
-    """Return True if each VM runs on a host whose DLM works."""
-    look = "dlm_tool ls && ps -ww -o args= -C qemu-system-x86"
-    processes = ""
+    """Return True if each guest executes on a host whose DLM works."""
+    look = "dlm_tool ls && grep -l 'domstatus state=.running' /run/libvirt/qemu/*.xml"
+    running = ""
     for node in story.nodes:
         with suppress(LabError):
             text = node.run(look, timeout=15).stdout
-            processes += "" if "new change" in text else text
-    return all(f"guest={vm}," in processes for vm in VMS)
+            running += "" if "new change" in text else text
+    return all(f"/{vm}.xml" in running for vm in VMS)
 
 
 @pytest.mark.disrupts(hosts=2)
@@ -68,9 +68,10 @@ def test_outage_resets_no_host_twice(story, seconds, gap):
     returned = time.monotonic()
     story.until(lambda: boots(story) != before and are_started(story))
     started = time.monotonic() - returned
+    print(f"# {seconds} s, {places}: all VMs ran {started:.0f} s after the return", flush=True)
     until_whole(story)
     resets = {name: count - before[name] for name, count in boots(story).items()}
-    print(f"# {seconds} s, {places}: all VMs ran {started:.0f} s later; resets: {resets}")
+    print(f"# resets: {resets}")
     assert max(resets.values()) == 1
     assert started < 300
     assert "pending" not in story.nodes[0].run("stonith_admin --history '*' --output-as=xml").stdout

@@ -7,10 +7,12 @@ from typing import Any
 
 from kvmha.pacemaker.cib import thresholds
 from kvmha.pacemaker.cib.document import KEEP
+from kvmha.resources import fencing
 from kvmha.resources.agents import switch
 
 _RULE = f"constraints/rsc_location[starts-with(@id, '{KEEP}')]"
 _LIMITS = "crm_config/*/nvpair[@name='migration-limit' or @name='shutdown-escalation']"
+_RECHECK = "crm_config/*/nvpair[@name='cluster-recheck-interval']"
 _TRANSPORT = "instance_attributes/nvpair[@name='migration_transport']"
 _OPERATIONS = "operations/op[starts-with(@name, 'migrate_')]"
 _SETTINGS = "instance_attributes/nvpair[starts-with(@name, 'migrat')]"
@@ -19,9 +21,20 @@ _ALLOWED = "meta_attributes/nvpair[@name='allow-migrate']"
 
 def upgrade(saved: Any, current: Any) -> None:
     """Add them to the ``saved`` configuration, as the ``current`` one has them."""
+    _add_intervals(saved, current)
     switch.upgrade(saved, current)
     _add_migration(saved, current)
     _add_retries(saved, current)
+
+
+def _add_intervals(saved: Any, current: Any) -> None:
+    """Add the intervals at which a failed fencing and a stateful merge are taken up."""
+    if not saved.xpath(_RECHECK):
+        _take(saved, current, f"{_RECHECK}[@value='{fencing.RECHECK}']")
+    dlm = "resources//primitive[@type='controld'][@provider=$provider]"
+    for old in saved.xpath(dlm, provider="pacemaker"):
+        for model in current.xpath(dlm, provider=switch.OURS):
+            _take(old, model, "operations/op[@name='monitor']")
 
 
 def _add_retries(saved: Any, current: Any) -> None:

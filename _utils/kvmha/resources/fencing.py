@@ -19,6 +19,8 @@ DELAY_MAX = {"pcmk_delay_max": "30s"}
 PRIORITY_DELAY = {"priority-fencing-delay": "60s"}
 PRIORITY = {"priority": "1"}
 DELAY_BASE = {"pcmk_delay_base": "15s"}
+# After ten failed fencings, Pacemaker tries again only at an event or after this time.
+RECHECK = "2min"
 
 # Agents that cut a node off from disks: it has to be let in again before anything starts there
 # (Pacemaker Explained, "Unfencing"; Pacemaker 1.1 does not see it from their metadata).

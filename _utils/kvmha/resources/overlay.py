@@ -9,7 +9,7 @@ from kvmha.core.values import canonical_name
 from kvmha.pacemaker.schema import Cib, CibNode, FencingLevel
 from kvmha.pacemaker.schema_parts import NvSet, Op
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents import filesystem, lvmlockd, virtual_domain
+from kvmha.resources.agents import controld, filesystem, lvmlockd, virtual_domain
 from kvmha.schema.fields import Scalar
 
 
@@ -93,7 +93,7 @@ def _merge_resource(own: Resource, overrides: dict[str, Resource]) -> Resource:
         for field in dataclasses.fields(Resource)
         if getattr(override, field.name) != getattr(blank, field.name)
     }
-    wrapped = [(it.AGENT, it.STOCK) for it in (virtual_domain, filesystem, lvmlockd)]
+    wrapped = [(it.AGENT, it.STOCK) for it in (virtual_domain, filesystem, lvmlockd, controld)]
     if (own.agent, override.agent) in wrapped:  # ours runs that one
         del chosen["agent"]
     chosen |= {

@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_resources import Resource
 from kvmha.resources import lvm
+from kvmha.resources.agents import controld
 from kvmha.resources.agents.filesystem import AGENT
 from kvmha.resources.parts import after, clone, op, values
 from kvmha.spec.cluster import ClusterSpec
@@ -24,12 +25,12 @@ def dlm(spec: ClusterSpec, *, sctp: bool = True) -> Resource:
     protocol = spec.storage.dlm_protocol.replace("auto", "sctp" if several and sctp else "")
     return Resource(
         id="dlm",
-        agent="ocf:pacemaker:controld",
+        agent=controld.AGENT,
         params=values({"args": _ARGUMENTS.format(protocol)} if protocol else {}),
         ops=(
             op("start", "90s"),
             op("stop", "100s"),
-            op("monitor", "60s", interval="60s"),
+            op("monitor", "60s", interval="10s"),  # it also resolves a stateful merge
         ),
     )
 

@@ -13,6 +13,7 @@ from kvmha.pacemaker.cib.types import Judgement
 from kvmha.pacemaker.options import FENCING_DEVICE, META_ATTRIBUTES, PROPERTIES, Vocabulary
 from kvmha.pacemaker.system_agents import AgentUse, Catalogue
 from kvmha.resources.agents import (
+    controld,
     filesystem,
     lvmlockd,
     retry,
@@ -27,6 +28,7 @@ _DESCRIBED_BY = {
     retry.AGENT: "",
     virtual_domain.AGENT: virtual_domain.STOCK,
     filesystem.AGENT: filesystem.STOCK,
+    controld.AGENT: controld.STOCK,
     lvmlockd.AGENT: lvmlockd.STOCK,
     storage_watch.AGENT: "",
     uplink_watch.AGENT: "",

@@ -9,7 +9,7 @@ from kvmha.pacemaker.format_crm_mon import NO_STARTS
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources import lvm, migration_time, placement, storage_watch, vm_monitor
+from kvmha.resources import fencing, lvm, migration_time, placement, storage_watch, vm_monitor
 from kvmha.resources.agents.virtual_domain import AGENT
 from kvmha.resources.overlay import flatten
 from kvmha.resources.parts import after, op, values
@@ -29,10 +29,11 @@ def properties(spec: ClusterSpec) -> dict[str, str]:
 
 
 def default_properties(spec: ClusterSpec) -> dict[str, str]:
-    """Return the limits for emptying a host that apply unless somebody sets others."""
+    """Return the limits that apply unless somebody sets others."""
     limits = {"migration-limit": str(migration_time.DEFAULT_LIMIT)} if spec.moves else {}
     if (minutes := migration_time.shutdown_minutes(spec)) > migration_time.SHUTDOWN_STEPS[0]:
         limits["shutdown-escalation"] = f"{minutes}min"
+    limits["cluster-recheck-interval"] = fencing.RECHECK
     return {name: value for name, value in limits.items() if name in defaults(spec)}
 
 
@@ -44,6 +45,8 @@ def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
             f"{minutes}min" for minutes in migration_time.SHUTDOWN_STEPS[1:]
         ),
     }
+    if "fencing" not in spec.as_found:
+        ours["cluster-recheck-interval"] = (fencing.RECHECK,)
     named = {*properties(spec)}
     for nvset in spec.cib.properties:
         named |= {*nvset.values, *(pair.name or "" for pair in nvset.pairs)}

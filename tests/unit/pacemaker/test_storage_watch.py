@@ -128,7 +128,7 @@ def test_each_stage_of_a_deployment_switches_its_own_resources(example, changed)
     spec, text = load(changed(example("lab"), {"cib": named})), RELEASED.read_text()
     planned = {change.address for change in switch.edit(text, build(spec, "external/sbd")).changes}
     for part, switched in {
-        "locking": (),
+        "locking": ("dlm",),
         "filesystems": ("fs-vmstore",),
         "vms": ("vm-web1",),
     }.items():

@@ -21,13 +21,14 @@ from kvmha.pacemaker.cib.document import AVOID_SICK, UPLINK, DesiredCib, parse, 
 from kvmha.pacemaker.cib.marks import HOLD
 from kvmha.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
 
-OURS, STOCK = "kvmha", "heartbeat"
+OURS, STOCK = "kvmha", ("heartbeat", "pacemaker")
 PREFIX = "kvmha-switch-"  # of the ids of all that is in the CIB only during a switch
 _CHECK = f"{PREFIX}check-"
 # The agents that wrap a stock agent of the same name, and the gain of each.
 _GAINS = {
     "VirtualDomain": "a VM never runs twice, and leaves a host that loses its storage",
     "Filesystem": "a disk that is renamed, or gone on one host, stops no healthy VM",
+    "controld": "after an outage of the network, no host is reset twice",
     "lvmlockd": "a volume that a job has left active fences no host",
 }
 _HELD = "change the {} without a restart; Pacemaker manages no resource for some seconds"
@@ -156,7 +157,7 @@ def new_agents(root: Any, edited: Edited) -> list[str]:
 
 
 def _stock_types(primitives: Iterable[Any]) -> list[str]:
-    types = {item.get("type") for item in primitives if item.get("provider") == STOCK}
+    types = {item.get("type") for item in primitives if item.get("provider") in STOCK}
     return [kind for kind in _GAINS if kind in types]
 
 
@@ -192,7 +193,7 @@ def history(root: Any, resource: str) -> str:
 def upgrade(saved: Any, current: Any) -> None:
     """Add kvmha's agents in ``current``, and the settings they rely on, to an older backup."""
     ours = _wrapped(current, OURS)
-    for name, primitive in _wrapped(saved, STOCK).items():
+    for name, primitive in _wrapped(saved, *STOCK).items():
         if name in ours:
             primitive.set("provider", OURS)
             if primitive.get("type") == "VirtualDomain":
@@ -220,9 +221,10 @@ def _upgrade_vm(primitive: Any, model: Any) -> None:
             stop.set("timeout", timeout)
 
 
-def _wrapped(configuration: Any, provider: str) -> dict[str, Any]:
-    """Return the VMs and the storage whose agent is from ``provider``."""
-    found = configuration.xpath("resources//primitive[@provider=$provider]", provider=provider)
+def _wrapped(configuration: Any, *providers: str) -> dict[str, Any]:
+    """Return the VMs and the storage whose agent is from one of ``providers``."""
+    primitives = configuration.iterfind("resources//primitive")
+    found = (item for item in primitives if item.get("provider") in providers)
     return {item.get("id"): item for item in found if item.get("type") in _GAINS}
 
 

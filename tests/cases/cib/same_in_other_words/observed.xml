@@ -5,6 +5,7 @@
         <nvpair id="cib-bootstrap-options-stonith-enabled" name="fencing-enabled" value="yes"/>
         <nvpair id="cib-bootstrap-options-stonith-timeout" name="fencing-timeout" value="82000ms"/>
         <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="freeze"/>
+        <nvpair id="cib-bootstrap-options-cluster-recheck-interval" name="cluster-recheck-interval" value="2min"/>
       </cluster_property_set>
     </crm_config>
     <nodes/>
@@ -28,11 +29,11 @@
         <meta_attributes id="dlm-clone-meta_attributes">
           <nvpair id="dlm-clone-meta_attributes-interleave" name="interleave" value="true"/>
         </meta_attributes>
-        <primitive id="dlm" class="ocf" provider="pacemaker" type="controld">
+        <primitive id="dlm" class="ocf" provider="kvmha" type="controld">
           <operations>
             <op id="dlm-op-start" name="start" interval="0" timeout="90s"/>
             <op id="dlm-op-stop" name="stop" interval="0" timeout="100s"/>
-            <op id="dlm-op-monitor" name="monitor" interval="60s" timeout="60s"/>
+            <op id="dlm-op-monitor" name="monitor" interval="10s" timeout="60s"/>
           </operations>
         </primitive>
       </clone>
