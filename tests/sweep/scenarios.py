@@ -194,6 +194,8 @@ def migrate(host: Host, outcome: str) -> None:
     if host.act(VM, "migrate_to", MAY_FAIL):
         pacemaker.record(WEB1, "migrate_to", 1)
         host.protects("the block of the VM ends", is_probed, 60)
+        if host.machine.wait(15, lambda: pacemaker.probes):  # the agent may ask once more
+            is_probed()
         host.expect(libvirt.has_arrived or "running" in libvirt.state, "the guest does not run")
     else:
         host.expect(libvirt.has_arrived, "migrate_to succeeds, and the VM has not left")
@@ -331,11 +333,11 @@ def failed_start(host: Host, runs_elsewhere: bool) -> None:
 
 def _life(host: Host, agent: str, is_active: Callable[[], bool]) -> None:
     """VMs depend on these resources, so a failed monitor restarts them."""
+    host.act(agent, "start")
     host.begin_fault()
-    if not host.act(agent, "start", MAY_FAIL):
-        host.expect(is_active(), "start succeeds, and has started nothing")
-        host.act(agent, "monitor")
+    host.act(agent, "monitor")
     host.expect(host.act(agent, "stop", MAY_FAIL) or not is_active(), "stop has stopped nothing")
+    host.expect(host.act(agent, "start", MAY_FAIL) or is_active(), "start has started nothing")
     host.end_fault()
 
 

@@ -26,3 +26,6 @@ accepted:
   # A read of the disk that never ends is a lost disk.
   - 'storage_healthy dd:hangs:\w+ \| a healthy host gives up'
   - 'storage_returns dd:hangs:\w+ \| silently not'
+  # The journal names what the agent waits for, in the words of the good run.
+  - 'boot_cluster dd:\S+ \| silently not'
+  - 'dlm_merge dlm_stonith:hangs:\w+ \| silently not'
