@@ -77,10 +77,11 @@ is_idle() { cib_match "${MEMBERS}[@uname='$1']/${HISTORY}[not(*[$IS_PENDING])]";
 
 probe_on() {
     case $(is_idle "$1") in
-        yes) refresh "$resource" "$1" ;;
-        no) ;; # a probe is due, and the controller of Pacemaker 3 ends if a refresh meets one
-        *) return 1 ;;
+        yes) if refresh "$resource" "$1"; then return 0; fi ;;
+        no) return 0 ;; # a probe is due, and Pacemaker 3's controller ends if a refresh meets one
     esac
+    enter waiting "Pacemaker does not take the request for a probe"
+    return 1
 }
 
 probe_others() {
