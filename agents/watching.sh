@@ -28,13 +28,18 @@ supervise() {
     local now
     read_uptime
     read -r -t $((deadline > now ? deadline - now : 1)) _ < <(
+        deadline=$((deadline - 2)) # after its last call, it still saves its state
         "$1" >&2
         echo finished
     )
-    if (($? > 128)); then
-        kill -KILL $!
-        log "$1 has not finished in time: a program, $dir or /sys does not respond"
-    fi
+    case $? in
+        0) ;;
+        1) log "$1 has ended early: see journalctl -u pacemaker" ;;
+        *)
+            kill -KILL $!
+            log "$1 has not finished in time: a program, $dir or /sys does not respond"
+            ;;
+    esac
     return $OCF_SUCCESS
 }
 

@@ -144,6 +144,7 @@ source prelude.sh
 
 set -o noglob -o pipefail
 readonly dir=$run/retry pause=${OCF_RESKEY_pause:-60} memory=${OCF_RESKEY_memory:-3600}
+readonly LONGEST_ROUND=600 # seconds; it may simulate each of a hundred VMs on each host
 readonly HELPERS='^(fs|lv|vg|fencing|up|vip)-' # these may move: the VMs on them show the harm
 
 # kvmha's resources, except those for which somebody has chosen how long a failure lasts.
@@ -302,7 +303,7 @@ measure_rest() { # resource; fails during an action
 claim_precedence() { # resource, plan, harm
     local entry is_lower last=${pushed[$1]}
     if [[ $1 != vm-* ]] || ! has_action "$2" "start $1"; then return 1; fi
-    if [[ ! $last ]]; then read -r last 2> /dev/null < "$dir/$1.pushed"; fi # of kvmha 1.1
+    if [[ ! $last ]]; then read -r last 2> /dev/null < "$dir/$1.pushed"; fi # an older agent's
     if [[ $last ]] && ((now - last < memory)); then return 1; fi
     for entry in $3; do
         if [[ $entry != *:vm-* ]]; then return 1; fi
@@ -358,7 +359,7 @@ retry() { # resource; fails if an answer is unknown
 }
 
 retry_all() { # fails if an answer is unknown
-    local resource failed stopped needed status=0
+    local resource failed stopped needed due=() status=0
     local counted="substring-before(substring-after(@name, 'fail-count-'), '#')"
     failed=$(failed_resources '') || return
     if [[ ! $failed ]]; then return 0; fi
@@ -366,12 +367,15 @@ retry_all() { # fails if an answer is unknown
     # Only once: the start of one slow resource would end the pause of the next.
     read_last_actions || return
     for resource in $failed; do
-        if [[ ! -e $dir/active ]]; then break; fi
         needed=$((memory > pause ? memory : pause))
         if [[ " ${stopped//$'\n'/ } " == *" $resource "* ]]; then needed=$pause; fi
         if measure_rest "$resource" && has_rested "$resource" "$needed"; then
-            retry "$resource" || status=1
+            due+=("$resource")
         fi
+    done
+    remember # the round may run out of time
+    for resource in "${due[@]}"; do
+        if [[ -e $dir/active ]] && ! retry "$resource"; then status=1; fi
     done
     return $status
 }
@@ -391,8 +395,9 @@ round() {
 
 monitor() {
     if [[ ! -e $dir/active ]]; then return $OCF_NOT_RUNNING; fi
-    local script='flock --nonblock --conflict-exit-code 0 "$1" "$2" round || "$2" round-failed'
-    if ! call setsid --fork sh -c "$script" sh "$dir/lock" "$0" < /dev/null &> /dev/null; then
+    local script='"$@" "$0" round || "$0" round-failed'
+    local alone=(timeout --signal=KILL "$LONGEST_ROUND" flock -n --conflict-exit-code 0 "$dir/lock")
+    if ! call setsid --fork sh -c "$script" "$0" "${alone[@]}" < /dev/null &> /dev/null; then
         log "cannot begin a round; the next monitor tries again"
     fi
     return $OCF_SUCCESS
@@ -484,7 +489,8 @@ meta_data() {
 <resource-agent name='StorageWatch' version='1.0'>
 <version>1.1</version>
 <longdesc lang='en'>Detects that this host cannot reach storage that another host can. Sets the
-node attribute ${STORAGE_LOST}NAME, and requests fencing if the host cannot release the storage.</longdesc>
+node attribute ${STORAGE_LOST}NAME, and requests fencing if the host cannot release the storage.
+</longdesc>
 <shortdesc lang='en'>Watches shared disks</shortdesc>
 <parameters>
 $(parameter disks string 'Disks to read: NAME=DEVICE;DEVICE NAME=DEVICE ...')
@@ -1814,19 +1820,42 @@ release_volumes() {
 
 # -- Actions -------------------------------------------------------------------------------------
 
+# The stock agent needs programs for this, and takes their failure for "no".
+daemon_runs() {
+    local pid
+    read -r pid 2> /dev/null < "${OCF_RESKEY_pidfile:-/run/lvmlockd.pid}"
+    is_alive "$pid"
+}
+
+monitor() {
+    local status
+    if daemon_runs && ! is_true "$OCF_RESKEY_with_cmirrord"; then return $OCF_SUCCESS; fi
+    run_stock monitor
+    status=$?
+    if ((status == TIMED_OUT)); then end_as_unknown "$stock has not finished in time"; fi
+    end_as_stock $status
+}
+
+stop() {
+    local attempt
+    release_volumes
+    for attempt in first second; do
+        run_stock stop || end_as_stock $?
+        if ! daemon_runs; then return $OCF_SUCCESS; fi
+        log "lvmlockd has survived the $attempt stop"
+    done
+    fail "lvmlockd still runs: see lvmlockctl --info"
+}
+
 case $action:$OCF_RESOURCE_INSTANCE in
     # This resource only shows that the agent is installed; the daemon belongs to another.
     monitor:kvmha-switch-check-*) exit $OCF_NOT_RUNNING ;;
     stop:kvmha-switch-check-*) exit $OCF_SUCCESS ;;
-    stop:*) release_volumes ;;
-    start:* | monitor:*) ;;
+    start:*) run_stock start || end_as_stock $? ;;
+    stop:*) stop ;;
+    monitor:*) monitor ;;
     *) exec "$stock" "$@" ;;
 esac
-run_stock "$action"
-result=$?
-# Its monitor only looks for the process, so a hang says nothing about lvmlockd.
-if ((result == TIMED_OUT)); then end_as_unknown "$stock has not finished in time"; fi
-end_as_stock $result
 """
 
 SOURCES["names.sh"] = r"""# Generated by scripts/generate from _utils/kvmha/agents/state.py.
@@ -4386,13 +4415,18 @@ supervise() {
     local now
     read_uptime
     read -r -t $((deadline > now ? deadline - now : 1)) _ < <(
+        deadline=$((deadline - 2)) # after its last call, it still saves its state
         "$1" >&2
         echo finished
     )
-    if (($? > 128)); then
-        kill -KILL $!
-        log "$1 has not finished in time: a program, $dir or /sys does not respond"
-    fi
+    case $? in
+        0) ;;
+        1) log "$1 has ended early: see journalctl -u pacemaker" ;;
+        *)
+            kill -KILL $!
+            log "$1 has not finished in time: a program, $dir or /sys does not respond"
+            ;;
+    esac
     return $OCF_SUCCESS
 }
 
