@@ -56,7 +56,7 @@ enter() { # phase, reason; logs them unless they are those of the last call
 fail() { # ends the action; crm_mon shows the reason
     echo "ocf-exit-reason:$*" >&2
     enter failed "$*"
-    exit $OCF_ERR_GENERIC
+    exit "$OCF_ERR_GENERIC"
 }
 
 # -- Programs and files --------------------------------------------------------------------------

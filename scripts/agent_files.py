@@ -58,13 +58,14 @@ def _names() -> str:
 
 
 def _page() -> str:
-    return _PAGE.format(attributes=_table("attribute"), run=state.RUN, files=_table("file"))
+    attributes, markers = _table("attribute", "private"), _table("file", "scratch")
+    return _PAGE.format(attributes=attributes, run=state.RUN, files=markers)
 
 
-def _table(kind: str) -> str:
+def _table(*kinds: str) -> str:
     rows = [["Name", "Meaning", "Written by", "Read by", "Cleared by", "If deleted"], ["---"] * 6]
     for entry in ENTRIES:
-        if entry.kind.endswith(kind):
-            remark = " (private)" if entry.kind.startswith("private") else ""
+        if entry.kind in kinds:
+            remark = " (private)" if entry.kind == "private" else ""
             rows.append([f"`{entry.name}`{remark}", *entry[2:]])
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)

@@ -90,6 +90,7 @@ def test_every_code_of_the_status_is_on_its_page():
         for node in ast.walk(ast.parse(path.read_text()))
         if isinstance(node, ast.Constant) and re.fullmatch("[A-Z_]{3,}", str(node.value))
     }
+    used.add("LINK_SINGLE")  # a warning about the pillar, which the status repeats
     page = (ROOT / "docs/reference/status-codes.md").read_text()
     rows = re.findall(r"^\| (`.+?`) \| \S.+ \| \S.+ \|$", page, re.MULTILINE)  # with a next step
     assert sorted(re.findall(r"`([A-Z_]+)`", " ".join(rows))) == sorted(used - NO_CODES)

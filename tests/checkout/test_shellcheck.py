@@ -10,7 +10,7 @@ import pytest
 
 from kvmha.agents import scripts
 from kvmha.core.runner import Runner
-from kvmha.host import desired_boot, desired_runtime
+from kvmha.host import desired_runtime
 from kvmha.pillar import load
 from kvmha.resources.agents import system as agents
 from kvmha.vms import desired_monitor
@@ -21,7 +21,7 @@ INTENDED = {
     1091: r'source "\$dir/state"',  # the agent writes this file itself
     2016: r"sh -c '|script='",  # the inner shell expands its arguments
     2154: r"^OCF_RESKEY_\w+ is referenced",  # Pacemaker sets these
-    2174: r'-m (700 "\$found_dir"|711 "\$folder/tpm"|711 \$tpms)',  # the mode is not for the parents
+    2174: r'-m (700 "\$found_dir"|711 "\$folder/tpm"|711 \$tpms)',  # the mode is not for parents
 }
 UNUSED, PRELUDE = (2034, 2317, 2329), scripts.script("prelude.sh")  # no agent needs all of it
 CHECKS = {
@@ -68,6 +68,7 @@ def test_the_guest_monitor(example, changed, tmp_path, checks):
     assert findings(tmp_path / "monitor") == []
 
 
-def test_the_boot_script(tmp_path):
-    (tmp_path / "boot").write_text(desired_boot.SCRIPT)
-    assert findings(tmp_path / "boot") == []
+@pytest.mark.parametrize("name", ["kvmha-boot", "kvmha-network-work"])
+def test_the_services(tmp_path, name):
+    (tmp_path / name).write_text(scripts.script(name))
+    assert findings(tmp_path / name) == []

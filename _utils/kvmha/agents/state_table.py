@@ -11,9 +11,12 @@ from kvmha.agents import state
 
 
 class Entry(NamedTuple):
-    """Capitals in ``name`` are placeholders. The content of a scratch file is never shown."""
+    """Capitals in ``name`` are placeholders.
 
-    kind: Literal["attribute", "private attribute", "file", "scratch file"]
+    A private attribute is not in the CIB. The content of a scratch file is never shown.
+    """
+
+    kind: Literal["attribute", "private", "file", "scratch"]
     name: str
     meaning: str
     writer: str
@@ -31,22 +34,22 @@ ENTRIES = (
           f"pins a VM: `{state.ARRIVING}`, or the time, target and reason of its failed migration",
           _VM, "a location rule, the status", "a stop, a move, a lost uplink",
           "Pacemaker tries the migration again; a VM that is arriving may restart"),
-    Entry("private attribute", f"{state.PROGRESS}RESOURCE", "percent of a migration",
+    Entry("private", f"{state.PROGRESS}RESOURCE", "percent of a migration",
           _VM, "commands that wait", "the migration's end", _AGAIN),
-    Entry("private attribute", f"{state.CANCEL}RESOURCE", "asks to abort the migration",
+    Entry("private", f"{state.CANCEL}RESOURCE", "asks to abort the migration",
           "a command", _VM, "the next migration", _SAFE),
     Entry("attribute", f"{state.UNCHECKED}RESOURCE", "time until which guest checks do not count",
           "`kvmha.suspend_checks`", f"{_VM}, the status", "the same; it expires",
           "the checks count again once no host has it"),
-    Entry("private attribute", state.STORAGE_REPORT, "the host's report on its storage",
+    Entry("private", state.STORAGE_REPORT, "the host's report on its storage",
           _STORAGE, f"{_STORAGE}, {_WATCHER}", "its stop", _AGAIN),
     Entry("attribute", f"{state.STORAGE_LOST}STORAGE", "1 while the host has given that storage up",
           _STORAGE, "location rules", "the storage's return", _AGAIN),
     Entry("attribute", "terminate", "Pacemaker's own: the host asks to be fenced",
           _STORAGE, "Pacemaker", "the fencing", "**not safe**: the others rely on the reset"),
-    Entry("private attribute", state.UPLINK_REPORT, "the host's report on its uplinks",
+    Entry("private", state.UPLINK_REPORT, "the host's report on its uplinks",
           _UPLINK, f"{_UPLINK}, {_WATCHER}", "its stop", _AGAIN),
-    Entry("private attribute", f"{state.NO_UPLINK}GROUP", "the VMs of these networks should leave",
+    Entry("private", f"{state.NO_UPLINK}GROUP", "the VMs of these networks should leave",
           _UPLINK, f"{_UPLINK}, {_VM}", "the uplink's return", "VMs may return to this host"),
     Entry("attribute", f"{state.HAS_UPLINK}GROUP", "attracts those VMs meanwhile",
           f"{_UPLINK} of any host", "location rules", "the uplink's return", _AGAIN),
@@ -57,7 +60,7 @@ ENTRIES = (
     Entry("attribute", state.POWEROFF, "beginning and deadline of a power-off on battery",
           "`kvmha poweroff`", f"{_WATCHER}, Retry", f"{_WATCHER}, {_BOOT}",
           "hosts that have not seen it stay on"),
-    Entry("private attribute", f"{state.USED}RESOURCE", "used share of a filesystem",
+    Entry("private", f"{state.USED}RESOURCE", "used share of a filesystem",
           _WATCHER, "the DC's watcher", "Pacemaker's stop", _AGAIN),
 
     Entry("file", "vms/VM.starting", "libvirt may be starting the VM",
@@ -80,14 +83,14 @@ ENTRIES = (
     Entry("file", "vms/.reboot-listener", "process that notes reboots", _VM, _VM, _BOOT, _SAFE),
     Entry("file", "vms/VM.local", "the VM was started with UEFI or TPM state on this host",
           _VM, _VM, "a stop", "that state is saved at the next start here"),
-    Entry("scratch file", "vms/VM.nvram", "the UEFI variables that were saved last",
+    Entry("scratch", "vms/VM.nvram", "the UEFI variables that were saved last",
           _VM, f"{_VM}, the plan", "a stop", _AGAIN),
-    Entry("scratch file", "vms/VM.flushed", "lock and time of the flush of UEFI and TPM state",
+    Entry("scratch", "vms/VM.flushed", "lock and time of the flush of UEFI and TPM state",
           _VM, _VM, _BOOT, "a second process flushes too"),
-    Entry("scratch file", "vms/VM.lock", "lock for moving UEFI and TPM state",
+    Entry("scratch", "vms/VM.lock", "lock for moving UEFI and TPM state",
           _VM, _VM, _BOOT, "**not safe** during a move"),
-    Entry("scratch file", "vms/VM.xml", "the VM's name", _VM, "the stock agent", _BOOT, _AGAIN),
-    Entry("scratch file", "vms/VM.cib", "copy of the CIB", _VM, "a simulation", "its end", _SAFE),
+    Entry("scratch", "vms/VM.xml", "the VM's name", _VM, "the stock agent", _BOOT, _AGAIN),
+    Entry("scratch", "vms/VM.cib", "copy of the CIB", _VM, "a simulation", "its end", _SAFE),
     Entry("file", "stalled/VM", "uptime until which a stall excuses the guest",
           f"jobs, {_VM}", "the guest check", "it expires", "a stalled guest may be restarted"),
     Entry("file", "stalled/.VM.held", "unless empty, a job needs the guest paused",
@@ -103,7 +106,7 @@ ENTRIES = (
           _STORAGE, f"{_VM}, the status", "the storage's return", _AGAIN),
     Entry("file", "storage/stalls", "uptime of each storage's last stall on any host",
           _STORAGE, _VM, "its stop", "a guest that has just stalled may be restarted"),
-    Entry("scratch file", "storage/probes/DISK", "process and result of a read",
+    Entry("scratch", "storage/probes/DISK", "process and result of a read",
           _STORAGE, _STORAGE, "its stop", _AGAIN),
     Entry("file", "uplinks/started", "the agent is started",
           _UPLINK, _UPLINK, "its stop", "Pacemaker restarts the agent"),
@@ -113,12 +116,12 @@ ENTRIES = (
           _UPLINK, f"{_WATCHER}, {_VM}", _BOOT, _AGAIN),
     Entry("file", "retry/active", "the agent is started",
           "Retry", "Retry", "its stop", "Pacemaker restarts the agent"),
-    Entry("scratch file", "uplinks/cib.xml", "copy of the CIB",
+    Entry("scratch", "uplinks/cib.xml", "copy of the CIB",
           _UPLINK, "a simulation", "its end", _SAFE),
     Entry("file", "retry/state", "since when failed resources rest; when a VM pushed others aside",
           "Retry", "Retry", _BOOT, "the pauses begin again, and a VM may push again at once"),
-    Entry("scratch file", "retry/lock", "one round at a time", "Retry", "Retry", _BOOT, _SAFE),
-    Entry("scratch file", "retry/cib.xml", "copy of the CIB",
+    Entry("scratch", "retry/lock", "one round at a time", "Retry", "Retry", _BOOT, _SAFE),
+    Entry("scratch", "retry/cib.xml", "copy of the CIB",
           "Retry", "a simulation", "its end", _SAFE),
     Entry("file", "host/no-starts", "why this host refuses to start VMs",
           _WATCHER, _VM, "its recovery, or the sickness of all others", _AGAIN),
@@ -126,7 +129,7 @@ ENTRIES = (
           _WATCHER, _VM, "its answer", _AGAIN),
     Entry("file", "host/lease-owners", "QEMU processes that may be older than virtlockd",
           _WATCHER, _WATCHER, "their end", "a lease may outlast its VM until virtlockd restarts"),
-    Entry("scratch file", "notifications/FOLDER/ID", "messages while the system disk takes none",
+    Entry("scratch", "notifications/FOLDER/ID", "messages while the system disk takes none",
           _WATCHER, _WATCHER, "their delivery", "these messages are lost"),
     Entry("file", "boot/hold", "sbd and corosync refuse to start",
           "kvmha-boot", "systemd", "the return of network and disks", _AGAIN),
@@ -135,7 +138,7 @@ ENTRIES = (
     Entry("file", "network-work", "uptime at which announced network work ends",
           "`kvmha.network_work`", f"kvmha-network-work, {_VM}", "the same command; it expires",
           "the announcement ends on this host"),
-    Entry("scratch file", "kvmha-network-work", "the program of that service",
+    Entry("scratch", "kvmha-network-work", "the program of that service",
           "`kvmha.network_work`", "systemd", _BOOT, "the service cannot restart"),
     Entry("file", "powering-off", "the power-off that this host takes part in",
           f"`kvmha poweroff`, {_WATCHER}", "the same", _BOOT, "**not safe** during a power-off"),

@@ -12,6 +12,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
 from kvmha.resources import desired as cib_build
+from kvmha.resources import vm_monitor
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms.domain import desired as domain
 from tests.conftest import ROOT
@@ -85,3 +86,9 @@ def test_nothing_is_defined_that_is_not_used(case):
     text = (case / "monitor").read_text()
     for name in re.findall(r"^(\w+)\(\)", text, re.M):
         assert len(re.findall(rf"\b{name}\b", text.replace("# ", ""))) > 1, name
+
+
+@pytest.mark.parametrize(("given", "seconds"), [("1h", "3600"), ("0s", "0"), (None, None)])
+def test_the_agent_gets_a_reboot_timeout_only_from_the_pillar(spec, given, seconds):
+    cluster = spec({"guest_agent": True} | ({"reboot_timeout": given} if given else {}))
+    assert vm_monitor.params(cluster, cluster.vms[0]).get("reboot_timeout") == seconds

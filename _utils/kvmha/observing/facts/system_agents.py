@@ -52,7 +52,7 @@ def _attributes(runner: Runner, node: str) -> Iterator[str]:
         ["cibadmin", "--query", "--xpath", xpath], ok=(0, 105), timeout=_SECONDS
     ).stdout
     for entry in ENTRIES:
-        if entry.kind == "private attribute" and not _PLACEHOLDER.search(entry.name):
+        if entry.kind == "private" and not _PLACEHOLDER.search(entry.name):
             argv = ["attrd_updater", "--query", f"--name={entry.name}", f"--node={node}"]
             text += runner.run(argv, ok=None, timeout=_SECONDS).stdout
     for name, value in re.findall(r'\bname="([^"]+)".* value="(.+)"', text):
