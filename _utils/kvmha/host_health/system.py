@@ -77,7 +77,9 @@ class Care:
         before = verdict.reason
         verdict.see(self._clock(), faults)
         if verdict.reason != before:
-            log.warning("this host is %s", f"sick: {verdict.reason}" if verdict.reason else "well")
+            log.warning(
+                "this host is %s", f"sick: {verdict.reason}" if verdict.reason else "healthy"
+            )
         self.verdict = verdict
         return verdict
 

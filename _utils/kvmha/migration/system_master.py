@@ -99,7 +99,7 @@ def failing_moves(
     ]
     if not todo:
         return []
-    sick, hint = job.snapshot.sick_hosts, "wait until salt-run kvmha.status shows it as well"
+    sick, hint = job.snapshot.sick_hosts, "wait until salt-run kvmha.status is healthy"
     if targets := sorted(sick.keys() & {move.target for move in planned}):
         return texts(Problem(it, f"is sick, and takes no VM: {sick[it]}", hint) for it in targets)
     # Only the target can be asked then, as for a start there.

@@ -35,7 +35,7 @@ class Host:
         if not (reason := self.care.verdict.reason):
             return []
         text = f"Host {node} is sick: {reason}. Its VMs run on, and others avoid it."
-        return [Condition(HOST_SICK, node, text, f"Host {node} is well again.", is_local=True)]
+        return [Condition(HOST_SICK, node, text, f"Host {node} is healthy again.", is_local=True)]
 
     def space(self, _runner: Runner, root: Path, _status: ClusterState) -> list[Condition]:
         """Return the filesystems that will make it sick."""
