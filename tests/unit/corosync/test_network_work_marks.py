@@ -1,0 +1,52 @@
+"""Plans, reloads and the status during announced network work."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.core.errors import Refused
+from kvmha.core.runner import Result, Runner
+from kvmha.corosync import format_cmap as corosync_cmap
+from kvmha.corosync import system as corosync
+from kvmha.corosync.format_conf import flatten
+from kvmha.observing.facts.aspects import Settings
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.facts.system_settings import of_corosync
+from kvmha.observing.problems.settings import unsafe
+from kvmha.pillar import load
+
+MAP = """\
+totem.consensus (u32) = 1200
+totem.hold (u32) = 180
+totem.kvmha_normal (str) = token=1000 hold= token_retransmit= consensus=
+totem.token (u32) = 360000
+totem.token_retransmit (u32) = 238
+"""
+
+
+def test_a_plan_sees_the_normal_timeouts():
+    assert flatten(corosync_cmap.parse(MAP)) == {"totem.token": "1000"}
+
+
+class StandInCorosync(Runner):
+    """Answers each call with the map."""
+
+    def run(self, argv, **_options):
+        return Result(tuple(argv), 0, MAP, "", 0.0)
+
+
+def test_a_reload_is_refused_before_the_file_is_written(tmp_path):
+    with pytest.raises(Refused, match="network work"):
+        corosync.write_and_reload(StandInCorosync(), "", None, tmp_path / "conf")
+    assert not (tmp_path / "conf").exists()
+
+
+def test_the_status_names_a_host_that_is_not_protected(example):
+    maps = {"ha-host1": corosync_cmap.values(MAP), "ha-host2": {"totem.token": "1000"}}
+    nodes = tuple(
+        ObservedNode(name, answered=True, settings=Settings(of_corosync(values, {})))
+        for name, values in maps.items()
+    )
+    note = next(unsafe(load(example("lab")), Snapshot(0, nodes)))
+    assert note.code == "NETWORK_WORK"
+    assert "not protected: ha-host2" in str(note)
