@@ -306,8 +306,10 @@ def failed_start(host: Host, runs_elsewhere: bool) -> None:
     """A VM that cannot migrate must not be drawn back to the host on which it has failed."""
     pacemaker = host.pacemaker
 
+    intervals = iter([15, 15, 15, 610])  # a round may take ten minutes
+
     def is_cleared() -> bool:
-        _monitor(host, "Retry", 15)
+        _monitor(host, "Retry", next(intervals, 15))
         return not pacemaker.having("fail-count-")
 
     host.params["pause"] = "10"
