@@ -1,5 +1,7 @@
 # -- The distribution's agent, whose path is in `stock` ------------------------------------------
 
+readonly FATAL_EVERYWHERE=6 # Pacemaker would stop the resource on all hosts
+
 run_stock() { within "$action_timeout" "$stock" "$1"; }
 
 has_not_run() { (($1 >= 125 && $1 <= 127)); } # status of a program
@@ -21,5 +23,6 @@ end_as_stock() { # its status. It gives its own exit reason.
         "$TIMED_OUT") fail "$stock has not finished in time" ;;
         *) enter failed "$stock has failed with status $1: see journalctl -u pacemaker" ;;
     esac
+    if (($1 == FATAL_EVERYWHERE)); then exit $OCF_ERR_GENERIC; fi
     exit "$1"
 }

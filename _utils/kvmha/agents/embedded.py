@@ -13,7 +13,6 @@ SOURCES["Filesystem"] = r"""#!/bin/bash
 source prelude.sh
 
 set -o noglob
-readonly FATAL_EVERYWHERE=6
 # fuser looks at the open files of all processes, and hangs at one on a dead NAS.
 export OCF_RESKEY_force_unmount=${OCF_RESKEY_force_unmount:-safe}
 readonly stock=$OCF_ROOT/resource.d/heartbeat/Filesystem
@@ -92,13 +91,9 @@ monitor() {
 }
 
 start() {
-    local status
     if is_mounted; then return $OCF_SUCCESS; fi
     enter mounting "$device on $directory"
-    run_stock start
-    status=$?
-    if ((status == FATAL_EVERYWHERE)); then status=$OCF_ERR_GENERIC; fi
-    if ((status)); then end_as_stock "$status"; fi
+    run_stock start || end_as_stock $?
     if ! is_mounted; then
         fail "$directory has a mount that is not $fstype: see findmnt $directory"
     fi
@@ -128,7 +123,7 @@ case $action:$device in
         run_stock "$action"
         end_as_stock $?
         ;;
-    *) exec "$stock" "$@" ;;
+    *) run_stock "$action" ;;
 esac
 """
 
@@ -1854,7 +1849,7 @@ case $action:$OCF_RESOURCE_INSTANCE in
     start:*) run_stock start || end_as_stock $? ;;
     stop:*) stop ;;
     monitor:*) monitor ;;
-    *) exec "$stock" "$@" ;;
+    *) run_stock "$action" ;;
 esac
 """
 
@@ -2128,6 +2123,8 @@ if is_true "${OCF_TRACE_RA:-$OCF_RESKEY_trace_ra}"; then start_trace; fi
 
 SOURCES["stock.sh"] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
 
+readonly FATAL_EVERYWHERE=6 # Pacemaker would stop the resource on all hosts
+
 run_stock() { within "$action_timeout" "$stock" "$1"; }
 
 has_not_run() { (($1 >= 125 && $1 <= 127)); } # status of a program
@@ -2149,6 +2146,7 @@ end_as_stock() { # its status. It gives its own exit reason.
         "$TIMED_OUT") fail "$stock has not finished in time" ;;
         *) enter failed "$stock has failed with status $1: see journalctl -u pacemaker" ;;
     esac
+    if (($1 == FATAL_EVERYWHERE)); then exit $OCF_ERR_GENERIC; fi
     exit "$1"
 }
 """
@@ -4451,14 +4449,18 @@ print_state() {
     printf '%16384s\n' '' || true
 }
 
+copy_whole_cib() { # file; a query succeeds even if its output could not be written
+    cib_copy "$1" && [[ $(CIB_file=$1 cib_match /cib/status) == yes ]]
+}
+
 # Prints what Pacemaker would do, as `simulate` does, after the command $@ has edited a copy of the
 # CIB. Fails if that is unknown.
 simulate_after() {
     local copy=$dir/cib.xml status=1
-    if ! cib_copy "$copy"; then # perhaps for lack of room
+    if ! copy_whole_cib "$copy"; then # perhaps for lack of room
         remove_files "$copy"
         copy=$(call mktemp /dev/shm/kvmha-cib.XXXXXX) || return
-        if ! cib_copy "$copy"; then remove_files "$copy"; fi
+        if ! copy_whole_cib "$copy"; then remove_files "$copy"; fi
     fi
     if [[ -s $copy ]] && CIB_file=$copy "$@" > /dev/null && simulate "$copy"; then status=0; fi
     remove_files "$copy"

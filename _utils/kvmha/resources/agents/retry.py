@@ -11,4 +11,4 @@ AGENT = "ocf:kvmha:Retry"
 
 SCRIPT = script("Retry")
 # XPath of the resources that the agent retries.
-RETRIED = " ".join(SCRIPT.split('readonly RETRIED="')[1].partition('"')[0].split())
+RETRIED = " ".join(SCRIPT.split('RETRIED="')[1].partition('"')[0].split())
