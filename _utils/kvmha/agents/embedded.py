@@ -1248,19 +1248,25 @@ readonly stock=$OCF_ROOT/resource.d/pacemaker/controld
 readonly SETTLE=3     # seconds in which a partition that has kept quorum expels this host
 readonly PATIENCE=240 # seconds after which a merge is left to the stock agent
 readonly FENCING=400  # seconds; longer than dlm_stonith's own timeout
-declare -A dlm        # "daemon.KEY" and "NODE_ID.KEY"
+declare -A dlm        # "daemon_KEY" and "NODE_ID_KEY"
 
-run_stock() { # ends the action
-    within "$action_timeout" "$stock" "$action"
+source stock.sh
+
+leave_to_stock() { # ends the action
+    run_stock "$action"
     local status=$?
-    if ((status > 124)); then fail "$stock $action hangs, or cannot be run"; fi
-    exit $status
+    if ((status == OCF_SUCCESS || status == OCF_NOT_RUNNING)) || has_not_run $status; then
+        end_as_stock $status
+    fi
+    # Its own status may be "not configured", which would stop DLM on all hosts.
+    fail "$stock has failed with status $status: see journalctl -u pacemaker"
 }
 
 # Sets `dlm`, `our_id` and `node_ids`.
 read_status() {
     local line output section
-    capture within $((action_timeout - 10)) dlm_tool status -v || return
+    capture within $((action_timeout / 2 - 5)) dlm_tool status -v || return
+    node_ids=()
     local IFS=$'\n'
     for line in $output; do
         if [[ $line =~ ^our_nodeid\ ([0-9]+)$ ]]; then
@@ -1269,14 +1275,14 @@ read_status() {
             section=${BASH_REMATCH[1]}
             node_ids+=("$section")
         elif [[ $line =~ ([a-z_]+)=([0-9]+) ]]; then
-            dlm[$section.${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
+            dlm[${section}_${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
         fi
     done
-    [[ ${dlm[daemon.stateful_merge_wait]} ]]
+    [[ ${dlm[daemon_stateful_merge_wait]} ]]
 }
 
 # Succeeds if the node $1 has failed, and has rejoined without a reset. It may have left again.
-has_merged() { ((dlm[$1.need_fencing] && dlm[$1.add_time] >= dlm[$1.fail_monotime])); }
+has_merged() { ((dlm[${1}_need_fencing] && dlm[${1}_add_time] >= dlm[${1}_fail_monotime])); }
 
 expel() { # node IDs; corosync halts until it misses the first, and may deliver the rest then
     local id
@@ -1290,7 +1296,7 @@ expel() { # node IDs; corosync halts until it misses the first, and may deliver 
 # dlm_stonith does nothing if Pacemaker has fenced the node $1 since its failure.
 fence() {
     enter fencing "node $1 has left after a stateful merge"
-    if ! within $FENCING dlm_stonith -n "$1" -t "${dlm[$1.fail_walltime]}"; then
+    if ! within $FENCING dlm_stonith -n "$1" -t "${dlm[${1}_fail_walltime]}"; then
         enter fencing "node $1 is not fenced yet, and is tried again: see stonith_admin --history '*'"
         return
     fi
@@ -1312,38 +1318,38 @@ recover_from_merge() {
     local id present=() departed=() survivor=$our_id merged_at=0
     for id in "${node_ids[@]}"; do
         if has_merged "$id"; then
-            if ((dlm[$id.member])); then present+=("$id"); else departed+=("$id"); fi
-            if ((dlm[$id.add_time] > merged_at)); then merged_at=${dlm[$id.add_time]}; fi
-        elif ((!dlm[$id.member])); then
+            if ((dlm[${id}_member])); then present+=("$id"); else departed+=("$id"); fi
+            if ((dlm[${id}_add_time] > merged_at)); then merged_at=${dlm[${id}_add_time]}; fi
+        elif ((!dlm[${id}_member])); then
             continue
         fi
         if ((id < survivor)); then survivor=$id; fi
     done
-    local age=$((dlm[daemon.monotime] - merged_at))
+    local age=$((dlm[daemon_monotime] - merged_at))
 
     # With quorum and without stateful_merge_wait, dlm_controld needs no help.
     if [[ ${present[*]} ]]; then
-        if ((!dlm[daemon.stateful_merge_wait] || age < SETTLE)); then
+        if ((!dlm[daemon_stateful_merge_wait] || age < SETTLE)); then
             return
         elif ((age > PATIENCE)); then
             enter resetting "node $survivor has not resolved the stateful merge in $PATIENCE s"
-            run_stock
+            leave_to_stock
         elif ((survivor == our_id)); then
             expel "${present[@]}"
         else
             enter waiting "node $survivor resolves the stateful merge"
         fi
-    elif [[ ${departed[*]} ]] && ((survivor == our_id && !dlm[daemon.quorate])); then
+    elif [[ ${departed[*]} ]] && ((survivor == our_id && !dlm[daemon_quorate])); then
         detach fence_all "${departed[@]}"
     fi
 }
 
 monitor() {
-    read_status
+    read_status || read_status
     case $? in
         0) ;;
         "$TIMED_OUT") fail "dlm_controld does not answer: see journalctl -t dlm_controld" ;;
-        *) run_stock ;;
+        *) leave_to_stock ;;
     esac
     if ((interval > 0)); then recover_from_merge; fi
     exit $OCF_SUCCESS
@@ -1354,8 +1360,7 @@ case $action:$OCF_RESOURCE_INSTANCE in
     monitor:kvmha-switch-check-*) exit $OCF_NOT_RUNNING ;;
     stop:kvmha-switch-check-*) exit $OCF_SUCCESS ;;
     monitor:*) monitor ;;
-    start:* | stop:*) run_stock ;;
-    *) exec "$stock" "$@" ;;
+    *) leave_to_stock ;;
 esac
 """
 
@@ -1872,7 +1877,9 @@ readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 """
 
-SOURCES["prelude.sh"] = r"""# -- The prelude of all agents -------------------------------------------------------------------
+SOURCES[
+    "prelude.sh"
+] = r"""# -- The prelude of all agents -------------------------------------------------------------------
 # Every program runs through `call`, `within` or `capture`, and so has a deadline. A question to a
 # program prints yes, no or unknown. Durations follow the uptime, because the clock may jump.
 # bash 4.4 writes here-strings and here-documents to /tmp, which may be full: none is used.
@@ -2121,7 +2128,9 @@ start_trace() { # into the file that the distribution's agents use
 if is_true "${OCF_TRACE_RA:-$OCF_RESKEY_trace_ra}"; then start_trace; fi
 """
 
-SOURCES["stock.sh"] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
+SOURCES[
+    "stock.sh"
+] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
 
 readonly FATAL_EVERYWHERE=6 # Pacemaker would stop the resource on all hosts
 
@@ -2151,7 +2160,9 @@ end_as_stock() { # its status. It gives its own exit reason.
 }
 """
 
-SOURCES["storage/disks.sh"] = r"""# -- The disks of this host ----------------------------------------------------------------------
+SOURCES[
+    "storage/disks.sh"
+] = r"""# -- The disks of this host ----------------------------------------------------------------------
 
 # Sets `answers` of $1 by the last run of a check: good, bad, none while it waits, or unknown if it
 # could not run. Begins the next run unless that one still waits. A check has no deadline: nothing
@@ -2302,7 +2313,9 @@ reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment
 }
 """
 
-SOURCES["storage/takeover.sh"] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
+SOURCES[
+    "storage/takeover.sh"
+] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
 
 declare -A needs # by VM on this host: its storage
 staying=()       # by node ID: the other hosts that are not shutting down
@@ -2502,7 +2515,9 @@ take_turn() {
 }
 """
 
-SOURCES["uplink/devices.sh"] = r"""# -- This host -----------------------------------------------------------------------------------
+SOURCES[
+    "uplink/devices.sh"
+] = r"""# -- This host -----------------------------------------------------------------------------------
 
 # The rank of a device is the highest of those below it, so a container's veth hides no dead card.
 # Without a link it is one less.
@@ -2636,7 +2651,9 @@ report_faults() { # a link that flaps is one fault, and one that is away for a m
 }
 """
 
-SOURCES["uplink/taps.sh"] = r"""# -- The guests' taps ----------------------------------------------------------------------------
+SOURCES[
+    "uplink/taps.sh"
+] = r"""# -- The guests' taps ----------------------------------------------------------------------------
 # A bridge that NetworkManager or wicked has rebuilt has its uplink, but not the taps.
 
 is_attached() { # tap; it is in a bridge, and up
@@ -2707,7 +2724,9 @@ examine_taps() {
 }
 """
 
-SOURCES["vm/firmware.sh"] = r"""# -- UEFI variables and TPM state ----------------------------------------------------------------
+SOURCES[
+    "vm/firmware.sh"
+] = r"""# -- UEFI variables and TPM state ----------------------------------------------------------------
 # The domain XML names the variable store in the VM's folder. libvirt's path for the TPM is a link
 # into it. State that is found on this host goes to found/, where a start takes what the VM lacks.
 # The programs here have no deadlines of their own, since half a move is worse than a late one. They
@@ -3002,7 +3021,9 @@ prepare_state() {
 }
 """
 
-SOURCES["vm/guest_check.sh"] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
+SOURCES[
+    "vm/guest_check.sh"
+] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
 
 readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 # A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET
@@ -3163,7 +3184,9 @@ forget_guest() {
 }
 """
 
-SOURCES["vm/halted.sh"] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
+SOURCES[
+    "vm/halted.sh"
+] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
 
 readonly RETRY=30 # seconds between attempts to resume, where monitors are rare
 
@@ -3233,7 +3256,9 @@ resume_on_arrival() {
 }
 """
 
-SOURCES["vm/libvirt.sh"] = r"""# -- libvirt -------------------------------------------------------------------------------------
+SOURCES[
+    "vm/libvirt.sh"
+] = r"""# -- libvirt -------------------------------------------------------------------------------------
 
 readonly uri=${OCF_RESKEY_hypervisor:-qemu:///system} libvirt_run=/run/libvirt/qemu
 readonly status_file=$libvirt_run/$name.xml # libvirt replaces it at each change of state
@@ -3292,7 +3317,9 @@ cause_in() {
 }
 """
 
-SOURCES["vm/migration.sh"] = r"""# -- Live migration (ADR 59) ---------------------------------------------------------------------
+SOURCES[
+    "vm/migration.sh"
+] = r"""# -- Live migration (ADR 59) ---------------------------------------------------------------------
 # Phases: migrating, perhaps aborting, and then arrived, restarting or failed.
 
 # In seconds:
@@ -3593,7 +3620,9 @@ migrate_from() {
 }
 """
 
-SOURCES["vm/monitor.sh"] = r"""# -- monitor -------------------------------------------------------------------------------------
+SOURCES[
+    "vm/monitor.sh"
+] = r"""# -- monitor -------------------------------------------------------------------------------------
 # While QEMU lives, only a definite answer fails it. A healthy VM costs no program (ADR 81).
 
 # Prints yes, no or unknown. A restart of libvirt cuts its connections, and virsh then denies the
@@ -3672,7 +3701,9 @@ monitor() {
 }
 """
 
-SOURCES["vm/placement.sh"] = r"""# -- Pins, and where Pacemaker wants the VM ------------------------------------------------------
+SOURCES[
+    "vm/placement.sh"
+] = r"""# -- Pins, and where Pacemaker wants the VM ------------------------------------------------------
 
 readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # Parts of XPaths.
@@ -3822,7 +3853,9 @@ starts_elsewhere() { # in the plan $1
 }
 """
 
-SOURCES["vm/qemu.sh"] = r"""# -- QEMU's process ------------------------------------------------------------------------------
+SOURCES[
+    "vm/qemu.sh"
+] = r"""# -- QEMU's process ------------------------------------------------------------------------------
 # Only builtins look for it, so the answer does not depend on the system disk or on libvirt.
 
 pids=() # of the VM's processes that this action has seen
@@ -3885,7 +3918,9 @@ open_files() { # of the processes $@; prints nothing if they are unknown
 }
 """
 
-SOURCES["vm/recovery.sh"] = r"""# -- After a failed migration (ADR 59) -----------------------------------------------------------
+SOURCES[
+    "vm/recovery.sh"
+] = r"""# -- After a failed migration (ADR 59) -----------------------------------------------------------
 # With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
 # `recover` outlives migrate_to, and ends the block by having Pacemaker probe the VM.
 # Phases: pinned or searching; perhaps waiting or blocked; then unblocking and recovered.
@@ -4084,7 +4119,9 @@ recover() { # the reason, if there is no marker
 }
 """
 
-SOURCES["vm/start.sh"] = r"""# -- start ---------------------------------------------------------------------------------------
+SOURCES[
+    "vm/start.sh"
+] = r"""# -- start ---------------------------------------------------------------------------------------
 
 # Completes `forward` in vms/leases/system_lockspace.py, if its host has died between two renames.
 complete_lockspace_move() {
@@ -4159,7 +4196,9 @@ start() {
 }
 """
 
-SOURCES["vm/stock.sh"] = r"""# -- The stock agent -----------------------------------------------------------------------------
+SOURCES[
+    "vm/stock.sh"
+] = r"""# -- The stock agent -----------------------------------------------------------------------------
 # It migrates, and does the work of parameters such as `snapshot`.
 
 readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
@@ -4230,7 +4269,9 @@ use_local_config() {
 }
 """
 
-SOURCES["vm/stop.sh"] = r"""# -- stop ----------------------------------------------------------------------------------------
+SOURCES[
+    "vm/stop.sh"
+] = r"""# -- stop ----------------------------------------------------------------------------------------
 # A stop that fails gets the host fenced. It fails only if the VM could still write to its disks.
 
 grace=$((action_timeout > 120 ? action_timeout - 60 : action_timeout / 2))
@@ -4346,7 +4387,9 @@ stop() {
 }
 """
 
-SOURCES["vm/storage.sh"] = r"""# -- What StorageWatch and DLM know --------------------------------------------------------------
+SOURCES[
+    "vm/storage.sh"
+] = r"""# -- What StorageWatch and DLM know --------------------------------------------------------------
 
 needs_storage() { [[ " $OCF_RESKEY_storage " == *" $1 "* ]]; }
 
@@ -4383,7 +4426,9 @@ locks_may_stall() {
 } 2> /dev/null
 """
 
-SOURCES["watching.sh"] = r"""# -- Shared by the agents that watch: StorageWatch, UplinkWatch and Retry ------------------------
+SOURCES[
+    "watching.sh"
+] = r"""# -- Shared by the agents that watch: StorageWatch, UplinkWatch and Retry ------------------------
 # Each sets `dir` to its folder.
 
 declare -A phases # by subject; kept between monitors

@@ -156,7 +156,7 @@ def plan(
         notes=[
             *map(str, doubtful(master.pillar, spec)),
             *deployment_preflight.notes(cluster, planned, snapshot),
-            *texts(single_link(cluster)),
+            *map(str, single_link(cluster)),
             *(*awaited, *status.marks, *_waiting(snapshot.out_of_service), *own.notes),
             *(
                 f"{name} is down, and is not in this plan; {_way_on(name)}"
