@@ -46,6 +46,7 @@ class Host:
             Path(folder).mkdir(parents=True)
         os.mknod(DISK, stat.S_IFBLK)  # no driver has the number 0
         write("/etc/systemd/system/resource-agents-deps.target.d/kvmha-libvirt.conf")
+        machine.standins["bash"] = lambda call: self._expose(*call.args[:2])
         machine.standins |= {"sleep": _sleep, "dd": self._dd}
         machine.stand_in("logger", self._logger)
         machine.stand_in("systemctl", self._systemctl, Answer("", 1, "Failed to connect to bus\n"))
@@ -141,7 +142,7 @@ class Host:
 
     def _expose(self, agent: str, action: str = "") -> None:
         if self.machine.fault is not None:
-            self.actions.add((agent, action))
+            self.actions.add((Path(agent).name, action))
 
     def _repeat(self, attempt: Callable[[], Any], seconds: float) -> bool:
         end = self.machine.now + seconds

@@ -29,3 +29,5 @@ accepted:
   # The journal names what the agent waits for, in the words of the good run.
   - 'boot_cluster dd:\S+ \| silently not'
   - 'dlm_merge dlm_stonith:hangs:\w+ \| silently not'
+  # A frozen dlm_controld blocks all hosts.
+  - 'dlm dlm_tool:hangs:always \| monitor ends with 1 '

@@ -64,7 +64,8 @@ static void before_exec(const char *path, char *const *argv, char *const *env) {
         if (file != line && fcntl(file, F_GETFD) == FD_CLOEXEC) close(file);
     if (read(line, answer, sizeof answer - 1) < 2) abort();
     dprintf(2, "%s", answer + 1);
-    _exit(dprintf(1, "%s", strchr(answer + 1, 0) + 1) < 0 ? 1 : answer[0]);
+    dprintf(1, "%s", strchr(answer + 1, 0) + 1); /* cibadmin, too, ignores a full filesystem */
+    _exit(answer[0]);
 }
 
 int execve(const char *path, char *const argv[], char *const env[]) {

@@ -45,12 +45,14 @@ def test_each_action_of_each_agent_has_a_scenario(sweep):
     assert {name for name in sources if "." not in name} <= set(scripts)
     swept = set().union(*(sweep.good_run(scenario).actions for scenario in SCENARIOS))
     assert set(scripts) <= {agent for agent, _ in swept}
+    offered = set()
     for agent, text in scripts.items():
         dispatch = "".join(re.findall(r"(?ms)^case .*?^esac", text)[-1:])
         labels = "|".join(re.findall(r"(?m)^    ([a-z][^()\n]*)\)", dispatch))
         actions = re.findall(r"(?:^|\|) ?([\w-]+)", labels)
         actions += re.findall(r"<action name=.([\w-]+)", text)
-        assert not {(agent, action) for action in actions} - swept
+        offered |= {(agent, action) for action in actions}
+    assert sorted(offered - swept) == []
 
 
 @pytest.mark.slow
