@@ -177,7 +177,8 @@ cib_list() { # attribute, XPath; prints a line for each match. Fails if they are
 # Copies the CIB to the file $1. With CIB_file=$1, the other functions work on that copy.
 cib_copy() {
     if [[ ! -d ${1%/*} ]]; then call mkdir -p "${1%/*}"; fi
-    call sh -c 'umask 077; exec cibadmin --query > "$1"' sh "$1"
+    # cibadmin itself ignores a failed write.
+    call sh -c 'umask 077; cib=$(cibadmin --query) && printf "%s\n" "$cib" > "$1"' sh "$1"
 }
 
 cib_delete() { call cibadmin --delete-all --force --xpath "${1//$'\n'/ }"; }

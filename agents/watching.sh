@@ -64,18 +64,14 @@ print_state() {
     printf '%16384s\n' '' || true
 }
 
-copy_whole_cib() { # file; a query succeeds even if its output could not be written
-    cib_copy "$1" && [[ $(CIB_file=$1 cib_match /cib/status) == yes ]]
-}
-
 # Prints what Pacemaker would do, as `simulate` does, after the command $@ has edited a copy of the
 # CIB. Fails if that is unknown.
 simulate_after() {
     local copy=$dir/cib.xml status=1
-    if ! copy_whole_cib "$copy"; then # perhaps for lack of room
+    if ! cib_copy "$copy"; then # perhaps for lack of room
         remove_files "$copy"
         copy=$(call mktemp /dev/shm/kvmha-cib.XXXXXX) || return
-        if ! copy_whole_cib "$copy"; then remove_files "$copy"; fi
+        if ! cib_copy "$copy"; then remove_files "$copy"; fi
     fi
     if [[ -s $copy ]] && CIB_file=$copy "$@" > /dev/null && simulate "$copy"; then status=0; fi
     remove_files "$copy"

@@ -1,17 +1,9 @@
-# -- The stock agent -----------------------------------------------------------------------------
+# -- The stock agent's part ----------------------------------------------------------------------
 # It migrates, and does the work of parameters such as `snapshot`.
 
 readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
 readonly shutdown_order=/etc/systemd/system/resource-agents-deps.target.d/kvmha-libvirt.conf
 export -n OCF_RESKEY_monitor_scripts # `check_guest` runs them
-
-run_stock() { # seconds, action
-    local status
-    within "$1" "$stock" "${@:2}"
-    status=$?
-    if ((status > 100)); then fail "the stock agent has failed with status $status"; fi
-    return $status
-}
 
 meta_data() {
     local text own='<parameter name="shutdown_timeout">
@@ -26,7 +18,7 @@ monitor_scripts.</longdesc>
 <longdesc lang="en">The storage that the VM needs, as names that ocf:kvmha:StorageWatch knows,
 separated by spaces.</longdesc>
 <shortdesc lang="en">Storage of the VM</shortdesc><content type="string"/></parameter>'
-    text=$(run_stock "$action_timeout" meta-data) || fail "the stock agent gives no metadata"
+    text=$(run_stock meta-data) || fail "the stock agent gives no metadata"
     [[ $text =~ (.*)(\</parameters\>.*) ]] || fail "the stock agent's metadata has no parameters"
     printf '%s\n' "${BASH_REMATCH[1]}$own" "${BASH_REMATCH[2]}"
 }

@@ -1172,6 +1172,8 @@ record() { # an incident of the kind $1, for kvmha's reports
 
 source vm/libvirt.sh
 
+source stock.sh
+
 source vm/stock.sh
 
 source vm/qemu.sh
@@ -1230,7 +1232,7 @@ case $action in
     prepare-state) prepare_state "$2" ;;
     keep-state) if read_state "$shared_xml"; then lock_state && keep_state; fi ;;
     link-tpm) uuid=$2 && lock_state && link_tpm ;;
-    *) run_stock "$action_timeout" "$@" ;;
+    *) run_stock "$action"; end_as_stock $? ;;
 esac
 """
 
@@ -2056,7 +2058,8 @@ cib_list() { # attribute, XPath; prints a line for each match. Fails if they are
 # Copies the CIB to the file $1. With CIB_file=$1, the other functions work on that copy.
 cib_copy() {
     if [[ ! -d ${1%/*} ]]; then call mkdir -p "${1%/*}"; fi
-    call sh -c 'umask 077; exec cibadmin --query > "$1"' sh "$1"
+    # cibadmin itself ignores a failed write.
+    call sh -c 'umask 077; cib=$(cibadmin --query) && printf "%s\n" "$cib" > "$1"' sh "$1"
 }
 
 cib_delete() { call cibadmin --delete-all --force --xpath "${1//$'\n'/ }"; }
@@ -4164,20 +4167,12 @@ start() {
 }
 """
 
-SOURCES["vm/stock.sh"] = r"""# -- The stock agent -----------------------------------------------------------------------------
+SOURCES["vm/stock.sh"] = r"""# -- The stock agent's part ----------------------------------------------------------------------
 # It migrates, and does the work of parameters such as `snapshot`.
 
 readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
 readonly shutdown_order=/etc/systemd/system/resource-agents-deps.target.d/kvmha-libvirt.conf
 export -n OCF_RESKEY_monitor_scripts # `check_guest` runs them
-
-run_stock() { # seconds, action
-    local status
-    within "$1" "$stock" "${@:2}"
-    status=$?
-    if ((status > 100)); then fail "the stock agent has failed with status $status"; fi
-    return $status
-}
 
 meta_data() {
     local text own='<parameter name="shutdown_timeout">
@@ -4192,7 +4187,7 @@ monitor_scripts.</longdesc>
 <longdesc lang="en">The storage that the VM needs, as names that ocf:kvmha:StorageWatch knows,
 separated by spaces.</longdesc>
 <shortdesc lang="en">Storage of the VM</shortdesc><content type="string"/></parameter>'
-    text=$(run_stock "$action_timeout" meta-data) || fail "the stock agent gives no metadata"
+    text=$(run_stock meta-data) || fail "the stock agent gives no metadata"
     [[ $text =~ (.*)(\</parameters\>.*) ]] || fail "the stock agent's metadata has no parameters"
     printf '%s\n' "${BASH_REMATCH[1]}$own" "${BASH_REMATCH[2]}"
 }
@@ -4454,18 +4449,14 @@ print_state() {
     printf '%16384s\n' '' || true
 }
 
-copy_whole_cib() { # file; a query succeeds even if its output could not be written
-    cib_copy "$1" && [[ $(CIB_file=$1 cib_match /cib/status) == yes ]]
-}
-
 # Prints what Pacemaker would do, as `simulate` does, after the command $@ has edited a copy of the
 # CIB. Fails if that is unknown.
 simulate_after() {
     local copy=$dir/cib.xml status=1
-    if ! copy_whole_cib "$copy"; then # perhaps for lack of room
+    if ! cib_copy "$copy"; then # perhaps for lack of room
         remove_files "$copy"
         copy=$(call mktemp /dev/shm/kvmha-cib.XXXXXX) || return
-        if ! copy_whole_cib "$copy"; then remove_files "$copy"; fi
+        if ! cib_copy "$copy"; then remove_files "$copy"; fi
     fi
     if [[ -s $copy ]] && CIB_file=$copy "$@" > /dev/null && simulate "$copy"; then status=0; fi
     remove_files "$copy"

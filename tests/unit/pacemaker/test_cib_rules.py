@@ -80,7 +80,7 @@ def test_every_shorthand_has_its_place(example):
     assert places["fs-dbstore-clone"] == places["fs-dbstore"] == "storage.filesystems[1]"
     assert {place for place, _ in objects.constraints} == {
         *("vms[0]", "vms[1]", "storage.filesystems[0]", "storage.filesystems[1]"),
-        *("libvirt.migration", "libvirt.uplink_timeout"),
+        *("libvirt.migration", "libvirt.uplink_timeout", "vms"),
     }
 
 
