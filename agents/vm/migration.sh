@@ -266,7 +266,8 @@ migrate_to() {
     fi
     # Before Pacemaker may start anything. A probe also replaces that host's old migrations.
     if [[ $is_forgotten == no ]] || ! never_left; then probe_others; fi
-    write_migration_marker "$reason"
+    # A recovery that began without the marker would take it for that of a new migration.
+    if [[ $reason != "$UNWRITABLE" ]]; then write_migration_marker "$reason"; fi
     fail "$reason"
 }
 
