@@ -31,7 +31,8 @@ def listening(story):
 def night(story, listening):
     """Both VMs run on one host."""
     if story.host_of("db1") != listening.host.name:
-        run(story, f"move_vm db1 to={listening.host.name}")
+        for step in (f"--move --node {listening.host.name}", "--wait", "--clear"):
+            story.nodes[0].run(f"crm_resource --resource vm-db1 {step}")
     listening.earlier = len(listening.servers.got("webhook"))
     listening.forget_problems(listening.host)
     yield listening
