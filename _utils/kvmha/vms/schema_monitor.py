@@ -62,6 +62,7 @@ class Monitor:
     reboot_timeout: int | None = optional_field(
         "duration",
         "How long a guest that reboots, or writes much, may fail its checks. Default: 30min.",
+        minimum=0,
         example="1h",
     )
 
