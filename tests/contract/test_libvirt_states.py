@@ -16,7 +16,6 @@ from kvmha.pillar import load
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt import desired_shutdown
 from lab import guest
 
 ROOT = Path(__file__).parents[2]
@@ -50,7 +49,7 @@ def loaded_states(pillar, tmp_path, monkeypatch):
     (roots / "kvmha-lab" / "heartbeat.img").write_bytes(guest.boot_sector())
     monkeypatch.setattr(libvirt_host, "QEMU_CONF", str(tmp_path / "qemu.conf"))
     monkeypatch.setattr(libvirt_host, "AUTOSTART", str(tmp_path / "autostart"))
-    monkeypatch.setattr(desired_shutdown, "PATHS", ())  # no systemd runs here
+    monkeypatch.setattr(libvirt_host, "DROP_INS", ())  # no systemd runs here
 
     def make(test, kind="states"):
         opts = dict(salt.config.minion_config(None)) | {

@@ -272,7 +272,7 @@ def test_a_vm_that_left_the_pillar_is_named_and_kept(example, changed, cib_file)
 
 def test_without_a_cluster_the_plan_is_made_from_nothing(example):
     plan = resources.plan(Runner(), wanted_of(example("lab")))
-    assert len(plan.changes) == 20
+    assert len(plan.changes) == 21
     assert plan.notes == ("Pacemaker does not run on this node: planned from an empty CIB",)
     with pytest.raises(KvmhaError, match=r"does not run on this node.*hint"):
         resources.apply(Runner(), wanted_of(example("lab")))

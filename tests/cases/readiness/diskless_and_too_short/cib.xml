@@ -6,6 +6,7 @@
         <nvpair id="cib-bootstrap-options-stonith-timeout" name="stonith-timeout" value="71s"/>
         <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="stop"/>
         <nvpair id="cib-bootstrap-options-stonith-watchdog-timeout" name="stonith-watchdog-timeout" value="5s"/>
+        <nvpair id="cib-bootstrap-options-cluster-recheck-interval" name="cluster-recheck-interval" value="2min"/>
       </cluster_property_set>
     </crm_config>
     <nodes>

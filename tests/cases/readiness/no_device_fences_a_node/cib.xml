@@ -5,6 +5,7 @@
         <nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="true"/>
         <nvpair id="cib-bootstrap-options-stonith-timeout" name="stonith-timeout" value="82s"/>
         <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="freeze"/>
+        <nvpair id="cib-bootstrap-options-cluster-recheck-interval" name="cluster-recheck-interval" value="2min"/>
       </cluster_property_set>
     </crm_config>
     <nodes><node id="1" uname="ha-host1"/><node id="2" uname="ha-host2"/><node id="3" uname="ha-host3"/></nodes>
@@ -28,11 +29,11 @@
         <meta_attributes id="dlm-clone-meta_attributes">
           <nvpair id="dlm-clone-meta_attributes-interleave" name="interleave" value="true"/>
         </meta_attributes>
-        <primitive id="dlm" class="ocf" provider="pacemaker" type="controld">
+        <primitive id="dlm" class="ocf" provider="kvmha" type="controld">
           <operations>
             <op id="dlm-start-0s" name="start" interval="0s" timeout="90s"/>
             <op id="dlm-stop-0s" name="stop" interval="0s" timeout="100s"/>
-            <op id="dlm-monitor-60s" name="monitor" interval="60s" timeout="60s"/>
+            <op id="dlm-monitor-10s" name="monitor" interval="10s" timeout="60s"/>
           </operations>
         </primitive>
       </clone>

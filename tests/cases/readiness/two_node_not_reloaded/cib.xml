@@ -7,6 +7,7 @@
         <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="freeze"/>
         <nvpair id="cib-bootstrap-options-priority-fencing-delay" name="priority-fencing-delay" value="60s"/>
         <nvpair id="cib-bootstrap-options-migration-limit" name="migration-limit" value="2"/>
+        <nvpair id="cib-bootstrap-options-cluster-recheck-interval" name="cluster-recheck-interval" value="2min"/>
       </cluster_property_set>
     </crm_config>
     <nodes><node id="1" uname="kvm-a"/><node id="2" uname="kvm-b"/></nodes>
@@ -31,14 +32,14 @@
         <meta_attributes id="dlm-clone-meta_attributes">
           <nvpair id="dlm-clone-meta_attributes-interleave" name="interleave" value="true"/>
         </meta_attributes>
-        <primitive id="dlm" class="ocf" provider="pacemaker" type="controld">
+        <primitive id="dlm" class="ocf" provider="kvmha" type="controld">
           <instance_attributes id="dlm-instance_attributes">
             <nvpair id="dlm-instance_attributes-args" name="args" value="-s 0 -r sctp"/>
           </instance_attributes>
           <operations>
             <op id="dlm-start-0s" name="start" interval="0s" timeout="90s"/>
             <op id="dlm-stop-0s" name="stop" interval="0s" timeout="100s"/>
-            <op id="dlm-monitor-60s" name="monitor" interval="60s" timeout="60s"/>
+            <op id="dlm-monitor-10s" name="monitor" interval="10s" timeout="60s"/>
           </operations>
         </primitive>
       </clone>
