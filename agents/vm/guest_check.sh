@@ -16,8 +16,8 @@ check_guest() {
         read_uptime
         capture within $(($1 - now)) "$script"
         status=$?
-        if ((status >= 125)); then # it hangs on the VM's filesystem, or cannot be run
-            passed=unknown complaint=${complaint:-"guest check: $script gives no answer"}
+        if ((status == TIMED_OUT)) || has_not_run $status; then # as on a filesystem that fails
+            passed=unknown complaint=${complaint:-"guest check: $script gives no response"}
             return
         elif ((status)); then
             output=${output##*$'\n'}
@@ -95,6 +95,8 @@ sign_of_reboot() {
     read -r reset 2> /dev/null < "$rebooted"
     first=${first:-$now} busy=${busy:-$now} mark=${mark:-$written}
     if ((written - mark >= BUSY_BYTES)); then busy=$now mark=$written; fi
+    # If libvirt answers other questions, it is QEMU that hangs.
+    if [[ ! $written ]] && ! libvirt uri > /dev/null; then busy=$now; fi
     write_file "$failing" "$first $busy $mark"
     if ((now - first >= reboot_timeout)); then
         return

@@ -11,7 +11,7 @@ domain_state() { libvirt domstate --reason "$name"; } # prints nothing if it is 
 
 qemu_status() { libvirt qemu-monitor-command --hmp "$name" info status; }
 
-# Sets `status_xml`, and `domstatus` to "STATE REASON". That needs no answer from libvirt.
+# Sets `status_xml`, and `domstatus` to "STATE REASON". That needs no response from libvirt.
 read_status_file() {
     local pattern="<domstatus state='([^']*)' reason='([^']*)'"
     status_xml='' domstatus=''

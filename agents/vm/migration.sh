@@ -63,7 +63,7 @@ reason_not_to_begin() {
     if storage_is_lost; then
         echo "this host has lost $(lost_storage)"
     elif [[ ! $state_before ]]; then
-        echo "libvirt on $here does not answer, or does not know $name"
+        echo "libvirt on $here does not respond, or does not know $name"
     elif [[ $(attribute_on $NO_STARTS "$target") ]]; then
         echo "$target is sick, and takes no VM; see salt-run kvmha.status"
     elif [[ -s $held && $state_before == 'paused (I/O error)' ]]; then # the target would resume it
@@ -156,7 +156,7 @@ watch_migration() {
         elif ((sent && now - advanced >= STALL)); then
             reason="no memory was sent for $STALL s"
         elif ((now - advanced >= FIRST_BYTE)); then
-            reason="it did not begin in $FIRST_BYTE s: libvirt on $here or $target does not answer"
+            reason="it did not begin in $FIRST_BYTE s: libvirt on $here or $target does not respond"
         elif storage_is_lost; then
             reason="this host has lost $(lost_storage)"
         elif [[ $(attribute_on "$CANCEL$resource" "$here") && $(must_leave) == no ]]; then
@@ -242,7 +242,10 @@ migrate_to() {
     # A new DC does not know of an action under way, and may have queued a second one.
     if is_migrating; then fail "the last migration of $name has just failed"; fi
     inputs=$(scheduler_inputs)
-    state_before=$(domain_state || domain_state)
+    until state_before=$(domain_state); do # libvirt may be restarting
+        is_before $((action_began + (action_timeout < 60 ? action_timeout / 3 : 20))) || break
+        pause 1
+    done
     if open_migration; then reason=$(reason_not_to_begin); else reason=$UNWRITABLE; fi
     unpin "$here"
     change_attribute $CANCEL "$here" --private --delete

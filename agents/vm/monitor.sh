@@ -28,6 +28,14 @@ fail_if_halted() {
     if [[ $halt ]]; then fail "$halt"; fi
 }
 
+# A cleanup may have erased the start that timed out. A failure brings the stop that cancels it.
+fail_if_starting() {
+    local daemon
+    if [[ -e $starting ]] && find_daemon && [[ $(libvirt_has_domain) != no ]]; then
+        fail "libvirt may still be starting $name"
+    fi
+}
+
 monitor_guest() {
     local passed complaint excuse
     watch_for_reboots
@@ -57,13 +65,14 @@ monitor() {
     if ! is_known_to_run; then
         if find_qemu; then known=$(libvirt_has_domain); fi
         if ! qemu_lives; then
+            fail_if_starting
             if ((interval)); then enter down "QEMU of $name has ended"; fi
             return $OCF_NOT_RUNNING
         fi
     fi
     case $known in
         no) fail "QEMU of $name runs as process ${pids[*]}, but libvirt does not know it" ;;
-        unknown) enter running "QEMU lives, but libvirt does not answer" ;;
+        unknown) enter running "QEMU lives, but libvirt does not respond" ;;
     esac
     fail_if_halted
     if has_unsaved_state; then keep_in_background -n; fi

@@ -1,4 +1,4 @@
-# -- Pins, and where Pacemaker wants the VM ------------------------------------------------------
+# -- Pins, and where Pacemaker places the VM -----------------------------------------------------
 
 readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # Parts of XPaths.

@@ -13,6 +13,7 @@ write_migration_marker() { write_file "$migrating" "$$"$'\n'"$1"$'\n'"$recovery"
 is_migrating() { # or recovering from a failed migration
     local lines
     mapfile -t lines 2> /dev/null < "$migrating" || return
+    if ((${#lines[@]} == 2)); then return 0; fi # version 1.1 does not name its recovery
     is_alive "${lines[0]}" || is_alive "${lines[2]}"
 }
 
@@ -61,7 +62,7 @@ forget_old_migrations() {
     local old="$MEMBERS/$HISTORY/${halves}[@call-id < ../*[@interval=0]/@call-id]"
     local starts="$MEMBERS/lrm/*/*/*[@operation='start'][$IS_PENDING]"
     if [[ $(cib_match "$old") == no ]]; then return 0; fi
-    # If this host is fenced meanwhile, only the pin tells where the VM may run. The pin also keeps
+    # If this host is fenced meanwhile, only the pin shows where the VM may run. The pin also keeps
     # Pacemaker from beginning further starts.
     if never_left; then pin_here "$1"; else pin "$target" $ARRIVING; fi
     until [[ $(cib_match "$starts") == no ]]; do
@@ -126,7 +127,7 @@ may_unblock() {
     local pin
     if [[ $(must_leave) == yes ]]; then return 0; fi
     if pin=$(attribute_on "$KEEP$resource" "$here") && [[ ! $pin ]]; then
-        return 0 # a command wants it to move
+        return 0 # a command is about to move it
     fi
     case $(would_leave) in
         no) return 0 ;;

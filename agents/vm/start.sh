@@ -26,7 +26,7 @@ await_libvirt() { # which may be starting or restarting
     local now end=$((action_began + (action_timeout < 135 ? action_timeout / 3 : 45)))
     until read_uptime; within $((end - now)) "${VIRSH[@]}" uri &> /dev/null; do
         is_before $end || return
-        enter waiting "libvirt does not answer"
+        enter waiting "libvirt does not respond"
         pause 1
     done
 }
@@ -53,7 +53,7 @@ start() {
     read -r sickness 2> /dev/null < "$run/host/no-starts"
     if [[ $sickness ]] || ! await_libvirt; then
         if find_qemu; then return $OCF_SUCCESS; fi # a failure would stop it
-        fail "this host cannot start VMs: ${sickness:-libvirt does not answer}"
+        fail "this host cannot start VMs: ${sickness:-libvirt does not respond}"
     fi
     write_file "$starting" '' || fail "this host cannot start VMs: $run is full or read-only"
     create_domain

@@ -6,13 +6,13 @@ grace=${OCF_RESKEY_shutdown_timeout:-$grace}
 readonly grace=$((grace < action_timeout - 15 ? grace : action_timeout - 15))
 
 # After a start that has timed out, libvirt could create QEMU at any time. A daemon that is killed
-# cannot: a guest runs only once the daemon tells it to. The other VMs run on.
+# cannot: a guest runs only once the daemon resumes it. The other VMs run on.
 cancel_start() {
     local daemon
     enter cancelling "a start has not finished"
     if destroy_domain $((action_timeout < 90 ? action_timeout / 3 : 30)); then return; fi
     find_daemon || return
-    enter cancelling "libvirt does not answer: killing its process $daemon, which systemd restarts"
+    enter cancelling "libvirt does not respond: killing its process $daemon, which systemd restarts"
     kill -KILL "$daemon"
     while is_alive "$daemon"; do
         is_before "$deadline" || fail "libvirt may still start $name, and cannot be ended"
@@ -20,8 +20,8 @@ cancel_start() {
     done
 }
 
-request_shutdown() { # in the background: libvirt waits a minute for a guest agent that hangs
-    local mode=$OCF_RESKEY_shutdown_mode
+# In the background: libvirt waits a minute for a guest agent that hangs.
+request_shutdown() { # virsh's mode, if any
     if [[ $OCF_RESKEY_snapshot ]] || saves_config; then
         use_local_config
         # With this timeout, not even a step of the clock makes the stock agent use force.
@@ -29,14 +29,16 @@ request_shutdown() { # in the background: libvirt waits a minute for a guest age
     elif is_true "$OCF_RESKEY_force_stop" || [[ $(fatal_halt) ]]; then
         spawn 15 "${VIRSH[@]}" destroy "$name"
     else
-        spawn 70 "${VIRSH[@]}" shutdown "$name" ${mode:+--mode "$mode"}
+        spawn 70 "${VIRSH[@]}" shutdown "$name" ${1:+--mode "$1"}
     fi
 }
 
 # Ends when QEMU has ended, the guest's time is over, or its storage is lost.
 shut_down() {
-    local request is_accepted
-    while qemu_lives && is_before $((action_began + grace)) && ! storage_is_lost; do
+    local now request is_accepted mode=$OCF_RESKEY_shutdown_mode
+    read_uptime
+    local end=$((now + grace < deadline - 12 ? now + grace : deadline - 12))
+    while qemu_lives && is_before $end && ! storage_is_lost; do
         enter shutting-down "the guest has $grace s"
         if [[ $request && ! -d /proc/$request ]]; then
             if wait "$request"; then is_accepted=1; fi
@@ -44,8 +46,8 @@ shut_down() {
         elif [[ ! $request ]]; then
             read_status_file
             if [[ ! $is_accepted || $domstatus == crashed* || $domstatus == pmsuspended* ]]; then
-                request_shutdown
-                request=$!
+                request_shutdown "$mode"
+                request=$! mode='' # if that fails, any way will do
             fi
         fi
         pause 0.5
@@ -65,7 +67,7 @@ block_devices() { # that QEMU has open; if that is unknown, those of the domain
 
 # Writes in this host's cache must not reach the disks after the VM has started elsewhere.
 flush_devices() {
-    local output seconds=$action_timeout
+    local output seconds=$action_timeout deadline=$((deadline + 1))
     if storage_is_lost; then seconds=8; fi
     capture within "$seconds" blockdev --flushbufs "$@"
     if (($? >= 125)); then fail "writes of $name may still wait for $*"; fi

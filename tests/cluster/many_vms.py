@@ -20,7 +20,7 @@ LOG = CHECKOUT / "build/hundred.log"
 _RESULT = r"Result of \w+ operation for "
 _GOOD = re.compile(rf"{_RESULT}.*: (ok|cancelled)|Result of probe .*: not running", re.IGNORECASE)
 # kvmha's agent reports success if libvirt hangs while QEMU lives, and only logs that.
-_ALARMS = "does not respond|Evicting client|Too many open files|MaxStartups|ipc_buffer"
+_ALARMS = "does not respond|no response|Evicting client|Too many open files|MaxStartups|ipc_buffer"
 
 
 class ManyVms:

@@ -37,7 +37,7 @@ def test_it_ends_if_the_target_takes_no_memory(site):
 
 def test_it_does_not_begin_without_libvirt(site):
     site.db1.fail("libvirt")
-    with pytest.raises(MigrationFailed, match="libvirt on ha-host1 does not answer"):
+    with pytest.raises(MigrationFailed, match="libvirt on ha-host1 does not respond"):
         site.move("db1", "ha-host2")
     site.until_protected("db1", "ha-host1")
     assert not site.db1.log()

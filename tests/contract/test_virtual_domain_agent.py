@@ -145,7 +145,7 @@ def test_a_failed_start_gives_the_reason_of_libvirt_or_qemu(host):
 
 @pytest.mark.slow
 def test_a_guest_that_fails_its_check_is_the_reason(host):
-    (check := host.folder / "check").write_text("#!/bin/sh\necho no route; exit 1\n")
+    (check := host.folder / "check").write_text("#!/bin/sh\necho no route; exit 255\n")
     check.chmod(0o755)
     for action in ("monitor", "start"):
         assert host.act(action, monitor_scripts=check, CRM_meta_timeout=30000) == 1
@@ -158,10 +158,11 @@ def test_a_stop_ends_a_hung_libvirt_only_if_that_may_still_start_the_vm(host):
     daemon = Path("/proc", (host.folder / "pid").read_text().strip(), "exe")
     host.signal_libvirtd(signal.SIGSTOP)
     assert host.act("start", CRM_meta_timeout=6000) == 1
-    assert host.reason == "this host cannot start VMs: libvirt does not answer"
+    assert host.reason == "this host cannot start VMs: libvirt does not respond"
     assert host.act("stop", CRM_meta_timeout=6000) == 0
     assert daemon.exists()
     (host.folder / f"run/vms/{host.vm.name}.starting").touch()  # as by a start that timed out
+    assert host.act("monitor", CRM_meta_interval=0, CRM_meta_timeout=6000) == 1
     assert host.act("stop", CRM_meta_timeout=15000) == 0
     assert not daemon.exists()
 

@@ -999,7 +999,7 @@ not_linked() { # group; adds it to `overdue` if its VMs should leave now
 
 keep_vms() { enter_for "$1" waiting "the VMs on $1 stay without an uplink: $2"; } # group, reason
 
-judge() { # group, its networks
+check_group() { # group, its networks
     local network is_linked=1
     # The state file may have been deleted during a verdict.
     if [[ ! ${state[$1]} && $own_report, =~ ,(lost|back|ready):"$1", ]]; then
@@ -1100,7 +1100,7 @@ monitor() {
     if ((now - previous > 2 * CALM)); then was_away=1; fi
     read_reports
     read_switch
-    for entry in $OCF_RESKEY_networks; do judge "${entry%%=*}" "${entry#*=}"; done
+    for entry in $OCF_RESKEY_networks; do check_group "${entry%%=*}" "${entry#*=}"; done
     if [[ $has_reports ]]; then hand_over "${overdue[@]}"; fi
     for group in "${!state[@]}"; do update_attributes "$group"; done
     examine_taps
@@ -1228,7 +1228,7 @@ case $action in
     migrate_from) migrate_from ;;
     # For kvmha itself. These wait for the VM's filesystem, and their caller has the deadline.
     prepare-start) prepare_start ;;
-    flush-state) flush_state ;;
+    flush-state) lift_deadline; flush_state ;;
     prepare-state) prepare_state "$2" ;;
     keep-state) if read_state "$shared_xml"; then lock_state && keep_state; fi ;;
     link-tpm) uuid=$2 && lock_state && link_tpm ;;
@@ -1350,7 +1350,7 @@ monitor() {
     read_status || read_status
     case $? in
         0) ;;
-        "$TIMED_OUT") fail "dlm_controld does not answer: see journalctl -t dlm_controld" ;;
+        "$TIMED_OUT") fail "dlm_controld does not respond: see journalctl -t dlm_controld" ;;
         *) leave_to_stock ;;
     esac
     if ((interval > 0)); then recover_from_merge; fi
@@ -1401,7 +1401,7 @@ is_active() { # service; prints yes, no or unknown
         0) echo yes ;;
         3 | 4) echo no ;;
         *)
-            log "systemd does not say whether $1 is active"
+            log "systemd does not report whether $1 is active"
             echo unknown
             ;;
     esac
@@ -1414,7 +1414,7 @@ is_enabled() { # service; prints yes, no, masked or unknown
         *:masked*) echo masked ;;
         *:disabled | *:linked* | *:not-found | 1:*'unit file'*'No such file'*) echo no ;;
         *)
-            log "systemd does not say whether $1 is enabled"
+            log "systemd does not report whether $1 is enabled"
             echo unknown
             ;;
     esac
@@ -1740,7 +1740,7 @@ lift_deadline
 next_step=0
 while true; do
     if ! read_map; then
-        enter waiting "corosync does not answer"
+        enter waiting "corosync does not respond"
     elif is_announced; then
         enter holding "the token timeout is $long_token ms"
         raise_token
@@ -3028,8 +3028,8 @@ check_guest() {
         read_uptime
         capture within $(($1 - now)) "$script"
         status=$?
-        if ((status >= 125)); then # it hangs on the VM's filesystem, or cannot be run
-            passed=unknown complaint=${complaint:-"guest check: $script gives no answer"}
+        if ((status == TIMED_OUT)) || has_not_run $status; then # as on a filesystem that fails
+            passed=unknown complaint=${complaint:-"guest check: $script gives no response"}
             return
         elif ((status)); then
             output=${output##*$'\n'}
@@ -3107,6 +3107,8 @@ sign_of_reboot() {
     read -r reset 2> /dev/null < "$rebooted"
     first=${first:-$now} busy=${busy:-$now} mark=${mark:-$written}
     if ((written - mark >= BUSY_BYTES)); then busy=$now mark=$written; fi
+    # If libvirt answers other questions, it is QEMU that hangs.
+    if [[ ! $written ]] && ! libvirt uri > /dev/null; then busy=$now; fi
     write_file "$failing" "$first $busy $mark"
     if ((now - first >= reboot_timeout)); then
         return
@@ -3254,7 +3256,7 @@ domain_state() { libvirt domstate --reason "$name"; } # prints nothing if it is 
 
 qemu_status() { libvirt qemu-monitor-command --hmp "$name" info status; }
 
-# Sets `status_xml`, and `domstatus` to "STATE REASON". That needs no answer from libvirt.
+# Sets `status_xml`, and `domstatus` to "STATE REASON". That needs no response from libvirt.
 read_status_file() {
     local pattern="<domstatus state='([^']*)' reason='([^']*)'"
     status_xml='' domstatus=''
@@ -3365,7 +3367,7 @@ reason_not_to_begin() {
     if storage_is_lost; then
         echo "this host has lost $(lost_storage)"
     elif [[ ! $state_before ]]; then
-        echo "libvirt on $here does not answer, or does not know $name"
+        echo "libvirt on $here does not respond, or does not know $name"
     elif [[ $(attribute_on $NO_STARTS "$target") ]]; then
         echo "$target is sick, and takes no VM; see salt-run kvmha.status"
     elif [[ -s $held && $state_before == 'paused (I/O error)' ]]; then # the target would resume it
@@ -3458,7 +3460,7 @@ watch_migration() {
         elif ((sent && now - advanced >= STALL)); then
             reason="no memory was sent for $STALL s"
         elif ((now - advanced >= FIRST_BYTE)); then
-            reason="it did not begin in $FIRST_BYTE s: libvirt on $here or $target does not answer"
+            reason="it did not begin in $FIRST_BYTE s: libvirt on $here or $target does not respond"
         elif storage_is_lost; then
             reason="this host has lost $(lost_storage)"
         elif [[ $(attribute_on "$CANCEL$resource" "$here") && $(must_leave) == no ]]; then
@@ -3544,7 +3546,10 @@ migrate_to() {
     # A new DC does not know of an action under way, and may have queued a second one.
     if is_migrating; then fail "the last migration of $name has just failed"; fi
     inputs=$(scheduler_inputs)
-    state_before=$(domain_state || domain_state)
+    until state_before=$(domain_state); do # libvirt may be restarting
+        is_before $((action_began + (action_timeout < 60 ? action_timeout / 3 : 20))) || break
+        pause 1
+    done
     if open_migration; then reason=$(reason_not_to_begin); else reason=$UNWRITABLE; fi
     unpin "$here"
     change_attribute $CANCEL "$here" --private --delete
@@ -3632,6 +3637,14 @@ fail_if_halted() {
     if [[ $halt ]]; then fail "$halt"; fi
 }
 
+# A cleanup may have erased the start that timed out. A failure brings the stop that cancels it.
+fail_if_starting() {
+    local daemon
+    if [[ -e $starting ]] && find_daemon && [[ $(libvirt_has_domain) != no ]]; then
+        fail "libvirt may still be starting $name"
+    fi
+}
+
 monitor_guest() {
     local passed complaint excuse
     watch_for_reboots
@@ -3661,13 +3674,14 @@ monitor() {
     if ! is_known_to_run; then
         if find_qemu; then known=$(libvirt_has_domain); fi
         if ! qemu_lives; then
+            fail_if_starting
             if ((interval)); then enter down "QEMU of $name has ended"; fi
             return $OCF_NOT_RUNNING
         fi
     fi
     case $known in
         no) fail "QEMU of $name runs as process ${pids[*]}, but libvirt does not know it" ;;
-        unknown) enter running "QEMU lives, but libvirt does not answer" ;;
+        unknown) enter running "QEMU lives, but libvirt does not respond" ;;
     esac
     fail_if_halted
     if has_unsaved_state; then keep_in_background -n; fi
@@ -3681,7 +3695,7 @@ monitor() {
 }
 """
 
-SOURCES["vm/placement.sh"] = r"""# -- Pins, and where Pacemaker wants the VM ------------------------------------------------------
+SOURCES["vm/placement.sh"] = r"""# -- Pins, and where Pacemaker places the VM -----------------------------------------------------
 
 readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # Parts of XPaths.
@@ -3909,6 +3923,7 @@ write_migration_marker() { write_file "$migrating" "$$"$'\n'"$1"$'\n'"$recovery"
 is_migrating() { # or recovering from a failed migration
     local lines
     mapfile -t lines 2> /dev/null < "$migrating" || return
+    if ((${#lines[@]} == 2)); then return 0; fi # version 1.1 does not name its recovery
     is_alive "${lines[0]}" || is_alive "${lines[2]}"
 }
 
@@ -3957,7 +3972,7 @@ forget_old_migrations() {
     local old="$MEMBERS/$HISTORY/${halves}[@call-id < ../*[@interval=0]/@call-id]"
     local starts="$MEMBERS/lrm/*/*/*[@operation='start'][$IS_PENDING]"
     if [[ $(cib_match "$old") == no ]]; then return 0; fi
-    # If this host is fenced meanwhile, only the pin tells where the VM may run. The pin also keeps
+    # If this host is fenced meanwhile, only the pin shows where the VM may run. The pin also keeps
     # Pacemaker from beginning further starts.
     if never_left; then pin_here "$1"; else pin "$target" $ARRIVING; fi
     until [[ $(cib_match "$starts") == no ]]; do
@@ -4022,7 +4037,7 @@ may_unblock() {
     local pin
     if [[ $(must_leave) == yes ]]; then return 0; fi
     if pin=$(attribute_on "$KEEP$resource" "$here") && [[ ! $pin ]]; then
-        return 0 # a command wants it to move
+        return 0 # a command is about to move it
     fi
     case $(would_leave) in
         no) return 0 ;;
@@ -4121,7 +4136,7 @@ await_libvirt() { # which may be starting or restarting
     local now end=$((action_began + (action_timeout < 135 ? action_timeout / 3 : 45)))
     until read_uptime; within $((end - now)) "${VIRSH[@]}" uri &> /dev/null; do
         is_before $end || return
-        enter waiting "libvirt does not answer"
+        enter waiting "libvirt does not respond"
         pause 1
     done
 }
@@ -4148,7 +4163,7 @@ start() {
     read -r sickness 2> /dev/null < "$run/host/no-starts"
     if [[ $sickness ]] || ! await_libvirt; then
         if find_qemu; then return $OCF_SUCCESS; fi # a failure would stop it
-        fail "this host cannot start VMs: ${sickness:-libvirt does not answer}"
+        fail "this host cannot start VMs: ${sickness:-libvirt does not respond}"
     fi
     write_file "$starting" '' || fail "this host cannot start VMs: $run is full or read-only"
     create_domain
@@ -4239,13 +4254,13 @@ grace=${OCF_RESKEY_shutdown_timeout:-$grace}
 readonly grace=$((grace < action_timeout - 15 ? grace : action_timeout - 15))
 
 # After a start that has timed out, libvirt could create QEMU at any time. A daemon that is killed
-# cannot: a guest runs only once the daemon tells it to. The other VMs run on.
+# cannot: a guest runs only once the daemon resumes it. The other VMs run on.
 cancel_start() {
     local daemon
     enter cancelling "a start has not finished"
     if destroy_domain $((action_timeout < 90 ? action_timeout / 3 : 30)); then return; fi
     find_daemon || return
-    enter cancelling "libvirt does not answer: killing its process $daemon, which systemd restarts"
+    enter cancelling "libvirt does not respond: killing its process $daemon, which systemd restarts"
     kill -KILL "$daemon"
     while is_alive "$daemon"; do
         is_before "$deadline" || fail "libvirt may still start $name, and cannot be ended"
@@ -4253,8 +4268,8 @@ cancel_start() {
     done
 }
 
-request_shutdown() { # in the background: libvirt waits a minute for a guest agent that hangs
-    local mode=$OCF_RESKEY_shutdown_mode
+# In the background: libvirt waits a minute for a guest agent that hangs.
+request_shutdown() { # virsh's mode, if any
     if [[ $OCF_RESKEY_snapshot ]] || saves_config; then
         use_local_config
         # With this timeout, not even a step of the clock makes the stock agent use force.
@@ -4262,14 +4277,16 @@ request_shutdown() { # in the background: libvirt waits a minute for a guest age
     elif is_true "$OCF_RESKEY_force_stop" || [[ $(fatal_halt) ]]; then
         spawn 15 "${VIRSH[@]}" destroy "$name"
     else
-        spawn 70 "${VIRSH[@]}" shutdown "$name" ${mode:+--mode "$mode"}
+        spawn 70 "${VIRSH[@]}" shutdown "$name" ${1:+--mode "$1"}
     fi
 }
 
 # Ends when QEMU has ended, the guest's time is over, or its storage is lost.
 shut_down() {
-    local request is_accepted
-    while qemu_lives && is_before $((action_began + grace)) && ! storage_is_lost; do
+    local now request is_accepted mode=$OCF_RESKEY_shutdown_mode
+    read_uptime
+    local end=$((now + grace < deadline - 12 ? now + grace : deadline - 12))
+    while qemu_lives && is_before $end && ! storage_is_lost; do
         enter shutting-down "the guest has $grace s"
         if [[ $request && ! -d /proc/$request ]]; then
             if wait "$request"; then is_accepted=1; fi
@@ -4277,8 +4294,8 @@ shut_down() {
         elif [[ ! $request ]]; then
             read_status_file
             if [[ ! $is_accepted || $domstatus == crashed* || $domstatus == pmsuspended* ]]; then
-                request_shutdown
-                request=$!
+                request_shutdown "$mode"
+                request=$! mode='' # if that fails, any way will do
             fi
         fi
         pause 0.5
@@ -4298,7 +4315,7 @@ block_devices() { # that QEMU has open; if that is unknown, those of the domain
 
 # Writes in this host's cache must not reach the disks after the VM has started elsewhere.
 flush_devices() {
-    local output seconds=$action_timeout
+    local output seconds=$action_timeout deadline=$((deadline + 1))
     if storage_is_lost; then seconds=8; fi
     capture within "$seconds" blockdev --flushbufs "$@"
     if (($? >= 125)); then fail "writes of $name may still wait for $*"; fi

@@ -125,7 +125,7 @@ ENTRIES = (
           "Retry", "a simulation", "its end", _SAFE),
     Entry("file", "host/no-starts", "why this host refuses to start VMs",
           _WATCHER, _VM, "its recovery, or the sickness of all others", _AGAIN),
-    Entry("file", "host/no-serial-logs", "virtlogd does not answer",
+    Entry("file", "host/no-serial-logs", "virtlogd does not respond",
           _WATCHER, _VM, "its answer", _AGAIN),
     Entry("file", "host/lease-owners", "QEMU processes that may be older than virtlockd",
           _WATCHER, _WATCHER, "their end", "a lease may outlast its VM until virtlockd restarts"),

@@ -106,7 +106,7 @@ within() {  # program: at most as long as is left, and never for ever
 }
 
 note_status() {  # of a program, which may not have run at all
-    if (($1 >= 125)); then is_unknown=1; fi
+    if (($1 >= 125 && $1 <= 127)); then is_unknown=1; fi
     return "$1"
 }
 """
