@@ -41,6 +41,7 @@ DISPATCH = "\ncase $action in\n"
 AGENT = virtual_domain.SCRIPT.replace(DISPATCH, _WITHOUT_LIBVIRT + DISPATCH).replace(
     "$OCF_ROOT/resource.d/heartbeat/VirtualDomain", "/run/shared/stock"
 )
+AGENT = AGENT.replace("FIRST_BYTE=300", "FIRST_BYTE=50")
 
 
 @dataclass(frozen=True)

@@ -3306,7 +3306,7 @@ SOURCES["vm/migration.sh"] = r"""# -- Live migration (ADR 59) ------------------
 # Phases: migrating, perhaps aborting, and then arrived, restarting or failed.
 
 # In seconds:
-readonly FIRST_BYTE=120 # until the target must take some memory
+readonly FIRST_BYTE=300 # until the target must have started QEMU, and take some memory
 readonly STALL=60       # in which more must follow
 readonly GIVE_WAY=20    # for which the recovery of another resource may have to wait
 readonly ABORT=30       # for libvirt to confirm an abort
@@ -3459,7 +3459,7 @@ watch_migration() {
             reason="it did not finish in $patience s; see migrate_to_timeout"
         elif ((sent && now - advanced >= STALL)); then
             reason="no memory was sent for $STALL s"
-        elif ((now - advanced >= FIRST_BYTE)); then
+        elif ((!sent && now - advanced >= FIRST_BYTE)); then
             reason="it did not begin in $FIRST_BYTE s: libvirt on $here or $target does not respond"
         elif storage_is_lost; then
             reason="this host has lost $(lost_storage)"
