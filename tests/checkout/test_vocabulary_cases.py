@@ -32,6 +32,7 @@ EXCEPTIONS = {
     "Consent.adopt": "tests/contract/test_whose_disk.py needs real disks",
     "Deadlines.packages": "tests/long/test_maintenance_live.py needs an update that hangs",
     "Deadlines.reboot": "tests/long/test_maintenance_live.py needs a host that reboots",
+    "Monitor.reboot_timeout": "tests/unit/vms/test_guest_monitor.py makes its pillars",
     "Sbd.watchdog_device": "tests/contract/test_sbd_node.py needs a real device",
     "Time.max_skew": "tests/unit/health/test_gates.py: a limit of a gate, no part of a document",
     "Vm.state": "tests/contract/test_vm_leaves.py: a VM leaves a cluster that has it",

@@ -388,13 +388,15 @@ round() {
     remember
 }
 
+run_round() { # unless the last one still runs
+    if ! within "$LONGEST_ROUND" flock -n --conflict-exit-code 0 "$dir/lock" "$0" round; then
+        log "cannot lock $dir/lock or finish the round; the next monitor tries again"
+    fi
+}
+
 monitor() {
     if [[ ! -e $dir/active ]]; then return $OCF_NOT_RUNNING; fi
-    local script='"$@" "$0" round || "$0" round-failed'
-    local alone=(timeout --signal=KILL "$LONGEST_ROUND" flock -n --conflict-exit-code 0 "$dir/lock")
-    if ! call setsid --fork sh -c "$script" "$0" "${alone[@]}" < /dev/null &> /dev/null; then
-        log "cannot begin a round; the next monitor tries again"
-    fi
+    detach run_round
     return $OCF_SUCCESS
 }
 
@@ -425,7 +427,6 @@ case $action in
     stop) stop ;;
     monitor) monitor ;;
     round) round ;;
-    round-failed) log "cannot lock $dir/lock or finish the round; the next monitor tries again" ;;
     validate-all) ;;
     *) exit $OCF_ERR_UNIMPLEMENTED ;;
 esac
@@ -1244,6 +1245,7 @@ SOURCES["controld"] = r"""#!/bin/bash
 #  2. fencing: it fences them although it has no quorum now. It keeps the record of that, so neither
 #     Pacemaker nor DLM fences them again when they return.
 # Installed by kvmha, which overwrites changes.
+# shellcheck disable=SC2317,SC2329 # `detach` calls functions by their names
 source prelude.sh
 set -o noglob
 readonly stock=$OCF_ROOT/resource.d/pacemaker/controld
@@ -1298,7 +1300,7 @@ expel() { # node IDs; corosync halts until it misses the first, and may deliver 
 # dlm_stonith does nothing if Pacemaker has fenced the node $1 since its failure.
 fence() {
     enter fencing "node $1 has left after a stateful merge"
-    if ! within $FENCING dlm_stonith -n "$1" -t "${dlm[${1}_fail_walltime]}"; then
+    if ! within "$FENCING" dlm_stonith -n "$1" -t "${dlm[${1}_fail_walltime]}"; then
         enter fencing "node $1 is not fenced yet, and is tried again: see stonith_admin --history '*'"
         return
     fi

@@ -2,4 +2,3 @@
 tcp: {host: db.example.com, port: 5432}
 http: {url: "http://192.168.56.31:8080/health?full=$(reboot)", expect: "it's ready"}
 timeout: 5s
-reboot_timeout: 1h  # for the agent, not for this program
