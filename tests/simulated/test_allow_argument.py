@@ -9,7 +9,7 @@ import pytest
 from tests.conftest import ROOT
 from tests.simulated.real_modules import salt_module
 
-INTERRUPT_NO_VM = {"adopt", "take_over", "delete_snapshot", "delete_backup"}
+INTERRUPT_NO_VM = {"adopt", "take_over", "network_work", "delete_snapshot", "delete_backup"}
 
 
 def test_each_runner_that_needs_a_confirmation_accepts_allow():

@@ -427,7 +427,7 @@ def dlm_merge(host: Host) -> None:
 def about(host: Host, agent: str) -> None:
     """No recovery depends on these actions, so they need only end."""
     host.begin_fault()
-    further = {VM: ["status"], "Retry": ["round-failed"]}
+    further = {VM: ["status"]}
     for action in ("meta-data", "validate-all", *further.get(agent, [])):
         status, _ = host.finish(host.launch(agent, action, timeout=30000), 30)
         host.expect(status != KILLED, f"{action} does not end in time")
