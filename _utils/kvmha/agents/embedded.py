@@ -3671,7 +3671,10 @@ monitor() {
     local output known=yes
     if needs_stock; then # it updates the utilization, for example
         use_local_config
-        capture call "$stock" monitor
+        # It also knows domains whose process this agent cannot recognize.
+        if capture within $((action_timeout / 2)) "$stock" monitor && ! find_qemu; then
+            return $OCF_SUCCESS
+        fi
     fi
     if ! is_known_to_run; then
         if find_qemu; then known=$(libvirt_has_domain); fi
