@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.agents.state import NO_STARTS, SICK
 from kvmha.core import files
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
@@ -21,7 +22,7 @@ from kvmha.host.system_processes import link, processes
 from kvmha.host_health import system_daemons as daemons
 from kvmha.host_health import system_disks as disks
 from kvmha.host_health.system import Care, present_faults
-from kvmha.pacemaker.format_crm_mon import NO_STARTS, NOT_RUNNING, SICK
+from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
 from kvmha.vms.leases import system_virtlockd as virtlockd
 from kvmha.vms.libvirt.system_blocks import Blocks
 from tests.conftest import slow

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.agents.state import NO_STARTS
 from kvmha.core.runner import Runner
 from kvmha.host_health.system_marks import _vms_stick
 from kvmha.pacemaker import format_crm_simulate
-from kvmha.pacemaker.format_crm_mon import NO_STARTS
 from kvmha.pillar import load
 from kvmha.resources.transition.system_simulation import simulate, with_down
 from tests.conftest import slow

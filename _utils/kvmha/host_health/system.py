@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from kvmha.agents.state import SICK
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.host_health import system_daemons as daemons
@@ -14,7 +15,7 @@ from kvmha.host_health import system_disks as disks
 from kvmha.host_health import system_marks as marks
 from kvmha.host_health.system_guests import Guests
 from kvmha.host_health.verdict import Fault, Verdict
-from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, SICK, ClusterState
+from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
 
 log = logging.getLogger(__name__)
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.agents.state import RUN
+from kvmha.agents.state import NO_STARTS, RUN, SICK
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.format_crm_mon import NO_STARTS, SICK, ClusterState
+from kvmha.pacemaker.format_crm_mon import ClusterState
 
 FOLDER = f"{RUN}/host"
 _NO_MATCH = 105

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+from kvmha.agents.state import USED
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
@@ -123,7 +124,7 @@ def _update(runner: Runner, root: Path, resource: str, node: str, hosts: Collect
     """The DC may not have the filesystem mounted. It then learns the share from those who have."""
     cib = xml_text.parse(host.cib(), "the CIB")
     mount = str(cib.xpath(_DIRECTORY, id=resource))
-    attribute = ["attrd_updater", "--name", f"kvmha-used-{resource}"]
+    attribute = ["attrd_updater", "--name", f"{USED}{resource}"]
     if node not in hosts:
         reports = attrd.reports(runner.run([*attribute, "--query", "--all"], timeout=30).stdout)
         if shares := [float(share) for name, share in reports.items() if name in hosts]:

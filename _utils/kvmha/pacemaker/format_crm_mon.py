@@ -7,7 +7,7 @@ from dataclasses import asdict
 from typing import Any, TypedDict
 from xml.sax.saxutils import unescape
 
-from kvmha.agents.state import POWEROFF
+from kvmha.agents.state import NO_STARTS, POWEROFF, SICK
 from kvmha.core import xml_text
 from kvmha.core.program_output import output_of
 from kvmha.core.values import timestamp
@@ -70,7 +70,6 @@ NOT_RUNNING: ClusterState = {
     "oldest_action": "",
 }
 
-SICK, NO_STARTS = "kvmha-sick", "kvmha-no-starts"  # likewise: see ADR 86
 _ATTRIBUTES = (POWEROFF, SICK, NO_STARTS)
 _NODE_FLAGS = ("online", "standby", "maintenance", "unclean", "pending")
 _QUOTES = {"&apos;": "'", "&quot;": '"'}

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from kvmha.agents.state import NO_STARTS
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
 from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP
-from kvmha.pacemaker.format_crm_mon import NO_STARTS
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource

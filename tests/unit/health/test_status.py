@@ -128,3 +128,19 @@ def test_a_single_link_is_a_note():
     spec = replace(SPEC, nodes=tuple(replace(it, links=it.links[:1]) for it in SPEC.nodes))
     assert "LINK_SINGLE" in status(spec, snapshot_from(spec, answers, now)).note_codes
     assert "LINK_SINGLE" not in found_in("healthy").note_codes
+
+
+@pytest.mark.parametrize(
+    ("witnesses", "facts"),
+    [
+        (["ha-host2"], {"host_faults": ["no room"]}),
+        (["ha-host1", "ha-host2", "ha-host3"], {"sick_hosts": {"ha-host2": "no room"}}),
+    ],
+    ids=["by_its_minion", "by_pacemaker"],
+)
+def test_a_sick_host_is_a_problem(witnesses, facts):
+    now, answers, _ = read("healthy")
+    answers = answers | {host: answers[host] | facts for host in witnesses}
+    found = status(SPEC, snapshot_from(SPEC, answers, now))
+    assert "ha-host2: the host is sick: no room" in str(found.problems)
+    assert not found_in("healthy").problems

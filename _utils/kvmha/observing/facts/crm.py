@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from kvmha.agents.state import SICK
 from kvmha.observing.facts.aspects import Crm
 from kvmha.pacemaker import transitions
 from kvmha.pacemaker.cib import marks as cib_marks
 from kvmha.pacemaker.cib.marks import REASONS
-from kvmha.pacemaker.format_crm_mon import SICK
 from kvmha.resources import retries
 
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
