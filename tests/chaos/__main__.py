@@ -24,7 +24,7 @@ from tests.chaos import daemons, nights, rounds
 from tests.cluster.outages import night_of
 from tests.cluster.story import Story
 from tests.cluster.watch import Watch
-from tests.pieces.catalog import LEASED, UNATTENDED
+from tests.pieces.catalog import UNATTENDED
 from tests.pieces.piece import Site
 from tests.pieces.pillars import lived_in
 
@@ -58,7 +58,7 @@ def main() -> None:
     kinds.add_argument("--outages", action="store_true", help="faults that nobody repairs")
     chosen = parser.parse_args()
     site = Site(lived_in(slots=4, linux=True), nodes=4, kernel="compiled")
-    site = UNATTENDED if chosen.outages else LEASED if chosen.daemons else site
+    site = UNATTENDED if chosen.outages or chosen.daemons else site
     with site.opened("chaos") as story, Watch(story.lab).running() as watch:
         if chosen.daemons:
             with night_of(story) as night:

@@ -46,9 +46,10 @@ MATRIX = {
     "pacemaker-execd": (MAY_BE_FENCED, MAY_BE_FENCED),
 }
 _BOOT = "cat /proc/sys/kernel/random/boot_id"
-# Each guest of the site has one disk.
-_IS_READY = """test ! -e /run/kvmha/host/no-starts &&
-test $(ls -l /proc/$(pgrep -ox virtlockd)/fd | grep -c '/[.]virtlockd/') = $(pgrep -c qemu-system)
+# Each disk has a lease: web1 has two, and db1 one.
+_IS_READY = """disks=$(($(pgrep -c qemu-system) + $(pgrep -cf '[g]uest=web1,')))
+test ! -e /run/kvmha/host/no-starts &&
+test $(ls -l /proc/$(pgrep -ox virtlockd)/fd | grep -c '/[.]virtlockd/') = $disks
 """
 _NOTICED = 20  # seconds in which Pacemaker decides on a fencing
 

@@ -43,7 +43,6 @@ _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _POWER_CUTS = Site(pillars.two_linux_guests())
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
-LEASED = Site(pillars.with_leases())
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
 _OF_AGENTS = (
     "(sweep and not single_call) or _agent.py or boot_script or firmware_state or guest_monitor"
@@ -109,11 +108,11 @@ FURTHER = (
     Piece("blackouts", "all hosts lose power, or shut down on battery",
           live(coming_back=["a_blackout", "on_battery"]), UNATTENDED),
     Piece("sick-hosts", "full system disks; libvirt, the watcher and the minion die or freeze",
-          live(sick_hosts=REST, daemons=["virt", "notifications", "minion"]), LEASED),
+          live(sick_hosts=REST, daemons=["virt", "notifications", "minion"]), UNATTENDED),
     Piece("cluster-daemons", "corosync, SBD and DLM are killed, frozen and restarted",
-          live(daemons=REST), LEASED),
+          live(daemons=REST), UNATTENDED),
     Piece("pacemaker-daemons", "Pacemaker's daemons are killed, frozen and restarted",
-          live(daemons=["pacemaker"]), LEASED),
+          live(daemons=["pacemaker"]), UNATTENDED),
     Piece("one-of-two", "one of two hosts returns from a blackout", live(one_of_two=REST),
           Site(pillars.lived_in(2, linux=True), nodes=2)),
 
@@ -150,7 +149,7 @@ FURTHER = (
     Piece("hundred", "a hundred VMs on hosts in namespaces; one is emptied, one fenced",
           live(hundred=REST), MANY_VMS),
     Piece("failed-migrations", "each way in which a migration fails",
-          live(failed_migrations=REST), _MIGRATING),
+          live(failed_migrations=REST), UNATTENDED),
     Piece("failed-arrivals", "a killed deployment, and VMs that do not arrive",
           live(vm_commands=["not_diverted", "is_reported", "on_arrival"]), _MIGRATING),
     Piece("upgrade-1.0", "an upgrade from 1.0.0 with a snapshot, backups and notifications",

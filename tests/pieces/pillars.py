@@ -209,28 +209,20 @@ def on_iscsi() -> Pillar:
 
 
 def unattended() -> Pillar:
-    """Return a webhook, and a Linux guest with a thin disk, an iSCSI LUN and its own uplink."""
+    """Return a webhook, disk leases, and two guests that migrate.
+
+    The Linux guest has a thin disk, an iSCSI LUN and its own uplink; db1 has a serial check.
+    """
+    db1 = _boot_sector("db1") | {"migrate": True, "monitor": {"serial": {"max_age": "30s"}}}
     web1 = _linux("web1", 1, _FILE | {"size": "512MiB"}) | {"migrate": True}
     web1["disks"].append({"device": "/dev/mapper/data", "size": "256MiB"})
     pillar = cluster(
         storage=_san("data") | {"filesystems": [_STORE]},
-        libvirt={"networks": [uplinks.NETWORK]},
-        vms=[web1, _boot_sector("db1")],
+        libvirt={"networks": [uplinks.NETWORK], "locking": "virtlockd"},
+        vms=[web1, db1],
         notifications={"webhook": "secret:hook"},
     )
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD, "hook": _HOOK}}
-
-
-def with_leases() -> Pillar:
-    """Return a webhook, disk leases, and two guests that migrate; db1 has a serial check."""
-    db1 = _boot_sector("db1") | {"monitor": {"serial": {"max_age": "30s"}}}
-    pillar = cluster(
-        storage={"filesystems": [_STORE]},
-        libvirt={**_LIBVIRT, "locking": "virtlockd"},
-        vms=[vm | {"migrate": True} for vm in (_linux("web1", 1), db1)],
-        notifications={"webhook": "secret:hook"},
-    )
-    return pillar | {"kvmha_secrets": {"hook": _HOOK}}
 
 
 def _daily(directory: str, without: str) -> Pillar:
