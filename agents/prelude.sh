@@ -77,11 +77,13 @@ within() {
     return $status
 }
 
+call_limit=10 # seconds; more where a late answer is better than none
+
 # Runs a program that should answer at once. If it hangs, half of the time is left for the rest.
 call() {
     local now
     read_uptime
-    within $((deadline - now < 20 ? (deadline - now) / 2 : 10)) "$@"
+    within $((deadline - now < 2 * call_limit ? (deadline - now) / 2 : call_limit)) "$@"
 }
 
 # Runs `call ...` or `within ...`, and sets `output` to its output and errors. Unlike $(...), this

@@ -185,7 +185,8 @@ def full_filesystem(seconds: float) -> Outage:
     def cause(night: Night) -> None:
         host, guest = night.host, night.story.guest("web1")
         # libvirt closes a log that cannot grow, and the lab's watch reads them.
-        host.run("for log in /srv/vmstore/*/serial.log; do fallocate -n -l 4M $log; done")
+        reserve = "fallocate -n -o $(stat -c %s $log) -l 4M $log"
+        host.run(f"for log in /srv/vmstore/*/serial.log; do {reserve}; done")
         host.run(_FILL)
         night.until_told("filesystem_filling")
         # An earlier boot may have written there.

@@ -119,6 +119,14 @@ def test_a_data_disk_holds_the_start_up_only_while_it_hangs(host):
     assert host.check() == f"wait for disks that do not respond: /dev/disk/by-id/{DATA}"
 
 
+def test_a_slow_read_of_the_cib_does_not_hide_a_hanging_disk(host):
+    takes_20_s = 'timeout() { [[ $3 == cibadmin && $2 -lt 20 ]] && return 137; "${@:3}"; }'
+    host.write("standins", STANDINS + takes_20_s)
+    (host.root / DATA).unlink()
+    os.mkfifo(host.root / DATA)
+    assert DATA in host.check()
+
+
 def test_the_wait_is_reported_and_ends_with_its_cause(host):
     host.write("a")
     host.check()

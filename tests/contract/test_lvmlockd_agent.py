@@ -47,3 +47,9 @@ def test_a_stock_agent_that_cannot_run_fails_no_recurring_monitor(act, tmp_path)
     assert act("monitor", 30000) == 1
     (tmp_path / STOCK).chmod(0o644)
     assert [act("monitor", 30000), act("monitor"), act("start")] == [0, 1, 1]
+
+
+@pytest.mark.slow
+def test_a_stop_waits_for_a_slow_lvm(act, tmp_path):
+    (tmp_path / "lvs").write_text(f"#!/bin/sh\nsleep 35; {STANDINS['lvs']}\n")
+    assert act("stop") == 0

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 
 import pytest
@@ -95,3 +96,16 @@ def test_a_folder_that_has_filled_up_does_not_end_the_retries(example, tmp_path)
         install(tmp_path, root)
         assert not lifted(tmp_path, pause=1)
         assert lifted(tmp_path, pause=1, uptime=1001) == 1
+
+
+def test_a_round_that_was_ended_is_continued_at_the_next_vm(example, tmp_path):
+    vms = [vm("c", 1, 1), *(vm(name, 1, 1, stopped=True) for name in "ab")]
+    root = cib.parse(Site(example("lab"), tmp_path, vms).text)
+    counts = [E.nvpair(id=it, name=f"fail-count-vm-{it}#start_0", value="INFINITY") for it in "ab"]
+    values = E.transient_attributes(E.instance_attributes(*counts, id="n"), id="n")
+    root.find("status/node_state").append(values)
+    ends_the_round = f'#!/bin/sh\necho "$6" >> {tmp_path}/journal; kill -9 $(ps -o ppid= $PPID)\n'
+    install(tmp_path, root, logger=ends_the_round)
+    for _ in range(3):
+        lifted(tmp_path)
+    assert re.findall(r"failures of vm-(.)", (tmp_path / "journal").read_text()) == list("aba")

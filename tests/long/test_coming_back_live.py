@@ -19,6 +19,8 @@ pytestmark = pytest.mark.lab
 @pytest.fixture(scope="module")
 def listening(story):
     with outages.night_of(story) as night:
+        for node in story.nodes:
+            night.forget_problems(node)
         yield night
     story.lab.master.on()
 

@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from tests.cluster.outages import night_of
 from tests.long.day_two import kill_at, run
 
 pytestmark = pytest.mark.lab
@@ -59,6 +60,12 @@ class Migration:
         assert after == self.pid
         assert self.holds(f"crm_mon -1 | grep -E 'vm-web1.*Started {self.source.name}$'")
         assert self.story.guest("web1").wait().boot == self.written.boot
+
+
+@pytest.fixture(scope="module", autouse=True)
+def webhook(story):
+    with night_of(story):
+        yield
 
 
 @pytest.fixture

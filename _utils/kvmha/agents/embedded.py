@@ -165,6 +165,7 @@ readonly SLOW="$MEMBERS/${HISTORIES}[${FAILURE}[@exec-time > 30000]][@id = /cib/
 declare -A seen_actions # the keys of its last actions
 declare -A rests_since  # when those were first seen
 declare -A pushed       # when it last pushed other VMs aside
+unfinished=''           # the resource at which a round has run out of time
 
 # Found by each round, by resource.
 declare -A last_actions is_slow
@@ -194,7 +195,7 @@ on that host no longer count. Also the least time between two starts that push o
 
 source watching.sh
 
-remember() { save_state pushed rests_since seen_actions; }
+remember() { save_state pushed rests_since seen_actions unfinished; }
 
 # -- Questions to Pacemaker. Each function fails if the answer is unknown. -----------------------
 
@@ -369,9 +370,14 @@ retry_all() { # fails if an answer is unknown
         fi
     done
     remember # the round may run out of time
-    for resource in "${due[@]}"; do
+    local first=0
+    while [[ ${due[first]} && ! ${due[first]} > $unfinished ]]; do ((++first)); done
+    for resource in "${due[@]:first}" "${due[@]::first}"; do
+        unfinished=$resource # the next round goes on behind it
+        remember
         if [[ -e $dir/active ]] && ! retry "$resource"; then status=1; fi
     done
+    unfinished=''
     return $status
 }
 
@@ -379,6 +385,7 @@ retry_all() { # fails if an answer is unknown
 
 round() {
     lift_deadline
+    call_limit=30
     if [[ -e $dir/state ]]; then source "$dir/state"; fi
     if retry_all; then
         leave_for /cib "queries and simulations work again"
@@ -1444,7 +1451,7 @@ sbd_disks() {
 }
 
 data_disks() {
-    local file=$root/var/lib/pacemaker/cib/cib.xml entries entry
+    local file=$root/var/lib/pacemaker/cib/cib.xml entries entry call_limit=60
     local parameter="//primitive[@id='storage-watch']/instance_attributes/nvpair[@name='disks']"
     if [[ ! -e $file ]]; then return 0; fi
     entries=$(CIB_file=$file cib_list value "$parameter") || return
@@ -1780,7 +1787,7 @@ has_locked_volumes() {
 
 # Unlike fuser, this does not touch the open files, so it does not hang at one on a dead NAS.
 end_users() { # volume
-    local device link
+    local device link call_limit=30
     if ! device=$(call readlink -f -- "$1"); then
         log "cannot find the device of $1"
         return
@@ -1791,9 +1798,10 @@ end_users() { # volume
     done
 }
 
+# LVM is slow while a path is dead, and would begin anew: it gets all the time that is left.
 deactivate_volumes() {
     local line volume IFS=$'\n' active='vg_lock_type=dlm && lv_active_locally=1'
-    if ! capture within 30 lvs --noheadings -o lv_path -S "$active"; then
+    if ! capture within "$action_timeout" lvs --noheadings -o lv_path -S "$active"; then
         enter releasing "lvs has failed: $output" # it may still have listed some
     fi
     for line in $output; do
@@ -1801,7 +1809,7 @@ deactivate_volumes() {
         volume=${BASH_REMATCH[1]}
         enter releasing "deactivating $volume, which has no started resource"
         end_users "$volume"
-        if ! within 30 lvchange --activate n "$volume"; then log "cannot deactivate $volume"; fi
+        within "$action_timeout" lvchange --activate n "$volume" || log "cannot deactivate $volume"
     done
 }
 
@@ -1960,11 +1968,13 @@ within() {
     return $status
 }
 
+call_limit=10 # seconds; more where a late answer is better than none
+
 # Runs a program that should answer at once. If it hangs, half of the time is left for the rest.
 call() {
     local now
     read_uptime
-    within $((deadline - now < 20 ? (deadline - now) / 2 : 10)) "$@"
+    within $((deadline - now < 2 * call_limit ? (deadline - now) / 2 : call_limit)) "$@"
 }
 
 # Runs `call ...` or `within ...`, and sets `output` to its output and errors. Unlike $(...), this
@@ -4397,8 +4407,8 @@ storage_has_stalled() {
 
 # While DLM recovers, and during announced network work with its last outage.
 locks_may_stall() {
-    local end file status
-    if read -r end < "$run/network-work" && is_before $((end + 480)); then return 0; fi
+    local end file status aftermath=480 # seconds: the long token timeout, and DLM's reconnection
+    if read -r end < "$run/network-work" && is_before $((end + aftermath)); then return 0; fi
     for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
         if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi
     done
