@@ -144,7 +144,7 @@ def _index(repository: Path) -> None:
 def image(kind: str, release: str, kernel: Path) -> Path:
     """Return a folder with ``root.ext4`` of ``kind`` for ``kernel``, and the key to its nodes."""
     base = roots(release)
-    key = cache.digest(base.name, kernel.name, recipe.IMAGE_SIZE, OVERLAY)
+    key = cache.digest(base.name, kernel.name, recipe.IMAGE_SIZE, OVERLAY, HERE / "qmp_buffer.c")
 
     def make(folder: Path) -> None:
         tree = folder / "tree"
@@ -157,6 +157,8 @@ def image(kind: str, release: str, kernel: Path) -> Path:
         for version in (kernel / "modules").iterdir():
             run_logged(kind, ["depmod", "--basedir", tree, version.name])
         run_logged(kind, ["cp", "-a", "--no-preserve=ownership", f"{OVERLAY}/.", tree])
+        run_logged(kind, ["gcc", "-O2", "-shared", "-fPIC", HERE / "qmp_buffer.c", "-o",
+                       tree / "usr/lib/lab-qmp-buffer.so"])  # fmt: skip
         run_logged(kind, ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f",
                        folder / "key"])  # fmt: skip
         _authorize(tree, folder / "key.pub")

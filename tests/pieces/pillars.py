@@ -35,6 +35,8 @@ _DEADLINES |= {"resources": "20min", "failover": "20min"}
 _LIBVIRT = {"networks": [{"name": "lan", "type": "direct", "dev": "vec0"}]}
 _STORE = {"name": "vmstore", "device": f"{DISK}vmstore", "mount": "/srv/vmstore", "max_nodes": 4}
 _LVM = {"filter": ["r|^/dev/ubd|"]}  # the lab has each disk under two names
+# A node has one CPU: at a load of 1, Pacemaker would run one action at a time in the cluster.
+_EAGER = {"properties": {"load-threshold": "1000%"}}
 _FILE = {"file": "disk0.raw"}
 _VM: Pillar = {
     "type": "qemu",
@@ -162,9 +164,7 @@ def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) 
         for number, (vm, (disk, more)) in enumerate(kinds.items(), 1)
         if vm in (*linux, *boot_sectors)
     ]
-    # A node has one CPU: at a load of 1, Pacemaker would start one VM at a time in the cluster.
-    cib = {"properties": {"load-threshold": "1000%"}}
-    return cluster(3, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=cib)
+    return cluster(3, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=_EAGER)
 
 
 def on_both_filesystems(members: int) -> Pillar:
@@ -172,8 +172,7 @@ def on_both_filesystems(members: int) -> Pillar:
     storage = {"filesystems": [_STORE, GFS2 | {"name": "gfs", "mount": "/srv/gfs"}]}
     vms = [_boot_sector("ocfs1"), _boot_sector("gfs1") | {"filesystem": "gfs"}]
     vms = [vm | {"prefer": [f"ha-host{number}"]} for number, vm in enumerate(vms, 1)]
-    cib = {"properties": {"load-threshold": "1000%"}}  # see on_storage
-    return cluster(members, storage=storage, vms=vms, cib=cib, validate={"failover": False})
+    return cluster(members, storage=storage, vms=vms, cib=_EAGER, validate={"failover": False})
 
 
 def ready_for_sles_16() -> Pillar:
@@ -220,6 +219,7 @@ def unattended() -> Pillar:
         storage=_san("data") | {"filesystems": [_STORE]},
         libvirt={"networks": [uplinks.NETWORK], "locking": "virtlockd"},
         vms=[web1, db1],
+        cib=_EAGER,
         notifications={"webhook": "secret:hook"},
     )
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD, "hook": _HOOK}}
