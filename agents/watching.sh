@@ -67,13 +67,14 @@ print_state() {
 # Prints what Pacemaker would do, as `simulate` does, after the command $@ has edited a copy of the
 # CIB. Fails if that is unknown.
 simulate_after() {
-    local copy=$dir/cib.xml status=1
+    local copy=$dir/cib.xml spare status=1
     if ! cib_copy "$copy"; then # perhaps for lack of room
         remove_files "$copy"
-        copy=$(call mktemp /dev/shm/kvmha-cib.XXXXXX) || return
+        spare=$(call mktemp --directory /dev/shm/kvmha-cib.XXXXXX) || return
+        copy=$spare/cib.xml
         if ! cib_copy "$copy"; then remove_files "$copy"; fi
     fi
     if [[ -s $copy ]] && CIB_file=$copy "$@" > /dev/null && simulate "$copy"; then status=0; fi
-    remove_files "$copy"
+    call rm -rf "${spare:-$copy}"
     return $status
 }

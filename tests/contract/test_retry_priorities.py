@@ -83,7 +83,8 @@ def test_vms_that_run_again_cost_no_query_each(example, tmp_path):
     assert len(queries) == 1
 
 
-def test_a_folder_that_has_filled_up_does_not_end_the_retries(example, tmp_path):
+def test_full_filesystems_do_not_end_the_retries(example, tmp_path, monkeypatch):
+    monkeypatch.setenv("CIB_shadow_dir", str(tmp_path / "run"))  # stands for /var/lib/pacemaker/cib
     vms = [vm("b", 1, 1), vm("a", 1, 1, stopped=True)]
     root = cib.parse(Site(example("lab"), tmp_path, vms).text)
     install(tmp_path, root)

@@ -2082,11 +2082,16 @@ cib_modify() { call cibadmin --modify --xpath "${1//$'\n'/ }" --xml-text "$2"; }
 # Prints what Pacemaker would do with the CIB in the file $1, as lines of ACTION RESOURCE FROM TO,
 # with - for no host. Further arguments are for crm_simulate. Fails if that is unknown.
 simulate() {
-    local - now plan line from to IFS=$'\n'
+    local - now plan status line from to IFS=$'\n'
     set -o noglob
+    local -x CIB_shadow_dir=$1.shadow # for its own copy: the system disk may be full
+    call mkdir -p -m 700 "$CIB_shadow_dir" || return
     read_uptime
     plan=$(within $((deadline - now < 80 ? (deadline - now) / 2 : 40)) \
-        crm_simulate --output-as=xml --run --xml-file "$@" 2> /dev/null) || return
+        crm_simulate --output-as=xml --run --xml-file "$@" 2> /dev/null)
+    status=$?
+    call rm -rf "$CIB_shadow_dir"
+    if ((status)); then return $status; fi
     for line in $plan; do
         if [[ $line != *'<rsc_action '* || $line == *' blocked="true"'* ]]; then continue; fi
         from=- to=-
@@ -4485,14 +4490,15 @@ print_state() {
 # Prints what Pacemaker would do, as `simulate` does, after the command $@ has edited a copy of the
 # CIB. Fails if that is unknown.
 simulate_after() {
-    local copy=$dir/cib.xml status=1
+    local copy=$dir/cib.xml spare status=1
     if ! cib_copy "$copy"; then # perhaps for lack of room
         remove_files "$copy"
-        copy=$(call mktemp /dev/shm/kvmha-cib.XXXXXX) || return
+        spare=$(call mktemp --directory /dev/shm/kvmha-cib.XXXXXX) || return
+        copy=$spare/cib.xml
         if ! cib_copy "$copy"; then remove_files "$copy"; fi
     fi
     if [[ -s $copy ]] && CIB_file=$copy "$@" > /dev/null && simulate "$copy"; then status=0; fi
-    remove_files "$copy"
+    call rm -rf "${spare:-$copy}"
     return $status
 }
 """
