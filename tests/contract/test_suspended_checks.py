@@ -50,8 +50,9 @@ def test_the_support_report_has_attributes_and_markers_but_no_cib(site, tmp_path
     monkeypatch.setattr(system_agents, "RUN", str(tmp_path))
     files.write(tmp_path / "vms/db1.migrating", "7\nno route\n8\n")
     files.write(tmp_path / "vms/db1.cib", "password")
+    files.write(tmp_path / "host/lease-owners", b"db1".hex())  # could not be made anonymous
     site.run("attrd_updater -p -n kvmha-storage -U 1,no-sbd; attrd_updater -n kvmha-lost-x -U 1")
     until(lambda: "  kvmha-lost-x: 1" in system_agents.report(site.here), "no attribute")
     lines = system_agents.report(site.here)
     assert {"  kvmha-storage: 1,no-sbd", "  vms/db1.migrating: 7 | no route | 8"} <= set(lines)
-    assert "password" not in "".join(lines)
+    assert "password" not in "".join(lines) and b"db1".hex() not in "".join(lines)

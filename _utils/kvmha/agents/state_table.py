@@ -127,7 +127,7 @@ ENTRIES = (
           _WATCHER, _VM, "its recovery, or the sickness of all others", _AGAIN),
     Entry("file", "host/no-serial-logs", "virtlogd does not respond",
           _WATCHER, _VM, "its answer", _AGAIN),
-    Entry("file", "host/lease-owners", "QEMU processes that may be older than virtlockd",
+    Entry("scratch", "host/lease-owners", "QEMU processes that may be older than virtlockd",
           _WATCHER, _WATCHER, "their end", "a lease may outlast its VM until virtlockd restarts"),
     Entry("scratch", "notifications/FOLDER/ID", "messages while the system disk takes none",
           _WATCHER, _WATCHER, "their delivery", "these messages are lost"),
