@@ -1754,7 +1754,7 @@ while true; do
         enter holding "the token timeout is $long_token ms"
         raise_token
     elif [[ ${map[$NORMAL]} ]]; then
-        enter lowering "the announced time is over"
+        enter lowering "the announcement has ended"
         lower_token
     else
         enter ended "the token timeout is normal"

@@ -77,7 +77,7 @@ def _begin(job: Job, seconds: int) -> Work:
     return Work(
         [Step(plan, begin, if_failed="Do not begin the work: not all hosts are protected.")],
         confirm=job.cluster.cluster.name,
-        effect=f"delays failovers for {minutes}",
+        effect=f"slows failovers during the next {minutes}",
         notes=[_LIMITS],
         closing=lambda: [_LIMITS, "this ends by itself, or with end=True"],
     )
