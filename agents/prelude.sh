@@ -200,7 +200,7 @@ simulate() {
         crm_simulate --output-as=xml --run --xml-file "$@" 2> /dev/null)
     status=$?
     call rm -rf "$CIB_shadow_dir"
-    if ((status)); then return $status; fi
+    if ((status)); then return 1; fi
     for line in $plan; do
         if [[ $line != *'<rsc_action '* || $line == *' blocked="true"'* ]]; then continue; fi
         from=- to=-
