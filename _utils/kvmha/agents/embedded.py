@@ -1798,7 +1798,7 @@ end_users() { # volume
     done
 }
 
-# LVM is slow while a path is dead, and would begin anew: it gets all the time that is left.
+# LVM is slow while a path is dead, and would begin again: it gets all the time that is left.
 deactivate_volumes() {
     local line volume IFS=$'\n' active='vg_lock_type=dlm && lv_active_locally=1'
     if ! capture within "$action_timeout" lvs --noheadings -o lv_path -S "$active"; then
