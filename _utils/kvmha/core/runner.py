@@ -62,6 +62,7 @@ class Runner:
         timeout: float = 60.0,
         env: Mapping[str, str] | None = None,
         descriptors: Sequence[int] = (),
+        prepare: Callable[[], None] | None = None,
         hint: str = "",
     ) -> Result:
         """Run ``argv`` and return its Result.
@@ -70,7 +71,8 @@ class Runner:
         its standard input: the place for secrets, which never go into ``argv``. ``timeout``
         is in seconds. The locale is C. The program gets our open files ``descriptors``, by the same
         numbers. Raises CommandFailed for any other exit code, for a time-out and for a missing
-        program (exit code 127, ``hint`` saying what to do).
+        program (exit code 127, ``hint`` saying what to do). The fork calls ``prepare`` before it
+        becomes the program; that must take no lock, which another thread may have held.
         """
         self.started += 1
         program_started()
@@ -86,6 +88,7 @@ class Runner:
                 errors="replace",
                 env=environment,
                 pass_fds=descriptors,
+                preexec_fn=prepare,  # noqa: PLW1509 - it takes no lock
             )
         except FileNotFoundError:
             raise CommandFailed(
@@ -128,6 +131,7 @@ class Runner:
         timeout: float,
         memory: int = 0,
         descriptors: Sequence[int] = (),
+        prepare: Callable[[], None] | None = None,
         hint: str = "",
     ) -> None:
         """Run ``argv`` and hand what it prints to ``on_output`` while it prints it.
@@ -137,7 +141,7 @@ class Runner:
 
         It ends with this process, however that ends: nothing goes on to write what the next
         run begins again. ``memory`` is the most that it may map, in bytes; 0 is no limit. It gets
-        our open files ``descriptors``, by the same numbers. Errors are those of ``run``.
+        our open files ``descriptors``, by the same numbers. For the rest, see ``run``.
         """
         self.started += 1
         program_started()
@@ -153,6 +157,7 @@ class Runner:
                     stderr=errors,
                     env=_host_environment(),
                     pass_fds=descriptors,
+                    preexec_fn=prepare,  # noqa: PLW1509 - it takes no lock
                 )
             except FileNotFoundError:
                 raise CommandFailed(

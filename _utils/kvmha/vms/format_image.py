@@ -21,6 +21,10 @@ _EXTERNAL_DATA, _SUBCLUSTERS = 1 << 2, 1 << 4  # of qcow2's incompatible feature
 _OFFSET, _COMPRESSED, _ZEROS = (1 << 56) - SECTOR, 1 << 62, 1  # in an entry of its tables
 _LAYOUT = struct.Struct(">4xI12xIQ4xIQ24xQ")
 _CLUSTER_BITS, _MOST_TABLES = range(9, 22), 1 << 22
+_NAMES = struct.Struct(">4xIQI52xQ8xQ4xI")
+_BITMAPS = 1  # of its autoclear features
+_BACKING_FORMAT, _MOST_EXTENSIONS = 0xE2792ACA, 64
+_VERSION_2_LENGTH, _LONGEST_NAME, _LARGEST_CLUSTER = 72, 1023, 1 << _CLUSTER_BITS[-1]
 # Offset and first bytes of the other formats that QEMU reads.
 _FOREIGN = {
     "vmdk": ((0, b"KDMV"), (0, b"COWD"), (0, b"# Disk DescriptorFile")),
@@ -46,6 +50,16 @@ class Image:
     refers: str = ""
 
 
+@dataclass(frozen=True)
+class Header:
+    """The claims of a qcow2 header. ``backing`` is a file's name, or empty."""
+
+    backing: str = ""
+    backing_format: str = ""
+    has_data_file: bool = False
+    has_bitmaps: bool = False
+
+
 def identify(head: bytes, length: int) -> Image:
     """Return what an image is that begins with ``head`` and is ``length`` bytes long.
 
@@ -66,6 +80,37 @@ def _reference(head: bytes, version: int) -> str:
         return "a backing file"
     features = int.from_bytes(head[72:80], "big") if version > 2 else 0
     return "an external data file" if features & _EXTERNAL_DATA else ""
+
+
+def qcow2_header(read: Read) -> Header:
+    """Return the header of a qcow2 file."""
+    head = read(0, _NAMES.size).ljust(_NAMES.size, b"\0")
+    version, name_at, name_length, features, autoclear, length = _NAMES.unpack(head)
+    if version < 3:
+        features, autoclear, length = 0, 0, _VERSION_2_LENGTH
+    name_at = min(name_at, _LARGEST_CLUSTER)
+    return Header(
+        _name(read, name_at, name_length) if name_at else "",
+        _backing_format(read, length, name_at),
+        has_data_file=bool(features & _EXTERNAL_DATA),
+        has_bitmaps=bool(autoclear & _BITMAPS),
+    )
+
+
+def _backing_format(read: Read, at: int, end: int) -> str:
+    """Search the header's extensions, which lie between ``at`` and ``end``."""
+    for _ in range(_MOST_EXTENSIONS):
+        kind, length = struct.unpack(">II", (read(at, 8) if at < end else b"").ljust(8, b"\0"))
+        if not kind:
+            break
+        if kind == _BACKING_FORMAT:
+            return _name(read, at + 8, length)
+        at += 8 + length + -length % 8
+    return ""
+
+
+def _name(read: Read, at: int, length: int) -> str:
+    return read(at, min(length, _LONGEST_NAME)).partition(b"\0")[0].decode(errors="replace")
 
 
 def is_whole_qcow2(read: Read, length: int) -> bool:
