@@ -164,6 +164,7 @@ def _enlarge(lab: Lab, mebibytes: int) -> None:
         node.run("sync")  # its minion's new key
         lab.off(node.name)
     files.resize(lab.paths.disk("vmstore"), mebibytes << 20)
+    files.write(lab.paths.grown("vmstore"), "")
     for node in lab.nodes:
         lab.on(node.name)
     lab.wait_minions()

@@ -293,6 +293,12 @@ class Lab:
         """End :meth:`disk_fail` and :meth:`disk_hang`; I/O that waited is then done."""
         self._switch_disk(node, disk, failed=False)
 
+    def disk_grow(self, node: str, disk: str) -> None:
+        """Enlarge a disk of ``recipe.HIDDEN_MIB``: for ``node`` now, for others when they boot."""
+        _check_disk(disk)
+        files.write(self.paths.grown(disk), "")
+        self.node(node).run(["lab-disk", "grow", disk])
+
     def san_path_fail(self) -> None:
         """Make the second portal of the iSCSI target silent, until :meth:`san_path_heal`."""
         self.ask("san_path", up=False)

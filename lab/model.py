@@ -114,6 +114,10 @@ class Paths:
         """Return the file behind a shared disk."""
         return self.root / f"{name}.img"
 
+    def grown(self, name: str) -> Path:
+        """Return the file that exists once a shared disk has been enlarged."""
+        return self.root / f"{name}.grown"
+
     def cow(self, node: str) -> Path:
         """Return the file with what ``node`` wrote to its root disk."""
         return self.root / f"{node}.cow"

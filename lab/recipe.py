@@ -166,6 +166,9 @@ SHARED_DISKS = {
     "sbd": 16, "vmstore": 1024, "lvm": 1024, "sbd2": 16, "sbd3": 16, "gfs": 1024, "raw": 64,
     "spare": 64,
 }  # fmt: skip
+# A node cannot read a disk's size again. So these files are longer, and nodes hide the rest
+# until ``Lab.disk_grow``.
+HIDDEN_MIB = {"vmstore": 1536, "gfs": 1536}
 NAS_MIB = 4096
 
 # Program -> Debian package that brings it.

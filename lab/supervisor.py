@@ -170,6 +170,9 @@ class Supervisor:
         ]  # fmt: skip
         if self.name == NAS:
             argv.append("lab.nas")
+        for name, mebibytes in recipe.HIDDEN_MIB.items():
+            if not paths.grown(name).exists():
+                argv.append(f"lab.hidden={name}:{mebibytes}")
         if self.failed_disks:
             argv.append(f"lab.failed={','.join(sorted(self.failed_disks))}")
         return argv
@@ -192,4 +195,4 @@ def create_disks(spec: LabSpec) -> None:
     sizes = recipe.SHARED_DISKS | ({NAS: recipe.NAS_MIB} if spec.nas else {})
     for name, mebibytes in sizes.items():
         with files.opened(spec.paths.disk(name), "create") as disk:
-            disk.truncate(mebibytes * 1024 * 1024)
+            disk.truncate((mebibytes + recipe.HIDDEN_MIB.get(name, 0)) * 1024 * 1024)

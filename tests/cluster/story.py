@@ -107,8 +107,8 @@ class Story:
 
     def blank(self, disk: str) -> None:
         """Write zeros over a shared disk, and let no node keep a page of what was there."""
-        size = self.lab.paths.disk(disk).stat().st_size >> 20
         device = f"/dev/disk/by-id/scsi-lab-{disk}"
+        size = int(self.nodes[0].run(["blockdev", "--getsize64", device]).stdout) >> 20
         self.nodes[0].run(
             f"dd if=/dev/zero of={device} bs=1M count={size} oflag=direct status=none"
         )
