@@ -185,10 +185,13 @@ def test_another_lock_manager_is_not_ours_to_take_back(example, changed):
     assert planned(spec, Observed(qemu_conf='lock_manager = "sanlock"\n')).text() == ""
 
 
-def test_locks_come_before_the_vms_or_at_the_price_of_their_restart(example, changed):
-    spec = load(changed(example("lab"), {"libvirt": {"locking": "virtlockd"}}))
-    assert planned(spec, Observed(virtlockd=True)).disruption is Disruption.RELOAD
-    plan = planned(spec, Observed(virtlockd=True, running=("web1",)))
+def test_running_vms_get_leases_at_once_but_lose_them_only_at_a_restart(example, changed):
+    on, off = (
+        load(changed(example("lab"), {"libvirt": {"locking": it}})) for it in ("virtlockd", "none")
+    )
+    plan = planned(on, Observed(virtlockd=True, running=("web1",)))
+    assert (plan.disruption, plan.pending) == (Disruption.RELOAD, ())
+    plan = planned(off, Observed(qemu_conf='lock_manager = "lockd"\n', running=("web1",)))
     assert plan.disruption is Disruption.RESOURCE_RESTART
     assert "VMs on this node (web1) keep their current locking" in plan.text()
 

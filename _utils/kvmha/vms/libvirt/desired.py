@@ -105,8 +105,8 @@ def drop_ins(spec: ClusterSpec, service: str) -> dict[str, str | None]:
 def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") -> Plan:
     """Return what has to change on the node of ``minion``, whose libvirt daemon is ``service``.
 
-    A restart of the daemon leaves running domains alone, so it counts as a reload. A change of
-    the lock manager reaches a domain only when it next starts.
+    A restart of the daemon leaves running domains alone, so it counts as a reload. The watcher
+    gives them their first leases; any other change of locking reaches them at their next start.
     """
     changes = _conf_changes(spec, minion, observed)
     for path, new in drop_ins(spec, service).items():
@@ -132,7 +132,7 @@ def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") 
     ]
     notes += _lock_notes(spec, changes, observed)
     base = fingerprint(observed)
-    pending = sorted(ours & set(observed.running)) if any(map(_is_locking, changes)) else ()
+    pending = sorted(ours & set(observed.running)) if any(map(_needs_start, changes)) else ()
     return Plan(tuple(changes), base, tuple(notes), pending=tuple(pending))
 
 
@@ -154,6 +154,8 @@ def _conf_changes(spec: ClusterSpec, minion: str, observed: Observed) -> list[Ch
     changes = format_conf.diff(text, _with_locking_off(spec, minion, text))
     lockd = _lockd_for_now(spec, observed)
     changes += format_conf.diff(observed.lockd_conf or "", lockd, "qemu-lockd.conf")
+    if spec.lockspace is not None and format_conf.parse(text).get("lock_manager", "nop") == "nop":
+        return changes
     return [
         replace(change, disruption=Disruption.RESOURCE_RESTART)
         if _is_locking(change) and observed.running
@@ -181,13 +183,17 @@ def _is_locking(change: Change) -> bool:
     )
 
 
+def _needs_start(change: Change) -> bool:
+    return _is_locking(change) and change.disruption is Disruption.RESOURCE_RESTART
+
+
 def _lock_notes(spec: ClusterSpec, changes: Sequence[Change], observed: Observed) -> list[str]:
     if spec.libvirt.locking == "auto" and uses_virtlockd(observed.qemu_conf or ""):
         return [
             "this node keeps its disk leases, but a new node would get none: set libvirt.locking "
             "to virtlockd, or to none to switch them off"
         ]
-    if not observed.running or not any(map(_is_locking, changes)):
+    if not any(map(_needs_start, changes)):
         return []
     names = ", ".join(observed.running)
     return [
