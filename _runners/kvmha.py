@@ -19,7 +19,7 @@ from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_salt_run import answer_of, master_of, with_file
+from kvmha.jobs.system_salt_run import answer_of, master_of, view, with_file
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import exit_status, is_for_people, only, own_path, typed
@@ -193,42 +193,49 @@ def adopt(
 
 @typed
 def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
-    name: str,
+    name: str = "",
     live: bool = False,
     confirm: str = "",
     test: bool = False,
     minion: str = "",
     allow: str | dict[str, Any] = "resource_restart",
+    filesystem: str = "",
     **more: Any,
 ) -> dict[str, Any]:
-    """Put an existing libvirt VM under cluster control, without copying its disks.
+    """Put an existing libvirt VM under cluster control, and copy its local disks.
 
     All obstacles are reported first. The VM is shut down within its ``stop_timeout``, never by
     force, and the cluster starts it. If several nodes have the VM, select one with
     ``from=NODE``.
 
-    :param str name: Name of the libvirt domain.
+    :param str name: Name of the libvirt domain. Default: only list all VMs outside the cluster,
+        with their obstacles.
     :param bool live: Keep the VM running. Default: False.
     :param str confirm: The VM's name. Required to make changes.
     :param bool test: Only show the steps and the VM's pillar entry. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param allow: Permitted disruption, as in ``kvmha.deploy``. Default: ``resource_restart``.
+    :param str filesystem: Filesystem for the copies. Default: the first.
 
     CLI Example:
 
     .. code-block:: bash
 
+        salt-run kvmha.adopt_vm test=True
         salt-run kvmha.adopt_vm web9 from=ha-host1 test=True
         salt-run kvmha.adopt_vm web9 live=True confirm=web9
     """
+    from kvmha.adoption import system_master_survey as survey
     from kvmha.adoption import system_salt_vm
 
-    options: dict[str, Any] = {
-        "node": str(only(more, "from")),
-        "live": live,
-        "confirm": confirm,
-        "test": test,
-    }
+    options: dict[str, Any] = {"node": str(only(more, "from")), "filesystem": filesystem}
+    if not name and confirm:
+        hint = f"salt-run kvmha.adopt_vm {confirm} test=True"
+        return exit_status(__context__, False) | {"problems": [f"no VM was named (hint: {hint})"]}
+    if not name:
+        shown = (survey.listing, survey.text)
+        return view(__opts__, __context__, "adopt_vm", shown, minion, **options)
+    options |= {"live": live, "confirm": confirm, "test": test}
     state = answer_of(
         __opts__, system_salt_vm.as_state, None, minion, vm=name, allow=allow, **options
     )

@@ -24,7 +24,7 @@ def adopted(
     confirm: str = "",
     allow: str = "resource_restart",
 ) -> dict[str, Any]:
-    """Ensure that the cluster manages an existing libvirt VM, leaving its disks in place.
+    """Ensure that the cluster manages an existing libvirt VM, and copy its local disks.
 
     The VM is shut down first unless ``live`` is set.
 

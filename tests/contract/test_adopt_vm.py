@@ -5,7 +5,11 @@ from __future__ import annotations
 import pytest
 from salt.exceptions import CommandExecutionError
 
+from kvmha.adoption import system_master_survey as survey
 from kvmha.adoption import system_master_vm as adopt
+from kvmha.adoption.system_node_steps import take
+from kvmha.calls.system_node_calls import request
+from kvmha.compat.system_salt_master import adoption_plan
 from kvmha.core.wait import eventually
 from lab import guest
 from tests.contract import two_libvirts
@@ -81,13 +85,15 @@ def addresses(plan) -> list[str]:
 
 
 def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
-    define("stays1")
+    disk = cluster.folder / "stays1.raw"
+    define("stays1", str(disk))
+    cluster.run("crm_attribute --name stonith-timeout --update 99s")  # not the pillar's
     cluster.run(f"{VIRSH} start stays1")
     before, process = state_of(cluster), process_of(cluster, "stays1")
 
     preview = cluster.states(test=True)["kvmha_adopt.adopted"]("stays1", live=True)
     assert preview["result"] is None, preview["comment"]
-    assert len(preview["changes"]) == 4
+    assert len(preview["changes"]) == 5
     refused = cluster.states()["kvmha_adopt.adopted"]("stays1", live=True)
     assert refused["result"] is False
     assert "with confirm=stays1" in refused["comment"]
@@ -95,9 +101,14 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
 
     master = cluster.master()
     done = master.call(adopt.apply, vm="stays1", live=True, confirm="stays1")
-    assert addresses(done) == ["xml", "resource", "definition", "managed"]
+    assert addresses(done) == ["copy[hda]", "xml", "resource", "definition", "managed"]
     assert is_adopted(cluster, "stays1")
     assert process_of(cluster, "stays1") == process
+    copy = f"{cluster.store}/stays1/hda.qcow2"
+    assert copy in cluster.run(f"{VIRSH} domblklist stays1")
+    assert copy in cluster.run(f"cat {cluster.store}/stays1/stays1.xml")
+    assert f"the original of hda is kept as {disk}.before-kvmha" in done["notes"]
+    assert cluster.run("crm_attribute --name stonith-timeout --query --quiet") == "99s\n"
     assert addresses(master.call(adopt.apply, vm="stays1", test=True)) == []
 
 
@@ -106,13 +117,11 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
     define("moves1")
     cluster.run(f"{VIRSH} start moves1")
     master, minion = cluster.master(), cluster.minions["ha-host1"]
-    left = []
-    for step in ("shut_down", "write_xml", "undefine", "add_resource"):
+    item, left = master.call(adoption_plan, vm="moves1")["snippet"], []
+    for step in ("shutdown", "xml", "definition", "resource"):
         left.append(addresses(master.call(adopt.apply, vm="moves1", test=True)))
-        minion.last = f"adoption.system_node_vm.{step}"
-        with pytest.raises(KeyboardInterrupt):
-            master.call(adopt.apply, vm="moves1", confirm="moves1")
-    minion.last = ""
+        entry, call = request(take, "moves1", item, [step], live=False)
+        minion[entry](**call, confirm="alpha")
     assert left == [
         ["shutdown", "xml", "definition", "resource"],
         ["xml", "definition", "resource"],
@@ -128,19 +137,25 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
 def test_all_that_is_in_the_way_is_told_and_nothing_is_touched(cluster, define):
     disk = cluster.folder / "local.raw"
     card = '<interface type="bridge"><source bridge="br9"/></interface>'
-    define("local1", str(disk), card, hosts=two_libvirts.HOSTS)
-    cluster.run("crm_attribute --name stonith-timeout --update 99s")
+    ids = '<vendor id="0x1050"/><product id="0x0407"/>'
+    dongle = f'<hostdev mode="subsystem" type="usb"><source>{ids}</source></hostdev>'
+    cd = '<disk type="file" device="cdrom"><source file="/root/a.iso"/><target dev="hdc"/></disk>'
+    define("local1", str(disk), card + dongle + cd, hosts=two_libvirts.HOSTS)
     before = state_of(cluster)
     with pytest.raises(CommandExecutionError) as refused:
         cluster.master().call(adopt.apply, vm="local1", node="ha-host1", confirm="local1")
+    listed = survey.text(cluster.master().call(survey.listing, node="ha-host1"))
+    assert listed.startswith("local1: shut off on ha-host1, 1MiB to copy")
+    assert "stays1" not in listed
     for reason in (
         "local1 is defined on ha-host2 too (hint: on that node, shut it down and run"
         " virsh undefine --keep-nvram local1",
-        f"{disk} is not on shared storage (hint: move it to {cluster.store}/",
-        "bridge br9 is missing on ha-host1, ha-host2 (hint: create it there)",
-        "the cluster differs from the pillar: ~ cib:property/stonith-timeout: 99s -> 71s",
+        "/root/a.iso is not on shared storage (hint: virsh change-media local1 hdc --eject",
+        "ha-host1, ha-host2: there is no active bridge br9",
+        "ha-host1, ha-host2: the USB device 1050:0407 is missing",
     ):
         assert reason in str(refused.value)
+        assert reason in listed
     assert state_of(cluster) == before
 
 

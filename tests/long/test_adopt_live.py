@@ -110,20 +110,3 @@ def test_a_vm_is_adopted_and_counts_on(story, vm):
     again = adopt(story, *words, f"confirm={vm}")
     assert (again["result"], again["changes"]) == (True, {}), again["comment"]
     assert f"{vm} is adopted" in again["comment"]
-
-
-def test_a_vm_on_a_local_disk_is_refused_and_left_alone(story):
-    node = story.lab.node(HOST)
-    disk = "/srv/local/disk0.raw"
-    text = DOMAIN.format(vm="local1", image="db1/disk0.raw").replace("virsh start local1", "")
-    text = text.replace('file="/srv/vmstore/local1/disk0.raw"', f'file="{disk}"')
-    node.run(f"mkdir -p /srv/local\n{text}\ncp /srv/vmstore/local1/disk0.raw {disk}")
-    try:
-        before = node.run("virsh dumpxml local1").stdout
-        ret = adopt(story, "local1", "confirm=local1")
-        assert ret["result"] is False
-        assert "/srv/local/disk0.raw is not on shared storage" in ret["comment"]
-        assert "hint: move it to /srv/vmstore/" in ret["comment"]
-        assert node.run("virsh dumpxml local1").stdout == before
-    finally:
-        node.run("virsh undefine local1; rm -rf /srv/vmstore/local1 /srv/local", check=False)

@@ -42,6 +42,7 @@ _MIGRATING = Site(pillars.all_migrating())
 _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _POWER_CUTS = Site(pillars.two_linux_guests())
+_AGEING = Site(pillars.on_both_filesystems(2), nodes=2, mem="1536M", bmc=True, iscsi=True)
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
 _OF_AGENTS = (
@@ -98,6 +99,8 @@ FURTHER = (
     # Its commands are those of crmsh 4, as on SLES 15.
     Piece("adoption-crmsh", "a cluster of crmsh is adopted", live(adopt_cluster=REST),
           replace(_TWO_HOSTS, release="bookworm")),
+    Piece("standalone", "guests on local disks are adopted while they write; power cuts",
+          live(standalone=REST), replace(_AGEING, pillar=pillars.without_vms(), deployed=False)),
     Piece("new-master", "a drill's preview; a new master takes over",
           live(drill_preview=REST, new_master=REST), Site(pillars.one_vm(), kernel="compiled")),
     Piece("notifications", "messages about a VM, storage and quorum", live(notifications=REST),

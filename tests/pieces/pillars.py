@@ -175,6 +175,11 @@ def on_both_filesystems(members: int) -> Pillar:
     return cluster(members, storage=storage, vms=vms, cib=_EAGER, validate={"failover": False})
 
 
+def without_vms() -> Pillar:
+    """Return two nodes with both filesystems, for VMs that are adopted."""
+    return {"kvmha": on_both_filesystems(2)["kvmha"] | {"vms": []}}
+
+
 def ready_for_sles_16() -> Pillar:
     """Return two nodes with the Linux guest on GFS2, and db1 on a shared volume."""
     group = {"name": "vg", "devices": [f"{DISK}lvm"], "access": "shared"}

@@ -1,116 +1,128 @@
-"""A node's steps in the adoption of a VM. ``item`` is the VM's entry for the pillar's ``vms``."""
+"""A node's view of the VMs that may be adopted."""
 
 from __future__ import annotations
 
-import copy
-import logging
+import shutil
 from collections.abc import Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
+from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core import files, secrets
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Plan
 from kvmha.host import system as host
-from kvmha.pillar import load, load_own
-from kvmha.pillar.document import files_beside, with_passwords
 from kvmha.resources import retries
 from kvmha.resources.domains import PAGE
 from kvmha.resources.system_domains import adopted
 from kvmha.resources.system_retries import status_and_limits
+from kvmha.storage import system_answers as answers
+from kvmha.storage.schema import Filesystem
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import system as adopt_system
-from kvmha.vms.domain import desired as domain_desired
+from kvmha.vms.adopt.copies import RECORD, in_use, switched
+from kvmha.vms.adopt.desired import Observed
+from kvmha.vms.adopt.system_copy import Transfer
+from kvmha.vms.adopt.system_originals import Originals
 from kvmha.vms.domain import format as domain
 from kvmha.vms.firmware import system as firmware
-
-log = logging.getLogger(__name__)
+from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.system_lock import refuse_busy
 
 
 @looks
-def observe(here: NodeContext, vm: str) -> adopt.Observed:
-    """Return the state of ``vm`` in this node's libvirt and in the cluster."""
+def observe(here: NodeContext, vm: str, filesystem: str = "") -> Observed:
+    """Return the state of ``vm`` in libvirt and in the cluster; copies go to ``filesystem``."""
     if "/" in vm:
         raise KvmhaError(f"{vm} is not a valid VM name", hint="see: virsh list --all")
     for other in (key for key, name in adopted(host.cib()).items() if name == vm):
         raise KvmhaError(f"{vm} is already in the cluster as {other}", hint=f"see {PAGE}")
-    observed, resource, placed = adopt_system.observe(here.runner, vm), "", {}
-    status = status_and_limits(here.runner)
-    for item in status.get("resources", ()):
-        if item["id"] == f"vm-{vm}":
-            resource = "managed" if item.get("managed", True) else "unmanaged"
-    for filesystem in here.cluster.storage.filesystems:
-        is_mounted = host.type_at(filesystem.mount) == filesystem.type
-        if is_mounted and (text := files.read(f"{filesystem.mount}/{vm}/{vm}.xml")):
-            placed[filesystem.name] = adopt.harmless(secrets.without_passwords(text))
-    hosts = tuple(retries.hosts(status, f"vm-{vm}"))
-    return replace(observed, placed=placed, resource=resource, hosts=hosts)
+    return _View(here, filesystem).of(vm)
 
 
 @looks
-def list_reachable(
-    here: NodeContext, paths: Sequence[str], bridges: Sequence[str], networks: Sequence[str]
-) -> adopt.Reach:
-    """Return those that exist here. Only places for disks and firmware are looked at."""
-    reach = adopt_system.reach(here.runner, here.cluster, paths, bridges, networks)
+def outside(here: NodeContext, filesystem: str = "") -> dict[str, Observed]:
+    """Return the same for each domain of this host that the cluster does not manage."""
+    if not shutil.which("virsh"):
+        return {}
+    view, foreign = _View(here, filesystem), set(adopted(host.cib()).values())
+    names = (it for it in Libvirt(here.runner).domains() if not it.startswith("proof@"))
+    return {vm: view.of(vm) for vm in names if vm not in foreign and not view.manages(vm)}
+
+
+@looks
+def list_reachable(here: NodeContext, paths: Sequence[str]) -> adopt.Reach:
+    """Return ``paths`` as they are here. Only places for disks and firmware are looked at."""
     packages = here.minion.platform.optional
-    return replace(reach, lacks={it: tuple(packages[it]) for it in firmware.missing_features()})
+    lacks = {it: tuple(packages[it]) for it in firmware.missing_features()}
+    return adopt.Reach(adopt_system.facts(here.runner, here.cluster, paths), lacks)
 
 
-@looks
-def other_changes(here: NodeContext, vm: str) -> Plan:
-    """Return Pacemaker's pending changes, except those of ``vm``."""
-    document: Any = copy.copy(here.minion.document)
-    document["vms"] = [item for item in document.get("vms") or () if item.get("name") != vm]
-    return Plan.from_dict(here.minion.salt["pacemaker.plan"](spec=document, part="vms"))
+class _View:
+    def __init__(self, here: NodeContext, filesystem: str) -> None:
+        self._here, self._filesystem = here, filesystem
+        self._originals = Originals(here.runner, here.cluster)
+        self._status: dict[str, Any] = status_and_limits(here.runner)
+        self._resources = {
+            item["id"]: "managed" if item.get("managed", True) else "unmanaged"
+            for item in self._status.get("resources", ())
+        }
+        filesystems = here.cluster.storage.filesystems
+        self._mounted = [it for it in filesystems if host.type_at(it.mount) == it.type]
+        for mounted in self._mounted:
+            answers.before_reading(here.cluster, mounted)
 
+    def manages(self, vm: str) -> bool:
+        is_here = self._here.node in retries.hosts(self._status, f"vm-{vm}")
+        return is_here and self._resources.get(f"vm-{vm}") == "managed"
 
-@acts
-def shut_down(minion: Minion, vm: str, timeout: float) -> None:
-    """Shut down ``vm`` within ``timeout`` seconds, and never force it off."""
-    adopt_system.shut_down(minion.runner, vm, timeout=timeout, on_progress=log.info)
+    def of(self, vm: str) -> Observed:
+        texts = {it.name: files.read(f"{it.mount}/{vm}/{vm}.xml") for it in self._mounted}
+        observed = replace(
+            adopt_system.observe(self._here.runner, vm),
+            placed={
+                name: adopt.harmless(secrets.without_passwords(text))
+                for name, text in texts.items()
+                if text
+            },
+            resource=self._resources.get(f"vm-{vm}", ""),
+            hosts=tuple(retries.hosts(self._status, f"vm-{vm}")),
+            has_leases=uses_virtlockd(files.read(QEMU_CONF) or ""),
+        )
+        if not observed.xml or (self.manages(vm) and not observed.persistent):
+            return observed
+        try:
+            return self._with_copies(vm, observed)
+        except KvmhaError as error:
+            return replace(observed, obstacles=(str(error),))
 
+    def _with_copies(self, vm: str, observed: Observed) -> Observed:
+        root = domain.parse(observed.xml)
+        folder = f"{self._home(vm, root).mount}/{vm}"
+        transfer = Transfer(self._here.runner, folder)
+        begun = record.copies if (record := transfer.begun()) else ()
+        current = domain.parse(observed.running) if observed.running else root
+        copies = tuple(self._originals.copies(current, folder))
+        try:
+            refuse_busy(folder)
+            obstacles = tuple(self._originals.obstacles(vm, copies, begun))
+        except KvmhaError as error:
+            obstacles = (str(error),)
+        if begun:
+            observed = replace(observed, xml=domain.render(switched(root, in_use(current, begun))))
+            if transfer.has_never_run():
+                observed = replace(observed, state=adopt.OFF[0], running="")
+        return replace(observed, copies=copies, is_unfinished=bool(begun), obstacles=obstacles)
 
-@acts
-def write_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> str:
-    """Write the domain XML, merged with ``item``, to the VM's filesystem; return its path."""
-    cluster = load(with_passwords(_with_item(here, item), here.minion.pillar))
-    vm_spec = domain_desired.find(cluster, vm)
-    path = domain_desired.xml_path(cluster, vm_spec)
-    root = domain.parse(adopt_system.xml(here.runner, vm, inactive=True, secrets=True))
-    files.write(path, domain.render(adopt.adopted_xml(cluster, vm_spec, root)), mode=0o600)
-    return path
-
-
-@acts
-def add_resource(
-    here: NodeContext, vm: str, item: dict[str, Any], *, live: bool
-) -> tuple[Plan, Plan]:
-    """Add the VM's resource, unmanaged if ``live``; return the changes made, and those left."""
-    whole = _with_item(here, item)
-    if live:
-        cib = whole["cib"] = dict(whole.get("cib") or {})
-        held = {"id": f"vm-{vm}", "meta": {"is-managed": "false"}}
-        cib["resources"] = [*(cib.get("resources") or ()), held]
-    done = here.minion.salt["pacemaker.apply"](spec=whole, part="vms", allow="resource_restart")
-    return Plan.from_dict(done), Plan.from_dict(done["left"])
-
-
-@acts
-def undefine(here: NodeContext, vm: str) -> None:
-    """Undefine ``vm``, which keeps running. Its UEFI variables and TPM move beside its new XML."""
-    adopt_system.release(here.runner, here.cluster, vm)
-
-
-@acts
-def manage_resource(minion: Minion, vm: str) -> None:
-    """Let the cluster manage the VM's resource."""
-    adopt_system.manage(minion.runner, f"vm-{vm}")
-
-
-def _with_item(here: NodeContext, item: dict[str, Any]) -> dict[str, Any]:
-    """Return the document with ``item``, whose paths are checked: anybody may have sent it."""
-    pillar = here.minion.pillar
-    adopt.refuse_elsewhere(load_own(pillar), files_beside({"vms": [item]}, pillar))
-    return adopt.with_vm(here.minion.document, item)[0]
+    def _home(self, vm: str, root: domain.Element) -> Filesystem:
+        """Return the filesystem for the copies; an interrupted run has chosen it already."""
+        spec, paths = self._here.cluster, [part.path for part in adopt.list_parts(root)]
+        every = spec.storage.filesystems
+        choices = (
+            *(it for it in self._mounted if Path(it.mount, vm, RECORD).exists()),
+            *(spec.filesystem_of(entry) for entry in spec.vms if entry.name == vm),
+            *(it for it in every if it.name == self._filesystem),
+            *(it for it in every for path in paths if path.startswith(f"{it.mount}/")),
+        )
+        return next(filter(None, choices), every[0])

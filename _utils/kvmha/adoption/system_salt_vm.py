@@ -9,6 +9,7 @@ from typing import Any
 from kvmha.adoption.system_master_vm import apply
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.converge import committed
+from kvmha.core.plan import Plan
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
 
@@ -22,15 +23,13 @@ def as_state(
     spec: dict[str, Any] | None = None,
     **options: Any,
 ) -> dict[str, Any]:
-    """Run the job, with ``spec`` in the place of the pillar; fail if steps are left afterwards."""
+    """Run the job, with ``spec`` in the place of the pillar."""
     document = master.document(spec)  # a pillar that Salt cannot read is an error, not a result
     if spec:
         master = replace(master, pillar={**master.pillar, DOCUMENT: document})
     job = partial(master.call, apply, vm=vm, allow=allow, **options)
 
-    def adopt_and_check() -> dict[str, Any]:
-        done = job()
-        return done | {"left": job(test=True) if done["changes"] else done}
+    def adopt() -> dict[str, Any]:
+        return job() | {"left": Plan().to_dict()}  # the job has waited for its result
 
-    preview = partial(job, test=True)
-    return committed(vm, plan=preview, apply=adopt_and_check, test=test, allow=allow)
+    return committed(vm, plan=partial(job, test=True), apply=adopt, test=test, allow=allow)

@@ -2,13 +2,22 @@
 
 from __future__ import annotations
 
+import copy
+import logging
+from pathlib import Path
 from typing import Any
 
 from kvmha.adoption import system, system_salt_differences
+from kvmha.adoption import system_node_steps as steps
 from kvmha.adoption import system_node_vm as node_vm
 from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts, minion_of
+from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
+from kvmha.vms.adopt import system as adopt_system
 from kvmha.vms.adopt.desired import PathFacts
+from kvmha.vms.libvirt.system_client import Libvirt
+
+log = logging.getLogger(__name__)
 
 
 def cluster(salt: Salt) -> Answer:
@@ -31,13 +40,23 @@ def observe(salt: Salt, vm: str, spec: Spec = None) -> Answer:
 
 def list_reachable(salt: Salt, paths: list[str], bridges: list[str], networks: list[str]) -> Answer:
     """Changes nothing. Example: ``list_reachable '[/srv/vmstore/web9/disk.raw]' '[br0]' '[]'``."""
-    reach = node_vm.list_reachable(context(salt), paths, bridges, networks)
-    return {**to_dict(reach), "paths": {path: _keys(it) for path, it in reach.paths.items()}}
+    here = context(salt)
+    reach, active = node_vm.list_reachable(here, paths), Libvirt(here.runner).active("network")
+    existing = {folder.parent.name for folder in Path("/sys/class/net").glob("*/bridge")}
+    return {
+        **to_dict(reach),
+        "paths": {path: _keys(it) for path, it in reach.paths.items()},
+        "bridges": [name for name in bridges if name in existing],
+        "networks": [name for name in networks if name in active],
+    }
 
 
 def other_changes(salt: Salt, vm: str, spec: Spec = None) -> Answer:
     """Changes nothing. Example: ``other_changes web9``."""
-    return node_vm.other_changes(context(salt, spec), vm).to_dict()
+    minion = context(salt, spec).minion
+    document: Any = copy.copy(minion.document)
+    document["vms"] = [item for item in document.get("vms") or () if item.get("name") != vm]
+    return Plan.from_dict(minion.salt["pacemaker.plan"](spec=document, part="vms")).to_dict()
 
 
 @disrupts("adds a cluster resource for {vm}", hits="vm")
@@ -45,34 +64,35 @@ def add_resource(
     salt: Salt, vm: str, item: dict[str, Any], live: bool = False, spec: Spec = None
 ) -> Answer:
     """Example: ``add_resource web9 '{name: web9, ...}' confirm=web9``."""
-    done, left = node_vm.add_resource(context(salt, spec), vm, item, live=live)
+    done, left = steps.add_resource(context(salt, spec), vm, item, live=live)
     return done.to_dict() | {"left": left.to_dict()}
 
 
 @disrupts("writes the XML of {vm} to its shared filesystem", hits="vm")
 def write_xml(salt: Salt, vm: str, item: dict[str, Any], spec: Spec = None) -> Answer:
     """Example: ``write_xml web9 '{name: web9, ...}' confirm=web9``."""
-    return {"written": node_vm.write_xml(context(salt, spec), vm, item)}
+    return {"written": steps.write_xml(context(salt, spec), vm, item)}
 
 
 @disrupts("shuts {vm} down", hits="vm")
 def shut_down(salt: Salt, vm: str, timeout: float) -> Answer:
     """Example: ``shut_down web9 180 confirm=web9``."""
-    node_vm.shut_down(minion_of(salt), vm, timeout)
+    adopt_system.shut_down(minion_of(salt).runner, vm, timeout=timeout, on_progress=log.info)
     return {"off": vm}
 
 
 @disrupts("undefines {vm} in libvirt on this node", hits="vm")
 def undefine(salt: Salt, vm: str) -> Answer:
     """Example: ``undefine web9 confirm=web9``."""
-    node_vm.undefine(context(salt), vm)
+    here = context(salt)
+    adopt_system.release(here.runner, here.cluster, vm)
     return {"released": vm}
 
 
 @disrupts("hands {vm} over to the cluster, which may stop or move it", hits="vm")
 def manage_resource(salt: Salt, vm: str) -> Answer:
     """Example: ``manage_resource web9 confirm=web9``."""
-    node_vm.manage_resource(minion_of(salt), vm)
+    adopt_system.manage(minion_of(salt).runner, f"vm-{vm}")
     return {"managed": vm}
 
 

@@ -20,13 +20,13 @@ from kvmha.jobs import system_health as health
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.observing.facts import failover_result
-from kvmha.observing.facts.aspects import BASIC, LOCAL, USUAL, Aspect, Failovers
+from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect, Failovers
 from kvmha.salt_adapter.system_salt_master import Master
 
 
 def adoption_plan(master: Master, vm: str, node: str = "", live: bool = False) -> dict[str, Any]:
     """Return the steps that adopt ``vm``, and as ``snippet`` its item for the pillar."""
-    job = Job.begin(master, f"the adoption of {vm}", test=True, node=node, needs=BASIC)
+    job = Job.begin(master, f"the adoption of {vm}", test=True, node=node, needs=adoption.NEEDS)
     case = adoption.case_of(job, vm, node, live=live)
     return case.todo.to_dict() | {"snippet": case.snippet}
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
+from kvmha.core.xml_text import text_of
 from kvmha.deployment import system_waiting
 from kvmha.host import platforms
 from kvmha.host import system_kernel as kernel
@@ -67,6 +69,29 @@ def without(pillar: _Data, grains: _Data, cluster: ClusterSpec, vms: Collection[
     if vms:
         cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name not in vms))
     return of_cluster(pillar, grains, cluster, "vms")
+
+
+def of_one_vm(pillar: _Data, grains: _Data, cluster: ClusterSpec, vm: str) -> DesiredCib:
+    """Return only the resources and constraints that ``vm`` adds or changes.
+
+    A task may write these without the cluster's lock, with a pillar that is hours old.
+    """
+    waiting = {*system_waiting.without_xml(Runner(), cluster)} - {vm}
+    whole, rest = (without(pillar, grains, cluster, vms) for vms in (waiting, {*waiting, vm}))
+    tree, others = copy.deepcopy(whole.tree), set(map(text_of, rest.tree.iterfind("*/*")))
+    for element in tree.findall("*/*"):
+        section = element.getparent()
+        if section.tag not in ("resources", "constraints") or text_of(element) in others:
+            section.remove(element)
+    leavers = {f"vm-{vm}": whole.leavers[f"vm-{vm}"]}
+    return DesiredCib(
+        tree,
+        types=whole.types,
+        owners=whole.owners,
+        by_memory=whole.by_memory,
+        secrets=whole.secrets,
+        leavers=leavers,
+    )
 
 
 def _types(mistakes: str) -> Typed:

@@ -11,6 +11,7 @@ from kvmha.adoption import system_master_vm as adopt
 from kvmha.adoption.system_salt_vm import as_state
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
+from kvmha.migration.offers import HostCpu
 from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.conftest import ROOT
 from tests.unit.master.standin_minions import StandinMinions
@@ -28,12 +29,16 @@ class Nodes(StandinMinions):
         self.vm = recorded["nodes"][HOST] | {"xml": (CASE / "domain.xml").read_text()}
         self.resource, self.placed = "", {}
         self.done: list[str] = []
-        self.last = ""
+        self.last, self.best_host = "", HOST
         self.busy = 0  # how many more times an earlier run is seen at work
 
     def node(self, name):
         self.busy -= name == HOST
-        return {"answered": True, "busy": ["kvmha_job.act"] if self.busy >= 0 else []}
+        return {
+            "answered": True,
+            "mounts": ["/srv/vmstore"],
+            "busy": ["kvmha_job.act"] if self.busy >= 0 else [],
+        }
 
     def answer(self, name, step, asked):
         if step == "observe":
@@ -44,29 +49,33 @@ class Nodes(StandinMinions):
             known = self.reach[name]["paths"]
             by_name = known | {view.get("stable"): view for view in known.values()}
             return self.reach[name] | {"paths": {path: by_name[path] for path in asked["paths"]}}
-        if step == "other_changes":
-            return Plan().to_dict()
-        assert name == HOST and asked["vm"] == "old1"
-        self.done.append(step)
-        getattr(self, step)(asked)
-        if step == self.last:
-            raise KeyboardInterrupt
-        return {"write_xml": "old1.xml", "add_resource": (Plan(), Plan())}.get(step)
+        if step == "offer":
+            fits = {vm: {"needs": it, "found": {}} for vm, it in asked["question"]["needs"].items()}
+            cpu = HostCpu((), (), "", ())
+            return {"memory": 0, "huge_pages": {}, "fits": fits, "cpus": {"kvm": cpu}}
+        if step == "plan_resource":
+            return Plan(placement={"vm-old1": ((), (self.best_host,))})
+        assert (step, name, asked["vm"]) == ("take", HOST, "old1")
+        for part in asked["steps"]:
+            self.done.append(part)
+            getattr(self, f"take_{part}")(asked)
+            if part == self.last:
+                raise KeyboardInterrupt
+        return []
 
-    def write_xml(self, _asked):
+    def take_xml(self, _asked):
         self.placed = {"vmstore": self.vm["xml"]}
 
-    def shut_down(self, asked):
-        assert asked["timeout"] > 0
+    def take_shutdown(self, _asked):
         self.vm |= {"state": "shut off"}
 
-    def add_resource(self, asked):
+    def take_resource(self, asked):
         self.resource = "unmanaged" if asked["live"] else "managed"
 
-    def undefine(self, _asked):
+    def take_definition(self, _asked):
         self.vm = {}
 
-    def manage_resource(self, _asked):
+    def take_managed(self, _asked):
         self.resource = "managed"
 
 
@@ -83,8 +92,8 @@ def master(nodes, make_master, example):
 @pytest.mark.parametrize(
     ("live", "steps"),
     [
-        (True, ["write_xml", "add_resource", "undefine", "manage_resource"]),
-        (False, ["shut_down", "write_xml", "undefine", "add_resource"]),
+        (True, ["xml", "resource", "definition", "managed"]),
+        (False, ["shutdown", "xml", "definition", "resource"]),
     ],
 )
 def test_steps_are_taken_once_and_in_order(master, nodes, live, steps):
@@ -93,7 +102,7 @@ def test_steps_are_taken_once_and_in_order(master, nodes, live, steps):
     assert adopt.apply(master, "old1", live=live, test=True)["changes"] == []
 
 
-@pytest.mark.parametrize("last", ["shut_down", "write_xml", "undefine", "add_resource"])
+@pytest.mark.parametrize("last", ["shutdown", "xml", "definition", "resource"])
 def test_a_run_that_was_cut_short_is_continued(master, nodes, last):
     nodes.last = last
     with pytest.raises(KeyboardInterrupt):
@@ -101,7 +110,7 @@ def test_a_run_that_was_cut_short_is_continued(master, nodes, last):
     nodes.last = ""
     adopt.apply(master, "old1", confirm="old1")
     assert nodes.resource == "managed" and nodes.vm == {}
-    assert nodes.done.count("shut_down") == nodes.done.count("add_resource") == 1
+    assert nodes.done.count("shutdown") == nodes.done.count("resource") == 1
 
 
 def test_the_work_of_a_killed_run_is_waited_for(master, nodes, monkeypatch):
@@ -116,6 +125,13 @@ def test_a_shutdown_needs_the_permission_that_the_hint_gives(master, nodes):
     allow = "allow='{resource_restart: [old1]}'"
     assert f"salt-run kvmha.adopt_vm old1 from={HOST} confirm=old1 {allow}" in refused["comment"]
     assert refused["result"] is False and nodes.done == []
+
+
+def test_a_live_adoption_is_refused_if_pacemaker_would_move_the_vm(master, nodes):
+    nodes.best_host = "ha-host2"
+    with pytest.raises(Refused, match=f"would not leave it on {HOST}"):
+        adopt.apply(master, "old1", live=True, confirm="old1")
+    assert nodes.done == []
 
 
 def test_a_state_may_bring_the_document(nodes, make_master, example):

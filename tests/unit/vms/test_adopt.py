@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from kvmha.adoption.verdict import Candidate, judge
 from kvmha.core import serialize
 from kvmha.pillar import load
 from kvmha.vms.adopt import desired as adopt
@@ -18,35 +19,54 @@ from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/adopt").iterdir())
 HOST = "ha-host1"
+LIVE = ROOT / "tests/cases/adopt/running_goes_on_live"
+XML = (LIVE / "domain.xml").read_text()
 
 
-def told(case: Path, pillar) -> str:
+def told(case: Path, pillar, **here) -> str:
     """Return what an adoption says: refusals, or the plan with its snippet for the pillar."""
     recorded = yaml.safe_load((case / "seen.yaml").read_text())
     reach = serialize.load(dict[str, adopt.Reach], recorded["reach"])
-    nodes = {
-        node: adopt.Observed(**{**answer, "hosts": tuple(answer.get("hosts", ()))})
-        for node, answer in recorded["nodes"].items()
-    }
-    root = domain.parse((case / "domain.xml").read_text())
-    spec = load(pillar)
-    item = adopt.snippet(spec, "old1", root, HOST, reach[HOST].paths)
-    refused = adopt.in_the_way("old1", nodes, HOST, live=recorded["live"])
-    refused += adopt.check(spec, root, reach)
-    if not refused:
-        spec = load(pillar | {"vms": [*pillar["vms"], item]})
-        vm = build.find(spec, "old1")
-        refused += adopt.added_disks(spec, vm, root)
-    if refused:
-        return "\n".join(["refused:", *refused]) + "\n"
-    notes = adopt.notes(spec, vm, root, live=recorded["live"])
-    notes.append(f"for the pillar, under vms: {item}")
-    return adopt.plan(spec, vm, HOST, nodes[HOST], notes, live=recorded["live"]).text() + "\n"
+    xml = (case / "domain.xml").read_text()
+    own = recorded["nodes"][HOST]
+    own |= {"xml": xml, "placed": {"vmstore": xml} if own.get("placed") else {}, **here}
+    nodes = serialize.load(dict[str, adopt.Observed], recorded["nodes"])
+    verdict = judge(
+        pillar, load(pillar), Candidate("old1", HOST, nodes, reach), live=recorded["live"]
+    )
+    if isinstance(verdict, adopt.Case):
+        return verdict.todo.text() + "\n"
+    return "\n".join(["refused:", *verdict]) + "\n"
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda path: path.name)
 def test_case_says(case, example):
     assert told(case, example("lab")) == (case / "told.txt").read_text()
+
+
+@pytest.mark.parametrize(
+    ("here", "reason"),
+    [
+        (
+            {"running": XML.replace("/srv/vmstore", "/data")},
+            "disk vda is /data/images/old1.qcow2 in the running VM",
+        ),
+        ({"running": XML.replace('"vdb"', '"vdc"')}, "disk vdb is missing in the running VM"),
+        ({"running": XML.replace("</devices>", "<hostdev/></devices>")}, "a passed-through device"),
+        ({"placed": {"vmstore": XML.replace("1111", "9999")}}, "the cluster has a VM old1 already"),
+        ({"resource": "managed", "hosts": ["ha-host2"]}, "the cluster has a VM old1 already"),
+    ],
+)
+def test_a_vm_that_a_failover_would_change_is_refused(example, here, reason):
+    assert not told(LIVE, example("lab"), running=XML).startswith("refused")
+    assert reason in told(LIVE, example("lab"), **here).partition("refused:")[2]
+
+
+def test_an_entry_with_other_disks_is_refused(example):
+    pillar = example("lab")
+    disks = [{"file": "disk0.qcow2", "size": "10GiB"}]
+    pillar["vms"].append({"name": "old1", "memory": "1GiB", "disks": disks})
+    assert "disk vda is /srv/vmstore/old1/disk0.qcow2 in the pillar" in told(LIVE, pillar)
 
 
 def test_after_an_adoption_the_pillar_wants_nothing_more(example):

@@ -8,6 +8,7 @@ from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
 from kvmha.pillar import load
 from kvmha.vms.adopt import desired as adopt
+from kvmha.vms.adopt import obstacles
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as documents
 from kvmha.vms.firmware import desired, desired_xml
@@ -121,8 +122,8 @@ def test_an_adoption_moves_libvirts_own_state_and_needs_the_packages_everywhere(
         (ROOT / "tests/cases/domain_export/rhel9_uefi_secure_boot/domain.xml").read_text()
     )
     lacks = {"ha-host1": {}, "ha-host2": {"tpm": ["swtpm", "swtpm-tools"]}}
-    reach = {node: adopt.Reach({}, (), (), missing) for node, missing in lacks.items()}
-    problems = adopt.check(load(example("lab")), root, reach)
+    reach = {node: adopt.Reach({}, missing) for node, missing in lacks.items()}
+    problems = obstacles.of_parts(load(example("lab")), root, reach)
     assert [line for line in problems if line.startswith(("nvram", "swtpm", "UEFI"))] == [
         "swtpm is missing on ha-host2 (hint: salt ha-host2 pkg.install pkgs='[swtpm, swtpm-tools]')"
     ]

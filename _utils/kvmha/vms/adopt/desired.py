@@ -1,6 +1,6 @@
-"""Taking a libvirt domain that stands under the cluster: what is in the way, and what is left.
+"""The adoption of a libvirt domain: its entry for the pillar, and the steps that are left.
 
-Each step is known by what it leaves behind, so that a run which was cut short is continued.
+Each step is known by its result, so that an interrupted run is continued. See ADR 90.
 """
 
 from __future__ import annotations
@@ -15,12 +15,17 @@ from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
+from kvmha.disks.sources import target_names
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.adopt import desired_firmware as adopt_firmware
+from kvmha.vms.adopt.copies import Copy
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import overlays
 from kvmha.vms.firmware import desired_xml as firmware
+from kvmha.vms.libvirt import migration_blockers
 from kvmha.vms.schema import Vm
+from kvmha.vms.schema_disks import Disk
 
 _VOLUME = re.compile(r"/dev/(?!disk/|mapper/|dm-)([^/]+/[^/]+)\Z")
 _SETTLED = ("/dev/disk/by-id/scsi-", "/dev/disk/by-id/wwn-", "/dev/disk/by-id/")
@@ -50,6 +55,8 @@ class Observed:
     ``state`` is virsh's word, empty where the node does not know the domain; ``persistent``
     tells whether it is defined there. ``resource`` is the state of the cluster's resource:
     ``managed``, ``unmanaged`` or, when there is none, empty; ``hosts`` is where that runs.
+    ``xml`` is that of the next start, and ``running`` that of the active domain. ``copies`` are
+    due, and with ``is_unfinished`` the end of earlier ones. Only this node can see ``obstacles``.
     """
 
     xml: str = ""
@@ -61,6 +68,11 @@ class Observed:
     placed: Mapping[str, str] = field(default_factory=dict)
     resource: str = ""
     hosts: tuple[str, ...] = ()
+    running: str = ""
+    copies: tuple[Copy, ...] = ()
+    is_unfinished: bool = False
+    obstacles: tuple[str, ...] = ()
+    has_leases: bool = False
 
     @property
     def runs(self) -> bool:
@@ -90,8 +102,6 @@ class Reach:
     """The parts of a domain that a node has; it ``lacks`` these packages for UEFI or a TPM."""
 
     paths: Mapping[str, PathFacts]
-    bridges: tuple[str, ...]
-    networks: tuple[str, ...]
     lacks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
@@ -115,7 +125,9 @@ def list_parts(root: Any) -> list[Part]:
         if source is not None:
             path = source.get("file") or source.get("dev") or ""
             kind = f"{disk.get('device', 'disk')} {where}"
-            parts.append(Part(kind, path or f"({disk.get('type')})", format=_format(disk)))
+            parts.append(
+                Part(kind, path or f"({disk.get('type')})", format=overlays.format_of(disk))
+            )
     if store := firmware.store_path(root):
         parts.append(Part("nvram", store))
     for tag in ("kernel", "initrd", "loader"):
@@ -144,16 +156,6 @@ def harmless(text: str) -> str:
     for graphics in root.iterfind("devices/graphics"):
         graphics.attrib.pop("passwd", None)
     return domain.render(root)
-
-
-def networks(root: Any) -> list[tuple[str, str]]:
-    """Return the bridges and networks of the domain ``root``, each as its kind and name."""
-    return [
-        (kind, source.get(kind, ""))
-        for source in root.iterfind("devices/interface/source")
-        for kind in ("bridge", "network")
-        if source.get(kind)
-    ]
 
 
 def snippet(
@@ -189,100 +191,58 @@ def snippet(
     return {key: value for key, value in item.items() if value not in ([], {})}
 
 
-def check(spec: ClusterSpec, root: Any, reach: Mapping[str, Reach]) -> list[str]:
-    """Return the reasons why the domain ``root`` cannot run on every node, with next steps."""
-    problems = adopt_firmware.problems(spec, root, {node: it.lacks for node, it in reach.items()})
-    for part in list_parts(root):
-        if part.role != "nvram" or not adopt_firmware.store_moves(spec, root):
-            problems += _unreachable(spec, part, reach)
-    for kind, name in networks(root):
-        lacking = [
-            node
-            for node, it in reach.items()
-            if name not in (it.bridges if kind == "bridge" else it.networks)
-        ]
-        if lacking:
-            problems.append(
-                f"{kind} {name} is missing on {', '.join(lacking)} (hint: create it there)"
-            )
-    return problems
-
-
-def added_disks(spec: ClusterSpec, vm: Vm, root: Any) -> list[str]:
-    """Return why the pillar's ``vm`` is not the domain ``root``: it has disks that this has not."""
-    existing = {_target(disk) for disk in root.iterfind("devices/disk")}
-    desired = {_target(disk) for disk in domain_desired.build(spec, vm).iterfind("devices/disk")}
-    return [
-        f"{vm.name} has no disk {name}, but the pillar would add one (hint: name the disks of "
-        "each bus consecutively, or adjust vms[].disks)"
-        for name in sorted(desired - existing)
-    ]
-
-
-def in_the_way(
-    name: str, observations: Mapping[str, Observed], host: str, *, live: bool
-) -> list[str]:
-    """Return what about the domain itself, on any node, speaks against taking it from ``host``."""
-    problems = []
-    for node, other in observations.items():
-        if node != host and (other.persistent or (other.runs and node not in other.hosts)):
-            state = "runs" if other.runs else "is defined"
-            problems.append(
-                f"{name} {state} on {node} too (hint: on that node, shut it down and run virsh "
-                f"undefine --keep-nvram {name})"
-            )
-    here = observations[host]
-    if here.saved:
-        problems.append(
-            f"{name} has a saved memory image on {host} (hint: virsh start {name}, or"
-            f" virsh managedsave-remove {name})"
-        )
-    if here.snapshots:
-        listed = ", ".join(here.snapshots)
-        problems.append(
-            f"{name} has libvirt snapshots on {host}: {listed} (hint: virsh snapshot-delete "
-            f"--metadata {name} NAME)"
-        )
-    if live and here.persistent and not here.runs:
-        problems.append(f"{name} is not running on {host} (hint: omit live=True)")
-    return problems
+def entry(
+    spec: ClusterSpec, root: Any, host: str, paths: Mapping[str, PathFacts]
+) -> dict[str, Any]:
+    """Return the ``snippet``, with the keys whose defaults would be wrong for this domain."""
+    item = snippet(spec, root.findtext("name"), root, host, paths)
+    disks, usual = item.get("disks", []), set()
+    targets = [overlays.target_of(it) for it in root.iterfind("devices/disk") if _is_disk(it)]
+    for disk, target in zip(disks, targets, strict=True):
+        names = target_names(Disk(size=1, bus=disk.get("bus", "virtio")))
+        if target != next(name for name in names if name not in usual):
+            disk["target"] = target
+        usual.add(target)
+    return item | ({"migrate": False} if _ties_to_host(root) else {})
 
 
 def plan(
     spec: ClusterSpec, vm: Vm, host: str, here: Observed, notes: Sequence[str], *, live: bool
 ) -> Plan:
     """Return the steps that are left to take ``vm`` from ``host`` under the cluster."""
-    xml = Change(Action.CREATE, f"adopt:{vm.name}:xml", None, domain_desired.xml_path(spec, vm))
-    gone = Change(
-        Action.DELETE, f"adopt:{vm.name}:definition", f"defined in libvirt on {host}", None
-    )
-    resource_text = f"vm-{vm.name}" + (
-        " (unmanaged until Pacemaker finds it running)" if live else ""
-    )
-    resource = Change(Action.CREATE, f"adopt:{vm.name}:resource", None, resource_text)
-    steps = []
+    at = f"adopt:{vm.name}"
+    steps = [Change(Action.UPDATE, f"{at}:copy[{it.target}]", it.old, it.new) for it in here.copies]
+    if here.is_unfinished and not steps:
+        steps.append(Change(Action.RUN, f"{at}:copy", None, "finish the switch to the copies"))
     if here.persistent and here.runs and not live:
-        limit = values.duration(vm.stop_timeout)
-        method = f"graceful shutdown on {host}, timeout {limit}"
-        address, cost = f"adopt:{vm.name}:shutdown", Disruption.RESOURCE_RESTART
-        steps.append(Change(Action.RUN, address, None, method, cost))
-    steps += [xml] if here.persistent or not here.placed else []
-    added = [] if here.resource else [resource]
-    removed = [gone] if here.persistent else []
+        method = f"graceful shutdown on {host}, timeout {values.duration(vm.stop_timeout)}"
+        cost = Disruption.RESOURCE_RESTART
+        steps.append(Change(Action.RUN, f"{at}:shutdown", None, method, cost))
+    if here.persistent or not here.placed:
+        steps.append(Change(Action.CREATE, f"{at}:xml", None, domain_desired.xml_path(spec, vm)))
+    held = " (unmanaged until Pacemaker finds it running)" if live else ""
+    resource = Change(Action.CREATE, f"{at}:resource", None, f"vm-{vm.name}{held}")
+    gone = Change(Action.DELETE, f"{at}:definition", f"defined in libvirt on {host}", None)
+    added, removed = [] if here.resource else [resource], [gone] if here.persistent else []
     steps += [*added, *removed] if live else [*removed, *added]
     if here.resource == "unmanaged" or (added and live):
-        address = f"adopt:{vm.name}:managed"
-        steps.append(Change(Action.UPDATE, address, False, True))
-    base = fingerprint((host, here, live))
-    if not steps:
-        return Plan((), base, (f"{vm.name} is adopted: the cluster manages it as vm-{vm.name}",))
-    return Plan(tuple(steps), base, tuple(notes))
+        steps.append(Change(Action.UPDATE, f"{at}:managed", False, True))
+    adopted = [] if steps else [f"{vm.name} is adopted: the cluster manages it as vm-{vm.name}"]
+    return Plan(tuple(steps), fingerprint((host, here.xml, here.state, live)), (*adopted, *notes))
+
+
+def steps_of(todo: Plan) -> list[str]:
+    """Return the names of the steps in a ``plan``; all disks are copied in one."""
+    names = (change.address.rpartition(":")[2].partition("[")[0] for change in todo.changes)
+    return list(dict.fromkeys(names))
 
 
 def notes(spec: ClusterSpec, vm: Vm, root: Any, *, live: bool) -> list[str]:
     """Return what the domain XML takes from the pillar, from its next start on, and what moves."""
     changes = domain.diff(vm.name, root, adopted_xml(spec, vm, root))
     later = [f"at the next VM start: {change.text()}" for change in changes]
+    if ties := [] if vm.migrate else _ties_to_host(root):
+        later.append(f"{vm.name} restarts when it moves, because it has {' and '.join(ties)}")
     return later + adopt_firmware.notes(spec, vm, root, live=live)
 
 
@@ -291,45 +251,14 @@ def adopted_xml(spec: ClusterSpec, vm: Vm, root: Any) -> Any:
     return domain_desired.complete(spec, vm, root, {})
 
 
-def _unreachable(spec: ClusterSpec, part: Part, reach: Mapping[str, Reach]) -> Iterator[str]:
-    views = {node: answer.paths.get(part.path, PathFacts()) for node, answer in reach.items()}
-    lacking = [node for node, view in views.items() if not view.there]
-    mounts = tuple(f"{filesystem.mount}/" for filesystem in spec.storage.filesystems)
-    if not part.path.startswith("/"):
-        yield (
-            f"{part.role} has an unsupported source {part.path} (hint: only files and block "
-            "devices can be adopted; see: virsh domblklist)"
-        )
-    elif not may_be_at(spec, part.path):
-        yield (
-            f"{part.role}: {part.path} is not on shared storage (hint: move it to "
-            f"{' or '.join(mounts)} or to a SAN disk, then update the path with virsh edit)"
-        )
-    elif lacking:
-        yield (
-            f"{part.role}: {part.path} is missing on {', '.join(lacking)} (hint: move it to "
-            f"{' or '.join(mounts)} or to a SAN disk, then update the path with virsh edit)"
-        )
-    elif part.format != "raw" and any(view.refers for view in views.values()):
-        yield (
-            f"{part.role}: {part.path} refers to another file (hint: shut the VM down and flatten "
-            f"the image: qemu-img rebase -f {part.format} -b '' {part.path})"
-        )
-    elif part.shared and any(not view.block for view in views.values()):
-        if not part.path.startswith(mounts):
-            yield (
-                f"{part.role}: {part.path} is a local file on each node (hint: move it to "
-                f"{' or '.join(mounts)}, then update the path with virsh edit)"
-            )
-    elif part.shared:
-        sizes = {view.size for view in views.values()}
-        serials = {view.serial for view in views.values()}
-        stable = next(iter(views.values())).stable
-        if len(sizes) > 1 or len(serials) > 1 or not stable:
-            yield (
-                f"{part.role}: {part.path} does not appear to be the same SAN disk on all nodes "
-                "(hint: its /dev/disk/by-id name, size and serial number must match on all nodes)"
-            )
+def _ties_to_host(root: Any) -> list[str]:
+    """Return the hardware that may not migrate. The pillar's default cannot see it."""
+    ties = migration_blockers.certain(root)
+    if not ties and migration_blockers.is_up_to_qemu(root):
+        ties.append("a device or setting that QEMU may not migrate")
+    if root.xpath("cpu[@mode='host-passthrough' or @mode='maximum']"):
+        ties.append("its host's CPU (if all hosts have the same, set migrate: true)")
+    return ties
 
 
 def stable_name(path: str, names: Sequence[str]) -> str:
@@ -350,7 +279,7 @@ def _disk(disk: Any, folder: str, paths: Mapping[str, PathFacts]) -> dict[str, A
     source = disk.find("source")
     path = source.get("file") or source.get("dev") or ""
     view = paths.get(path, PathFacts())
-    length = view.length if _format(disk) == "raw" else 0
+    length = view.length if overlays.format_of(disk) == "raw" else 0
     item: dict[str, Any] = {"size": values.size(length or view.size or 1)}
     bus = disk.find("target").get("bus", "virtio")
     item |= {"bus": bus} if bus != "virtio" else {}
@@ -358,13 +287,8 @@ def _disk(disk: Any, folder: str, paths: Mapping[str, PathFacts]) -> dict[str, A
         volume = _VOLUME.match(path)
         place = {"volume": volume[1]} if volume else {"device": view.stable or path}
         return {**place, **item, "existing": True}
-    form = _format(disk)
+    form = overlays.format_of(disk)
     return {"file": path.removeprefix(folder), **item} | ({"format": form} if form != "raw" else {})
-
-
-def _format(disk: Any) -> str:
-    driver = disk.find("driver")
-    return str(driver.get("type", "raw")) if driver is not None else "raw"
 
 
 def _interfaces(root: Any) -> Iterator[dict[str, Any]]:
@@ -378,11 +302,6 @@ def _interfaces(root: Any) -> Iterator[dict[str, Any]]:
 
 def _is_disk(disk: Any) -> bool:
     return disk.get("device", "disk") == "disk" and disk.find("source") is not None
-
-
-def _target(disk: Any) -> str:
-    target = disk.find("target")
-    return str(target.get("dev", "")) if target is not None else ""
 
 
 def _memory(root: Any) -> str:

@@ -18,7 +18,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms import system_images as images
 from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt.desired import Observed, PathFacts, Reach
+from kvmha.vms.adopt.desired import Observed, PathFacts
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt import format_virsh
@@ -46,6 +46,7 @@ def observe(runner: Runner, name: str) -> Observed:
         autostart=info.get("Autostart") == "enable",
         saved=info.get("Managed save") == "yes",
         snapshots=tuple(snapshots),
+        running=xml(runner, name, inactive=False) if domain.active else "",
     )
 
 
@@ -55,27 +56,9 @@ def xml(runner: Runner, name: str, *, inactive: bool, secrets: bool = False) -> 
     return runner.run([*_VIRSH, "dumpxml", *options, name]).stdout
 
 
-def reach(
-    runner: Runner,
-    spec: ClusterSpec,
-    paths: Sequence[str],
-    bridges: Sequence[str],
-    networks: Sequence[str],
-) -> Reach:
-    """Return which of the paths, bridges and networks this node has.
-
-    Nobody looks where no part of a domain may be.
-    """
-    active = Libvirt(runner).active("network")
-    existing = {folder.parent.name for folder in Path("/sys/class/net").glob("*/bridge")}
-    return Reach(
-        paths={
-            path: _path(runner, path) if adopt.may_be_at(spec, path) else PathFacts()
-            for path in paths
-        },
-        bridges=tuple(name for name in bridges if name in existing),
-        networks=tuple(name for name in networks if name in active),
-    )
+def facts(runner: Runner, spec: ClusterSpec, paths: Sequence[str]) -> dict[str, PathFacts]:
+    """Return ``paths`` as this node has them. Nobody looks where no part of a domain may be."""
+    return {it: _path(runner, it) if adopt.may_be_at(spec, it) else PathFacts() for it in paths}
 
 
 def shut_down(
@@ -120,7 +103,7 @@ def release(runner: Runner, spec: ClusterSpec, name: str) -> None:
         hint = f"salt-run kvmha.adopt_vm {name} test=True"
         raise KvmhaError(f"undefining {name} would delete its TPM: it has not moved", hint=hint)
     Libvirt(runner).set_autostart(name, False)
-    runner.run([*_VIRSH, "undefine", "--keep-nvram", name])
+    runner.run([*_VIRSH, "undefine", "--keep-nvram", "--checkpoints-metadata", name])
     for path in paths:  # now the variable store can go, and the link to the TPM has gone
         firmware.keep(runner, path)
 

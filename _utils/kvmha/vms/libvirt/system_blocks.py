@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -46,6 +47,8 @@ class Blocks(Virsh):
         """
         shallow = ["--shallow", "--reuse-external", "--format", overlays.FORMAT]
         options = shallow if overlays.layer_of(path) else ["--format", format] if format else []
+        # Otherwise a guest that writes faster than the new storage never lets the copy end.
+        options = [*options, "--synchronous-writes"]
         self.run("blockcopy", name, target, "--dest", path, "--transient-job", *options)
         if not self.wait(name, target, on_bytes):
             hint = (
@@ -60,7 +63,7 @@ class Blocks(Virsh):
         There is no time limit: ``on_bytes`` is called at each poll, and aborts the job by raising.
         A failed poll counts as one without progress.
         """
-        done, total, seconds = 0, 0, 0.05
+        done, total, began = 0, 0, time.monotonic()
         while True:
             with suppress(CommandFailed):
                 if not (progress := self.progress(name, target)):
@@ -74,7 +77,7 @@ class Blocks(Virsh):
                 with suppress(CommandFailed):
                     self.run("blockjob", name, target, "--abort")
                 raise
-            pause(seconds := min(2 * seconds, _LONGEST_PAUSE))
+            pause(min(0.1 + (time.monotonic() - began) / 20, _LONGEST_PAUSE))
 
     def progress(self, name: str, target: str) -> tuple[int, int] | None:
         """Return how many bytes a disk's block job has done, and of how many; None without one."""
@@ -82,12 +85,13 @@ class Blocks(Virsh):
         found = re.search(r"cur=(\d+)\s+end=(\d+)", job)
         return (int(found[1]), int(found[2])) if found else None
 
-    def pivot(self, name: str, target: str) -> None:
-        """Pause the guest, and have it use the copy. Both files are equal until ``resume``."""
+    def pivot(self, name: str, *targets: str) -> None:
+        """Pause the guest, and have it use the copies. Old and new are equal until ``resume``."""
         stalls.begin(name)
         stalls.hold(name)
         self.run("suspend", name)
-        self.run("blockjob", name, target, "--pivot")
+        for target in targets:
+            self.run("blockjob", name, target, "--pivot")
 
     def end_mirror(self, name: str, target: str) -> domain.Element | None:
         """Give up a copy that is under way, if any; return the domain, unless it has gone."""

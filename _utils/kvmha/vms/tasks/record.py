@@ -8,8 +8,8 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY
 
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
-MERGE, DISK_MOVE = "merge", "disk move"
-KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE)
+MERGE, DISK_MOVE, ADOPTION = "merge", "disk move", "adoption"
+KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE, ADOPTION)
 GIVING_WAY = (BACKUP, PROOF)  # the schedule repeats them
 RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
 INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host has failed
@@ -81,4 +81,4 @@ def busy(vm: str, job: str) -> Refused:
 
 
 def _with_article(kind: str) -> str:
-    return f"{'an' if kind == IMPORT else 'a'} {kind}"
+    return f"{'an' if kind in (IMPORT, ADOPTION) else 'a'} {kind}"

@@ -58,6 +58,11 @@ class Task:
         self._advanced = time.monotonic()
         self._show(stage, percent)
 
+    def enter(self, stage: str) -> None:
+        """Begin a short stage that must not be left out, even if the task was cancelled."""
+        self.write(replace(self.record, stage=stage, percent=0))
+        self._tell(f"{self.record.vm}: {stage}")
+
     def _show(self, stage: str, percent: int) -> None:
         now = time.monotonic()
         is_due = now >= self._reported + _REPORT_SECONDS and percent != self.record.percent

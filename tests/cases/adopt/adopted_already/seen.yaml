@@ -21,9 +21,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host2:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -36,9 +33,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host3:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -51,6 +45,3 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []

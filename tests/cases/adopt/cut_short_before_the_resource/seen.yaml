@@ -17,9 +17,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host2:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -32,9 +29,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host3:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -47,6 +41,3 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []

@@ -19,9 +19,6 @@ reach:
         there: true
         block: false
         size: 10737418240
-    bridges:
-    - br0
-    networks: []
   ha-host2:
     paths:
       /dev/sdc:
@@ -34,9 +31,6 @@ reach:
         there: true
         block: false
         size: 10737418240
-    bridges:
-    - br0
-    networks: []
   ha-host3:
     paths:
       /dev/sdc:
@@ -49,6 +43,3 @@ reach:
         there: true
         block: false
         size: 10737418240
-    bridges:
-    - br0
-    networks: []

@@ -19,9 +19,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host2:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -34,9 +31,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host3:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -49,6 +43,3 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []

@@ -22,9 +22,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host2:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -37,9 +34,6 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []
   ha-host3:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -52,6 +46,3 @@ reach:
         size: 5368709120
         serial: abc
         stable: /dev/disk/by-id/scsi-old1
-    bridges:
-    - br0
-    networks: []

@@ -23,9 +23,6 @@ reach:
         there: true
         block: false
         size: 131072
-    bridges:
-    - br0
-    networks: []
   ha-host2:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -40,9 +37,6 @@ reach:
         stable: /dev/disk/by-id/scsi-old1
       /var/lib/libvirt/qemu/nvram/old1_VARS.fd:
         there: false
-    bridges:
-    - br0
-    networks: []
   ha-host3:
     paths:
       /srv/vmstore/images/old1.qcow2:
@@ -57,6 +51,3 @@ reach:
         stable: /dev/disk/by-id/scsi-old1
       /var/lib/libvirt/qemu/nvram/old1_VARS.fd:
         there: false
-    bridges:
-    - br0
-    networks: []

@@ -1,0 +1,116 @@
+"""The adoption of a VM as a task on its host. ``item`` is the VM's entry for the pillar's ``vms``.
+
+One task takes all steps, so that the end of the command leaves no VM on a mount without Pacemaker's
+knowledge.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Any
+
+from kvmha.calls.system_node_calls import NodeContext, lasts, looks
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Disruption, Plan
+from kvmha.core.wait import eventually
+from kvmha.deployment.system_desired_cib import of_one_vm
+from kvmha.host import system as host
+from kvmha.host.system_homes import housed
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib.document import DesiredCib
+from kvmha.pillar import load, load_own
+from kvmha.pillar.document import files_beside, with_passwords
+from kvmha.resources import retries
+from kvmha.resources import system as resources
+from kvmha.vms.adopt import desired as adopt
+from kvmha.vms.adopt import system as adopt_system
+from kvmha.vms.adopt.system_copy import Transfer
+from kvmha.vms.adopt.system_originals import Originals
+from kvmha.vms.domain import desired as domain_desired
+from kvmha.vms.domain import format as domain
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import ADOPTION
+
+
+@lasts
+def take(
+    here: NodeContext, vm: str, item: dict[str, Any], steps: Sequence[str], *, live: bool
+) -> list[str]:
+    """Take the ``steps`` of the plan; return notes. Only the copy can be cancelled."""
+    runner, cluster = here.runner, housed(load(_with_item(here, item)))
+    entry = domain_desired.find(cluster, vm)
+    folder, notes = cluster.folder_of(entry), []
+    if not host.type_at(mount := folder.rpartition("/")[0]):
+        raise KvmhaError(f"{mount} is not mounted", hint="salt-run kvmha.status")
+    shut_down = partial(
+        adopt_system.shut_down, runner, vm, timeout=entry.stop_timeout / 1000, on_progress=here.tell
+    )
+    actions: dict[str, tuple[str, Callable[[], object]]] = {
+        "shutdown": ("shutting down", shut_down),
+        "xml": ("writing its domain XML", partial(write_xml, here, vm, item)),
+        "resource": ("adding its resource", partial(add_resource, here, vm, item, live=live)),
+        "definition": ("undefining it", partial(adopt_system.release, runner, cluster, vm)),
+        "managed": ("letting Pacemaker manage it", partial(_manage, here, vm, live=live)),
+    }
+    with tasks.running(folder, ADOPTION, here.node, here.tell) as task:
+        if "copy" in steps:
+            notes = Transfer(runner, folder).run(Originals(runner, cluster), task)
+        for stage, act in (actions[step] for step in steps if step != "copy"):
+            task.enter(stage)
+            act()
+        task.conclude(f"for its pillar entry: salt-run kvmha.adopt_vm {vm} test=True")
+    return notes
+
+
+def write_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> str:
+    """Write the domain XML, merged with ``item``, to the VM's filesystem; return its path."""
+    cluster = load(with_passwords(_with_item(here, item), here.minion.pillar))
+    vm_spec = domain_desired.find(cluster, vm)
+    path = domain_desired.xml_path(cluster, vm_spec)
+    root = domain.parse(adopt_system.xml(here.runner, vm, inactive=True, secrets=True))
+    files.write(path, domain.render(adopt.adopted_xml(cluster, vm_spec, root)), mode=0o600)
+    return path
+
+
+def add_resource(
+    here: NodeContext, vm: str, item: dict[str, Any], *, live: bool
+) -> tuple[Plan, Plan]:
+    """Add the VM's resource, unmanaged if ``live``; return the changes made, and those left."""
+    desired = _resource(here, vm, item)
+    if live:
+        (meta,) = desired.tree.xpath("//primitive[@id=$id]/meta_attributes[1]", id=f"vm-{vm}")
+        domain.add(meta, "nvpair", name="is-managed", value="false")
+    return resources.apply(here.runner, desired, allow=Disruption.RESOURCE_RESTART)
+
+
+@looks
+def plan_resource(here: NodeContext, vm: str, item: dict[str, Any]) -> Plan:
+    """Return what Pacemaker would do with the VM's resource, if the VM were off."""
+    return resources.plan(here.runner, _resource(here, vm, item))
+
+
+def _resource(here: NodeContext, vm: str, item: dict[str, Any]) -> DesiredCib:
+    pillar = here.minion.pillar
+    return of_one_vm(pillar, here.minion.grains, load_own(pillar, _with_item(here, item)), vm)
+
+
+def _manage(here: NodeContext, vm: str, *, live: bool) -> None:
+    """Pacemaker would start a running VM again if it had not found it."""
+
+    def unseen() -> str:
+        hosts = [*retries.hosts(pacemaker.status(here.runner), f"vm-{vm}")]
+        found = f"Pacemaker finds {vm} on {', '.join(hosts) or 'no node'} (hint: see crm_mon -1r)"
+        return "" if hosts == [here.node] else found
+
+    if live:
+        eventually(unseen, timeout=here.cluster.deadlines.resources / 1000, interval=1)
+    adopt_system.manage(here.runner, f"vm-{vm}")
+
+
+def _with_item(here: NodeContext, item: dict[str, Any]) -> dict[str, Any]:
+    """Return the document with ``item``, whose paths are checked: anybody may have sent it."""
+    pillar = here.minion.pillar
+    adopt.refuse_elsewhere(load_own(pillar), files_beside({"vms": [item]}, pillar))
+    return adopt.with_vm(here.minion.document, item)[0]

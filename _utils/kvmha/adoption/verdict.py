@@ -1,0 +1,141 @@
+"""The verdict on a VM that may be adopted, from the answers of all nodes."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import Any
+
+from kvmha.core.errors import InvalidInput, KvmhaError, texts
+from kvmha.core.plan import DEPLOY
+from kvmha.migration import shortages
+from kvmha.migration.offers import Offer
+from kvmha.pillar import load
+from kvmha.schema.written import yaml_line
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.schema import Filesystem, Storage
+from kvmha.vms.adopt import desired as adopt
+from kvmha.vms.adopt import obstacles
+from kvmha.vms.adopt.copies import switched
+from kvmha.vms.adopt.desired import Case, Observed, PathFacts, Reach
+from kvmha.vms.domain import desired as domain_desired
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.needs import Needs, needs
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """The VM ``name`` of ``host``, as each node has ``observed`` it."""
+
+    name: str
+    host: str
+    observed: Mapping[str, Observed]
+    reach: Mapping[str, Reach] = field(default_factory=dict)
+    offers: Mapping[str, Offer] = field(default_factory=dict)
+
+    @property
+    def here(self) -> Observed:
+        """The view of its host."""
+        return self.observed[self.host]
+
+    @cached_property
+    def root(self) -> domain.Element:
+        """The domain of its next start, once its disks are copied."""
+        placed = next(iter(self.here.placed.values()), "")
+        text = self.here.xml if self.here.persistent or not placed else placed
+        where = f"the domain {self.name} on {self.host}"
+        return switched(domain.parse(text, where=where), self.here.copies)
+
+    @property
+    def needs(self) -> Needs:
+        """Its needs, less those that ``reach`` covers and the folders that the adoption makes."""
+        whole, parts = needs(self.root), {part.path for part in adopt.list_parts(self.root)}
+        things = {**whole.things, "disks": (), "programs": ()}
+        things["files"] = tuple(it for it in things["files"] if it not in parts)
+        things["folders"] = tuple(
+            it for it in things["folders"] if not it.endswith(f"/{self.name}")
+        )
+        return replace(whole, things=things)
+
+
+def judge(
+    document: Mapping[str, Any], spec: ClusterSpec, it: Candidate, *, live: bool
+) -> Case | list[str]:
+    """Return the adoption, or all its obstacles."""
+    here, root = it.here, it.root
+    made = {copy.new: PathFacts(there=True, size=copy.size) for copy in here.copies}
+    reach = {node: replace(own, paths={**own.paths, **made}) for node, own in it.reach.items()}
+    paths, home = reach[it.host].paths, _home(spec, it)
+    item = adopt.entry(replace(spec, storage=home), root, it.host, paths)
+    whole, is_known = adopt.with_vm(document, item)
+    reasons = list(obstacles.of_domain(it.name, it.observed, it.host, live=live))
+    is_adopted = here.resource == "managed" and not here.persistent
+    if not is_adopted:
+        reasons += [*obstacles.of_parts(spec, root, reach), *_shortages(spec, it)]
+        if document.get("unmanaged") == "remove" and not is_known:
+            reasons.append(
+                "the VM is not in the pillar, which sets unmanaged: remove, so the next deployment "
+                f"would remove it (hint: add it to vms first: {yaml_line(item)})"
+            )
+    live = live and here.runs
+    try:
+        bigger = load(whole)
+        vm = domain_desired.find(bigger, it.name)
+        notes = [] if is_adopted else [*adopt.notes(bigger, vm, root, live=live), *_unchecked(it)]
+        reasons += [] if is_adopted or reasons else obstacles.of_entry(bigger, vm, root, paths)
+    except InvalidInput as error:
+        return reasons or [f"its entry would be invalid: {text}" for text in texts(error.problems)]
+    except KvmhaError as error:
+        return reasons or [str(error)]
+    if not (is_adopted and is_known):
+        notes += [f"for the pillar, under vms: {yaml_line(item)}", *_afterwards(spec, it)]
+    todo = adopt.plan(bigger, vm, it.host, here, notes, live=live)
+    return reasons or Case(vm, it.host, live, todo, item)
+
+
+def _home(spec: ClusterSpec, it: Candidate) -> Storage:
+    """Return the storage with the filesystem first on which the VM has files of its own."""
+    paths = [part.path for part in adopt.list_parts(it.root)]
+
+    def rank(filesystem: Filesystem) -> tuple[bool, ...]:
+        folder = f"{filesystem.mount}/{it.name}/"
+        return (
+            filesystem.name in it.here.placed,
+            any(copy.new.startswith(folder) for copy in it.here.copies),
+            any(path.startswith(folder) for path in paths),
+        )
+
+    ranked = sorted(spec.storage.filesystems, key=rank, reverse=True)
+    return replace(spec.storage, filesystems=tuple(ranked))
+
+
+def _shortages(spec: ClusterSpec, it: Candidate) -> Iterator[str]:
+    avoided = {node for vm in spec.vms if vm.name == it.name for node in vm.avoid}
+    nodes = defaultdict(list)
+    for node, offer in it.offers.items():
+        if node not in avoided:
+            fit = offer.fits[it.name]
+            lacking = [text for _, _, text in shortages.missing(fit)]
+            for text in (*lacking, *shortages.cpu_at_start(fit, offer, it.offers.values())):
+                nodes[text].append(node)
+    return (f"{', '.join(names)}: {text}" for text, names in nodes.items())
+
+
+def _unchecked(it: Candidate) -> Iterator[str]:
+    """Yield a note for each folder of the host that the guest uses: equal names prove nothing."""
+    for path in it.root.xpath(
+        "devices/filesystem/source/@dir | devices/*[@type='dev']/source/@path"
+    ):
+        yield f"{it.name} uses {path} of its host, which must be the same on every node"
+
+
+def _afterwards(spec: ClusterSpec, it: Candidate) -> Iterator[str]:
+    yield f"with that entry in the pillar, run {DEPLOY}"
+    has_leases = any(view.has_leases for view in it.observed.values())
+    if not has_leases and spec.libvirt.locking == "auto" and spec.default_locking == "virtlockd":
+        yield (
+            "the cluster has no disk leases yet: with the entry of the last VM, set "
+            "libvirt.locking: virtlockd; no VM restarts for that"
+        )

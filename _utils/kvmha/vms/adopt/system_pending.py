@@ -1,0 +1,50 @@
+"""VMs that are in the pillar before their adoption. A deployment would give them other disks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.core.errors import Refused
+from kvmha.disks.sources import sources
+from kvmha.host import system_homes as homes
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.adopt.copies import RECORD
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.overlays import base_of
+from kvmha.vms.schema import Vm
+
+DEFINITIONS = Path("/etc/libvirt/qemu")
+_SOURCES = "devices/disk[not(readonly)]/source/@*[name()='file' or name()='dev' or name()='volume']"
+
+
+def problems(spec: ClusterSpec) -> Iterator[str]:
+    """Yield each new VM of the pillar that this host's libvirt defines with other disks."""
+    defined = {path.stem for path in DEFINITIONS.glob("*.xml")}
+    for vm in (vm for vm in spec.vms if vm.name in defined):
+        if refusal := _of_definition(spec, vm):
+            yield str(refusal)
+
+
+def refuse(spec: ClusterSpec, vm: Vm) -> None:
+    """Raise Refused instead of creating ``vm``, if it exists already or is half copied."""
+    if Path(spec.folder_of(vm), RECORD).exists():
+        raise _refusal(vm, f"the adoption of {vm.name} was interrupted during its copy")
+    if refusal := _of_definition(spec, vm):
+        raise refusal
+
+
+def _of_definition(spec: ClusterSpec, vm: Vm) -> Refused | None:
+    path = DEFINITIONS / f"{vm.name}.xml"
+    if not any(DEFINITIONS.glob(path.name)) or vm.name in homes.configured():
+        return None
+    listed = {Path(it.path).resolve() for it in sources(spec) if it.vm == vm.name}
+    for disk in domain.parse(files.read(path) or "", where=str(path)).xpath(_SOURCES):
+        if Path(base_of(disk)).resolve() not in listed:
+            return _refusal(vm, f"libvirt has a VM {vm.name} already, with the disk {disk}")
+    return None
+
+
+def _refusal(vm: Vm, text: str) -> Refused:
+    return Refused(text, hint=f"adopt it first: salt-run kvmha.adopt_vm {vm.name} test=True")
