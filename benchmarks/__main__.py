@@ -14,6 +14,7 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "_utils"))
 
 from benchmarks import (
+    adopt,
     agent,
     backup,
     bootstrap,
@@ -43,8 +44,16 @@ def main() -> int:
         signal.signal(number, signal.default_int_handler)
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
+    known |= {"adopt": _adopt}
     known |= {"hundred": _hundred}
     return known[args.command](args)
+
+
+def _adopt(args: argparse.Namespace) -> int:
+    results = adopt.Measured()
+    return _measured(
+        args, results, lambda: adopt.measure(results, args.data, args.runs, _say), adopt.text
+    )
 
 
 def _snapshot(args: argparse.Namespace) -> int:
@@ -175,6 +184,9 @@ def _parse_arguments() -> argparse.Namespace:
     nas_parser = names.add_parser("nas", help="backup and restore on NFS, beside qemu-img")
     nas_parser.add_argument("--sizes", type=_numbers, default=(96, 384), help="MiB of data, to 384")
     nas_parser.add_argument("--megabits", type=int, default=200, help="speed of the NAS's link")
+    adopt_parser = names.add_parser("adopt", help="the copy of a local disk, beside virsh")
+    adopt_parser.add_argument("--data", type=int, default=8192, help="MiB on the disk")
+    adopt_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
     snapshot_parser = names.add_parser("snapshot", help="the guest's pauses for a snapshot")
     snapshot_parser.add_argument("--data", type=int, default=1024, help="MiB on the large disk")
     snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")
