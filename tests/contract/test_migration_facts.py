@@ -93,6 +93,17 @@ def test_an_option_without_its_value_would_take_the_name_of_the_vm(example, chan
         migration.refuse_unknown_options(Runner(), spec)
 
 
+def test_the_check_of_the_options_begins_no_migration(example, changed, monkeypatch, tmp_path):
+    monkeypatch.setenv("LIBVIRT_DEFAULT_URI", "test:///default")  # in memory, with the VM "test"
+    monkeypatch.setenv("LIBVIRT_DEBUG", "1")
+    monkeypatch.setenv("LIBVIRT_LOG_OUTPUTS", f"1:file:{tmp_path}/calls")
+    options = {"libvirt.migration": {"options": "test test:///default --dname"}}
+    with pytest.raises(Refused, match="the last one lacks its value"):
+        migration.refuse_unknown_options(Runner(), load(changed(example("lab"), MOVING | options)))
+    calls = (tmp_path / "calls").read_text()
+    assert ("virConnectOpen" in calls, "virDomainMigrate" in calls) == (True, False)
+
+
 @pytest.mark.parametrize(
     ("options", "virsh", "is_refused"),
     [

@@ -15,6 +15,8 @@ from kvmha.vms.libvirt.system_client import SYSTEM
 
 _FIRST_PORT = 49152  # libvirt's own (qemu.conf, migration_port_min)
 _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
+# If the last option takes --help for its value, virsh runs the command. It must then find no VM.
+_NO_LIBVIRT = {"VIRSH_DEFAULT_CONNECT_URI": "test:///dev/null"}
 
 
 def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
@@ -30,7 +32,7 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
     used = {objects.parameter(it.resource, "migrate_options") for it in resources if it}
 
     def error(options: str) -> str:
-        done = runner.attempt(["virsh", "migrate", *options.split(), "--help"], ok=None)
+        done = runner.attempt(["virsh", "migrate", *options.split(), "--help"], env=_NO_LIBVIRT)
         return done.output.partition("\n")[0] if done and done.returncode else ""
 
     notes = []
