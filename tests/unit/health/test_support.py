@@ -48,6 +48,20 @@ def test_names_and_addresses_are_replaced_and_versions_and_times_stay(example, c
     assert "name: CLUSTER" in text
 
 
+def test_mail_settings_and_users_are_replaced(example, changed):
+    mail = {"server": "smtp.acme.org", "sender": "alpha@acme.org", "to": ["ops@acme.org"]}
+    mail |= {"user": "acme-relay", "password": "secret:smtp"}
+    board = {"name": "board1", "agent": "fence_ipmilan", "nodes": ["ha-host1"]}
+    board["params"] = {"ip": "bmc1.acme.org", "username": "acme-admin"}
+    keys = {"notifications": {"mail": mail}, "fencing.devices": [board]}
+    document = changed(example("lab"), keys)
+    facts = support.facts(load(document), document, {})
+    facts["status"] = "no mail to ops@acme.org: smtp.acme.org:25 is down; disk/driver@cache"
+    text = support.text(0, MASTER, facts, anonymous=True)
+    assert "acme" not in text
+    assert text.endswith("no mail to MAIL2: SERVER1:25 is down; disk/driver@cache\n")
+
+
 def test_the_pillar_has_no_passwords(example, changed):
     device = {
         "name": "board1",

@@ -22,13 +22,15 @@ _NAMED = (
     "addresses and disks: use anonymous=True to replace them."
 )
 _REPLACED = (
-    "This report contains no passwords or keys. The names of hosts and VMs, addresses and disks "
-    "have been replaced. Review it before you send it: free text, such as descriptions, is "
+    "This report contains no passwords or keys. The names of hosts, VMs and users, addresses and "
+    "disks have been replaced. Review it before you send it: free text, such as descriptions, is "
     "unchanged."
 )
 _ADDRESS = re.compile(r"(?<![\w.:-])(?:\d+(?:\.\d+){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]*\w)(?![\w-])")
 _MAC = re.compile(r"(?:[0-9a-f]{2}:){5}[0-9a-f]{2}", re.IGNORECASE)
 _URL = re.compile(r"\b(?:\w+://|iqn\.)[^\s\"',]+")
+# By the key, not by the value: a user may be called kvmha or root.
+_USER = re.compile(r"(?m)^([ -]*(?:user|mutual_user|username|login): ).+")
 
 
 def facts(
@@ -98,7 +100,12 @@ def _names(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
     for number, disk in enumerate(paths(spec), 1):
         yield disk, f"DISK{number}"
         yield disk.rpartition("/")[2], f"DISK{number}"
-    yield from _numbered("SERVER", spec.time.servers)
+    mail = spec.notifications.mail
+    servers = [*spec.time.servers, spec.qdevice.minion, mail.server if mail else ""]
+    params = (item for device in spec.fencing.devices for item in device.params.items())
+    servers += [str(value) for key, value in params if key in ("ip", "ipaddr")]
+    yield from _numbered("SERVER", list(filter(None, servers)))
+    yield from _numbered("MAIL", [mail.sender, *mail.to] if mail else [])
     yield from _numbered("VM", [vm.name for vm in spec.vms])
     yield from _numbered(
         "ADDRESS", dict.fromkeys(str(address) for _, address, _ in of_kind(spec, "address"))
@@ -112,7 +119,8 @@ def _numbered(prefix: str, names: Sequence[str] | Mapping[str, Any]) -> Iterator
 
 
 def _anonymized(report: str, names: Mapping[str, str]) -> str:
-    """Return ``report`` without ``names``, and without other addresses and URLs."""
+    """Return ``report`` without ``names``, and without users, other addresses and URLs."""
+    report = _USER.sub(r"\1USER", report)
     longest_first = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
     if names:
         known = re.compile(rf"(?<![A-Za-z0-9])({longest_first})(?![A-Za-z0-9])")
