@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
+from kvmha.salt_adapter.modules import as_promised, exit_status, is_for_people, own_path, typed
 from kvmha.salt_adapter.screen import for_people
 from kvmha.spec.json_schema import json_schema, schema_text
 
@@ -21,6 +21,7 @@ __salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
 
 
+@as_promised(globals())
 @reporting_errors
 def validate_pillar(*paths: str) -> dict[str, Any] | str:
     """Check pillar files and return all errors, without contacting a node.

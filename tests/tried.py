@@ -7,6 +7,8 @@ line of JSON for each call: ``programs`` that were started, ``files`` that were 
 and ``answer`` or ``error``. No program that may change anything is started, and no such file is
 touched: the hook refuses, and the record has it all the same. With ``planted``, a part of a path,
 no program at all is started, and ``touched`` says how each call used such a path.
+``watched`` are folders below our own that count all the same. ``synced`` are the minions that were
+to fetch modules, ``guarded`` the read-only calls, and ``refused`` the changes that these tried.
 """
 
 from __future__ import annotations
@@ -57,14 +59,18 @@ _CHANGES_A_FILE = (
     *("os.chmod", "os.chown", "os.utime", "os.setxattr", "os.kill", "os.killpg", "shutil.rmtree"),
 )
 _USES_A_PATH = ("open", "os.listdir", "os.scandir", "subprocess.Popen", *_CHANGES_A_FILE)
+_RECORDED = ("programs", "files", "touched", "synced", "guarded", "refused")
 _WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 
 
 class Watch:
     """The audit hook of this process; ``folders`` are places of our own, where all is allowed."""
 
-    def __init__(self, folders: list[str], planted: str = "") -> None:
-        self.folders = tuple(folders)
+    def __init__(self, folders: list[str], watched: list[str], planted: str = "") -> None:
+        self.folders, self.watched = tuple(folders), tuple(watched)
+        self.synced: list[str] = []
+        self.guarded: list[str] = []
+        self.refused: list[str] = []
         self.planted = planted
         self.touched: list[str] = []
         self.is_on = False
@@ -93,7 +99,8 @@ class Watch:
         path = _path(what) if isinstance(what, int) else os.fsdecode(what)
         if not path.startswith("/") and isinstance(folder, int) and folder >= 0:
             path = f"{_path(folder)}/{path}"
-        if not path.startswith((*self.folders, "/dev/null")) and "__pycache__" not in path:
+        is_free = path.startswith((*self.folders, "/dev/null")) or "__pycache__" in path
+        if path.startswith(self.watched) or not is_free:
             self.files.append(f"{event} {path}")
             raise PermissionError(f"only looks are allowed: {event} {path}")
 
@@ -109,7 +116,7 @@ def _answers(watch: Watch, functions: Any, calls: list[Any], document: Any) -> I
     for name, words in calls:
         arguments = [text.replace("{...}", json.dumps(document)) for text in words]
         record: dict[str, Any] = {"function": name, "words": words}
-        watch.programs, watch.files, watch.touched = [], [], []
+        vars(watch).update({key: [] for key in _RECORDED})
         watch.is_on = True
         try:
             args, kwargs = salt.minion.load_args_and_kwargs(
@@ -119,7 +126,24 @@ def _answers(watch: Watch, functions: Any, calls: list[Any], document: Any) -> I
         except Exception as error:
             record["error"] = f"{type(error).__name__}: {error}"
         watch.is_on = False
-        yield record | {key: getattr(watch, key) for key in ("programs", "files", "touched")}
+        yield record | {key: getattr(watch, key) for key in _RECORDED}
+
+
+def _record_guard(watch: Watch) -> None:
+    """Note what the guard does: its refusals may be caught on their way to the caller."""
+    from kvmha.core import read_only  # noqa: PLC0415
+
+    during, refuse = read_only.during, read_only.refuse
+
+    def noting_calls(call: read_only.Call | None) -> Any:
+        watch.guarded += [call.function] if call else []
+        return during(call)
+
+    def noting_refusals(change: str) -> None:
+        watch.refused += [change] if read_only.current() else []
+        refuse(change)
+
+    read_only.during, read_only.refuse = noting_calls, noting_refusals
 
 
 def main() -> None:
@@ -127,7 +151,7 @@ def main() -> None:
     asked = json.load(sys.stdin)
     opts = asked["opts"]
     folders = [opts["root_dir"], tempfile.gettempdir(), *asked.get("folders", ())]
-    watch = Watch(folders, asked.get("planted", ""))
+    watch = Watch(folders, asked.get("watched", []), asked.get("planted", ""))
 
     import salt.config  # noqa: PLC0415
     import salt.loader  # noqa: PLC0415
@@ -138,7 +162,9 @@ def main() -> None:
     Path(opts["root_dir"]).mkdir(exist_ok=True)
     whole = salt.config.minion_config(None) | opts
     minions = Minions(whole)
-    signed_client.start, signed_client.sync = minions.start, minions.sync
+    signed_client.start = minions.start
+    signed_client.sync = lambda _conf_file, ids, **_: watch.synced.extend(ids)
+    _record_guard(watch)
     salt.loader.grains = lambda *_, **__: opts["grains"]  # runners ask for them at each call
     load = salt.loader.runner if asked["runners"] else salt.loader.minion_mods
     functions = load(whole, context={})

@@ -282,7 +282,7 @@ def test_the_lab_needs_no_more_than_python_our_errors_and_our_writer():
 def test_the_writer_of_files_needs_no_more_than_python_and_our_errors_and_limits():
     ours = {n for n in imported(LIBRARY / "core/files.py") if n.startswith("kvmha")}
     assert ours == {
-        *("kvmha.core.errors.UnsafePath", "kvmha.core.saved_text"),
+        *("kvmha.core.errors.UnsafePath", "kvmha.core.saved_text", "kvmha.core.read_only"),
         *("kvmha.core.limits.FILE", "kvmha.core.limits.Limit"),
     }
 

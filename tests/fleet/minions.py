@@ -27,9 +27,6 @@ class Minions:
         """Stand in for ``signed_client.start``."""
         return finished_job({minion: self._answer(minion, function, kwargs) for minion in minions})
 
-    def sync(self, _conf_file: str, _minions: list[str], **_options: Any) -> None:
-        """Fetch nothing: all of them have this checkout."""
-
     def _answer(self, minion: str, function: str, kwargs: dict[str, Any]) -> dict[str, Any]:
         if minion not in self.functions:
             opts = {key: self.opts[key] for key in self.opts}

@@ -79,7 +79,9 @@ def _bound(adapter: Callable[..., Any], salt: Salt) -> Callable[..., Any]:
     _, *parameters = inspect.signature(adapter, eval_str=True).parameters.values()
     vars(call).update(__signature__=inspect.Signature(parameters), module_globals=salt)
     call.__name__ = adapter.__name__
-    call.__doc__ = "Kept for programs that were written for an earlier release."
+    call.__doc__ = adapter.__doc__  # for ``as_promised``
     call.__module__ = salt["__name__"]  # Salt leaves out a module's imported functions
     consent = vars(adapter).get("consent")
-    return user_errors(consent(call) if consent else call)
+    function = user_errors(consent(call) if consent else call)
+    function.__doc__ = "Kept for programs that were written for an earlier release."
+    return function

@@ -131,6 +131,8 @@ def _function(
     run.__signature__ = signature  # type: ignore[attr-defined]
     run.__name__ = name.partition(".")[2]
     run.__doc__ = "Kept for programs that were written for an earlier release."
+    if name.startswith("kvmha_status."):
+        run.__doc__ += " Changes nothing."
     run.__module__ = salt["__name__"]  # Salt leaves out what a module has imported
     if adapter is master.progress:  # the guard would refuse a text that begins with a hyphen
         return functools.wraps(run)(lambda text, jid="": run(text=text, jid=jid))

@@ -16,12 +16,13 @@ import pwd
 import secrets
 import shutil
 import stat
+import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
 from typing import IO, BinaryIO
 
-from kvmha.core import saved_text
+from kvmha.core import read_only, saved_text
 from kvmha.core.errors import UnsafePath
 from kvmha.core.limits import FILE, Limit
 
@@ -35,6 +36,7 @@ _FLAGS = {
     "update": os.O_RDWR,
 }
 _LABEL = "security.selinux"
+_SCRATCH = ("/run/kvmha", "/var/cache/kvmha")
 _MAX_LINKS = 40  # as the kernel: path_resolution(7)
 
 
@@ -127,7 +129,7 @@ def replacing(path: str | Path, *, mode: int | None = None, owner: str = "") -> 
     A symbolic link at ``path`` is replaced, not followed. SELinux's label of a trusted user's file
     is kept: services may read only what has theirs, and a new file gets that of its folder.
     """
-    with _parent(path, make=0o755) as (folder, name):
+    with _changing(path, make=0o755) as (folder, name):
         replaced = _regular(name, folder)
         old = replaced if mode is None else None
         temporary = f".{name}.{secrets.token_hex(4)}"
@@ -160,7 +162,7 @@ def opened(path: str | Path, how: str, *, mode: int = 0o600) -> BinaryIO:
     (fails when there is none). ``mode`` is that of a new file. Raises UnsafePath for a
     symbolic link, a file of another user, one with a second name, and what is no regular file.
     """
-    with _parent(path) as (folder, name):
+    with _changing(path) as (folder, name):
         handle = os.open(name, _FLAGS[how] | _FILE, mode, dir_fd=folder)
         status = os.fstat(handle)
         ours = status.st_uid in _trusted() and status.st_nlink == 1
@@ -179,7 +181,7 @@ def resize(path: str | Path, size: int) -> None:
 
 def set_value(path: str | Path, value: str) -> None:
     """Write one value to a file of the kernel, below /sys or /proc; it is never created."""
-    with _parent(path) as (folder, name):
+    with _changing(path) as (folder, name):
         handle = os.open(name, os.O_WRONLY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=folder)
         with os.fdopen(handle, "wb", buffering=0) as stream:
             stream.write(f"{value}\n".encode("ascii"))
@@ -187,6 +189,7 @@ def set_value(path: str | Path, value: str) -> None:
 
 def make_folder(path: str | Path, *, mode: int = 0o755, owner: str = "") -> None:
     """Make a folder and what is missing above it, all with ``mode``; an existing one stays."""
+    _refuse_if_read_only(path)
     handle = _walk(path, make=mode, owner=owner)
     os.close(handle)
 
@@ -214,7 +217,7 @@ def make_private(path: str | Path) -> None:
 
 def give(path: str | Path, owner: str) -> None:
     """Make the file or folder ``path`` belong to the user ``owner``."""
-    with _parent(path) as (folder, name):
+    with _changing(path) as (folder, name):
         handle = os.open(name, os.O_RDONLY | _FILE, dir_fd=folder)
         try:
             if os.fstat(handle).st_uid != pwd.getpwnam(owner).pw_uid:
@@ -235,20 +238,20 @@ def label(path: str | Path) -> str:
 
 def set_label(path: str | Path, text: str) -> None:
     """Give ``path``, not a link's target, the SELinux label ``text``."""
-    with _parent(path) as (folder, name):
+    with _changing(path) as (folder, name):
         own = f"/proc/self/fd/{folder}/{name}"
         os.setxattr(own, _LABEL, f"{text}\0".encode(), follow_symlinks=False)
 
 
 def link(target: str | Path, path: str | Path) -> None:
     """Make ``path`` a new symbolic link to ``target``."""
-    with _parent(path) as (folder, name):
+    with _changing(path) as (folder, name):
         os.symlink(target, name, dir_fd=folder)
 
 
 def rename(old: str | Path, new: str | Path, *, replace: bool = True) -> None:
     """Give a file another name, durably; without ``replace`` FileExistsError for a taken one."""
-    with _parent(old) as (source, before), _parent(new) as (folder, name):
+    with _changing(old) as (source, before), _changing(new) as (folder, name):
         if replace:
             os.rename(before, name, src_dir_fd=source, dst_dir_fd=folder)
         else:  # unlike a rename, a link fails when there is one already
@@ -259,13 +262,13 @@ def rename(old: str | Path, new: str | Path, *, replace: bool = True) -> None:
 
 def remove(path: str | Path) -> None:
     """Remove a file or a symbolic link; none is fine."""
-    with suppress(FileNotFoundError), _parent(path) as (folder, name):
+    with suppress(FileNotFoundError), _changing(path) as (folder, name):
         os.unlink(name, dir_fd=folder)
 
 
 def remove_folder(path: str | Path) -> None:
     """Remove a folder with all that is in it; none is fine. No link in it is followed."""
-    with suppress(FileNotFoundError), _parent(path) as (folder, name):
+    with suppress(FileNotFoundError), _changing(path) as (folder, name):
         shutil.rmtree(f"/proc/self/fd/{folder}/{name}")
 
 
@@ -276,6 +279,22 @@ def sync(path: str | Path) -> None:
         os.fsync(handle)
     finally:
         os.close(handle)
+
+
+def _refuse_if_read_only(path: str | Path) -> None:
+    """Let a read-only call change only temporary files, run-time locks and caches."""
+    if read_only.current():
+        scratch = filter(None, (*_SCRATCH, tempfile.tempdir))
+        if not any(map(Path(os.path.normpath(path)).is_relative_to, scratch)):
+            read_only.refuse(f"change {path}")
+
+
+def _changing(
+    path: str | Path, *, make: int | None = None
+) -> AbstractContextManager[tuple[int, str]]:
+    """Return ``_parent`` for a change of ``path``."""
+    _refuse_if_read_only(path)
+    return _parent(path, make=make)
 
 
 @contextmanager

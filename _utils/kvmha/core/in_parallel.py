@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from kvmha.core import read_only
 from kvmha.core.errors import CommandFailed, KvmhaError
 
 Tasks = Mapping[str, Callable[[], Any]]
@@ -25,6 +26,7 @@ def at_once(
     """
     done: queue.SimpleQueue[tuple[str, bool, Any]] = queue.SimpleQueue()
 
+    @read_only.during(read_only.current())
     def call(name: str, task: Callable[[], Any]) -> None:
         try:
             done.put((name, True, task()))

@@ -117,7 +117,7 @@ def holder(path: str | Path) -> str:
     """Return who holds a package manager's lock, the file ``path``, and what to do; or nothing."""
     if not Path(path).exists():
         return ""
-    with files.opened(path, "update") as stream:
+    with files.reading(path) as stream:
         request = struct.pack(_FLOCK, fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0)
         kind, _, _, _, process = struct.unpack(_FLOCK, fcntl.fcntl(stream, fcntl.F_GETLK, request))
     if kind == fcntl.F_UNLCK:

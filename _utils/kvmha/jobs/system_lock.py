@@ -96,7 +96,7 @@ def holder(master: Master, cluster: ClusterSpec) -> str:
     path = _path(master, cluster)
     if path in _held or not path.exists():
         return ""
-    with files.opened(path, "append") as stream:
+    with files.reading(path) as stream:
         try:
             os.lockf(stream.fileno(), os.F_TEST, 0)
         except (BlockingIOError, PermissionError):

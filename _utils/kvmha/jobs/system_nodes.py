@@ -9,7 +9,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from kvmha.calls import system_node_calls as node_calls
 from kvmha.calls.system_node_calls import Minion, NodeContext
-from kvmha.core import files, printable
+from kvmha.core import files, printable, read_only
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import progress
@@ -29,6 +29,7 @@ SILENT = Unknown(
     "its minion does not respond (hint: check that the host is up and salt-minion is running)"
 )
 UNSIGNED = Unknown(str(waiting.UNSIGNED["ret"]))
+_LOOKS = ("kvmha_job.look", "kvmha_observe.versions", "test.ping")
 
 
 class Wait(Enum):
@@ -193,6 +194,8 @@ class Nodes:
         names = {minion: node for node, minion in self.minions.items() if node in nodes}
         if not names:
             return {}
+        if function not in _LOOKS:
+            read_only.refuse(f"call {function} on a node")
         world = self.master.world
         seconds = {Wait.NO: 0.0, Wait.BRIEFLY: self.deadline, None: self.patience}
         seconds[Wait.LONGER] = min(2 * self.deadline, self.patience)

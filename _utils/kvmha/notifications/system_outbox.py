@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.core import files, printable, records
+from kvmha.core import files, printable, read_only, records
 from kvmha.core.errors import KvmhaError, shown_urls
 from kvmha.notifications.desired import SETTINGS, Settings
 from kvmha.notifications.format_message import Delay, Message
@@ -86,7 +86,8 @@ def messages(root: Path, folder: str = OUTBOX) -> Iterator[Message]:
                 yield message
         except KvmhaError as error:
             log.error("%s", error.message)
-            files.rename(path, path.with_suffix(".unreadable"))
+            if not read_only.current():
+                files.rename(path, path.with_suffix(".unreadable"))
 
 
 def delays(root: Path = ROOT) -> dict[str, Delay]:

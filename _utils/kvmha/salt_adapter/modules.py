@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import asdict
 from typing import Any, ParamSpec, TypeVar
 
-from kvmha.core import signals
+from kvmha.core import read_only, signals
 from kvmha.core.allowance import Allowance
 from kvmha.core.cost import meter
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system
@@ -65,6 +65,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
     led to it.
     """
     signature = inspect.signature(function)
+    run = as_promised(function.__globals__)(reporting_errors(function))
 
     def failed(problem: str) -> dict[str, Any]:
         return exit_status(function.__globals__["__context__"], False) | {"problems": [problem]}
@@ -81,7 +82,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
                 return failed(f"{name} must not be negative")
         answer: Any = {"retcode": 1}
         with signals.noted() as received:
-            answer = reporting_errors(function)(**given)
+            answer = run(**given)
         if received and isinstance(answer, dict) and answer.get("retcode"):
             hint = "repeat the command to do what is left"
             return failed(f"interrupted by {received[0]} (hint: {hint})")
@@ -94,6 +95,35 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
         return for_people(answer, opts) if is_for_people(opts, function.__name__) else answer
 
     return call
+
+
+def as_promised(salt: Mapping[str, Any]) -> Callable[[Callable[P, R]], Callable[P, R]]:
+    """Return a decorator that holds a function to "Changes nothing", if its help says that.
+
+    ``salt`` has ``__opts__``. ``typed`` and ``user_errors`` include this decorator.
+    """
+
+    def decorate(function: Callable[P, R]) -> Callable[P, R]:
+        if not read_only.is_promised(function.__doc__):
+            return function
+
+        @functools.wraps(function)
+        def call(*args: P.args, **kwargs: P.kwargs) -> R:
+            own = read_only.Call(
+                function.__name__,
+                is_remote=not _is_asked_here(salt.get("__opts__", {})),
+                has_document=bool(kwargs.get("pillar")) or _is_foreign(kwargs.get("spec")),
+            )
+            with read_only.during(read_only.current() or own):
+                return function(*args, **kwargs)
+
+        return call
+
+    return decorate
+
+
+def _is_foreign(spec: object) -> bool:
+    return isinstance(spec, Mapping) and not isinstance(spec, OwnDocument)
 
 
 def own_path(opts: Mapping[str, Any], path: Name) -> Name:
@@ -141,6 +171,7 @@ def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Cal
     ``salt`` has ``__opts__`` and ``__pillar__``; ``changes`` tells whether ``run`` applies a plan.
     """
     signature = inspect.signature(run)
+    guarded = as_promised(salt)(run)
 
     @functools.wraps(run)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
@@ -150,12 +181,11 @@ def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Cal
             given = by_name(signature, args, kwargs)
             hidden = hidden if changes or not given else frozenset()
             refuse_options(given)
-            spec = given.get("spec")
-            if isinstance(spec, Mapping) and not isinstance(spec, OwnDocument):
-                named = _refuse_foreign(spec, pillar, salt.get("__opts__", {}))
+            if _is_foreign(given.get("spec")):
+                named = _refuse_foreign(given["spec"], pillar, salt.get("__opts__", {}))
                 masked = None if changes else named
             with masking(masked):
-                result = run(**given)  # type: ignore[call-arg]
+                result = guarded(**given)  # type: ignore[call-arg]
             if isinstance(result, dict) and "digest" in result:
                 result["cost"] = asdict(spent())
                 result["allow"] = _allowed(pillar)

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from kvmha.core import files, records
 from kvmha.core.converge import converge
 from kvmha.core.errors import KvmhaError
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.wait import eventually
 from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import progress
@@ -167,7 +168,7 @@ class Master:
         """Do the same for minions by their ids."""
         if minions:
             with progress.awaiting(lambda: "the minions fetch kvmha's modules"):
-                self.world.sync(minions, seconds)
+                upkeep(Upkeep.MODULES, lambda: self.world.sync(minions, seconds))
 
     @property
     def salt_version(self) -> str:

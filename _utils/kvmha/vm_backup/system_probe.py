@@ -9,6 +9,7 @@ from pathlib import Path
 from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.host import system as host
 from kvmha.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
 from kvmha.vm_backup.store.system_directory import mounted_folder
@@ -24,7 +25,7 @@ def fault(here: NodeContext, seconds: float = 10.0) -> str:
     directory, own = here.cluster.vm_backups.directory, filesystem_with_backups(here.cluster)
     try:
         if directory and (not own or own.mount in host.mounts()):
-            in_child(lambda _: _write(here), directory, seconds)
+            upkeep(Upkeep.PROBE, lambda: in_child(lambda _: _write(here), directory, seconds))
     except KvmhaError as failure:
         return failure.message
     return ""

@@ -9,6 +9,7 @@ from typing import Any
 from kvmha.config_backup.system_node import history
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
 from kvmha.deployment import system_plan
@@ -61,7 +62,7 @@ def check(master: Master) -> dict[str, Any]:
     seen = {item["text"]: item["since"] for item in items} | dict.fromkeys(plan["problems"], "")
     if seen.keys() != before.keys():
         master.send_event(f"kvmha/drift/{name}", dict(result))
-        master.keep(cluster, _SEEN, seen)
+        upkeep(Upkeep.RECORD, lambda: master.keep(cluster, _SEEN, seen))
     return result
 
 

@@ -7,6 +7,7 @@ from typing import Any
 
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import system_gather
 from kvmha.jobs import system_silence as silence
@@ -55,7 +56,8 @@ def status(
     cluster_status = status_of(cluster, snapshot, known, deleted_vms(master, cluster, snapshot))
     try:
         if not troubles:
-            system_fencing_history.write(path, {it.node: it for it in cluster_status.ledger})
+            ledger = {it.node: it for it in cluster_status.ledger}
+            upkeep(Upkeep.RECORD, lambda: system_fencing_history.write(path, ledger))
     except KvmhaError as error:
         troubles.append(str(error))
     data: dict[str, Any] = serialize.to_dict(cluster_status)

@@ -137,7 +137,8 @@ def _locked(cluster: ClusterSpec, vm: str, how: int, seconds: float, why: str) -
             return why
         return ""
 
-    with files.opened(_lock_path(cluster, vm), "append") as stream:
+    path = _lock_path(cluster, vm)
+    with files.reading(path) if path.exists() else files.opened(path, "append") as stream:
         try:
             eventually(locked, timeout=seconds, interval=0.2)
         except TimedOut:
