@@ -14,6 +14,8 @@ from kvmha.core.values import utc
 
 VERSION = 1
 _DISCORD = re.compile(r"/api(/v\d+)?/webhooks/\d{15,}/[\w-]+/?")  # not its variant /slack
+_MATTERMOST = re.compile(r".*/hooks/[a-z0-9]{26}/?")
+_SLACK = re.compile(r"/services/T\w+/B\w+/\w+/?")
 _TEAMS = "/triggers/manual/paths/invoke"
 _DISCORD_LONGEST = 2000  # characters
 
@@ -68,20 +70,32 @@ def is_discord(path: str) -> bool:
 
 
 def webhook(message: Message, path: str) -> bytes:
-    """Return the JSON for a URL with ``path``. In Slack's ``text``, ``<>&`` are markup."""
+    """Return the JSON for a URL with ``path``."""
     text = f"[{message.cluster}] {message.sentence} ({utc(message.time)})"
     if is_discord(path):
         return json.dumps(_discord(text)).encode()
     keys = ("id", "time", "cluster", "node", "kind", "sentence", "resolves")
-    body = {"text": html.escape(text, quote=False), **{key: getattr(message, key) for key in keys}}
+    body = {"text": _without_markup(text, path), **{key: getattr(message, key) for key in keys}}
     # A workflow of the user's own has the same URL as Teams' template, and may read those keys.
     return json.dumps({**body, **(_teams(text) if _TEAMS in path else {})}).encode()
 
 
+def _without_markup(text: str, path: str) -> str:
+    """For Slack, and those who imitate it, ``<>&`` are markup even in a code block."""
+    if _MATTERMOST.fullmatch(path):
+        return _code_block(text)
+    return html.escape(_code_block(text) if _SLACK.fullmatch(path) else text, quote=False)
+
+
+def _code_block(text: str) -> str:
+    """Return ``text``, which may quote a guest, in a block that it cannot end."""
+    return "\n".join(["```", text.replace("`", "'"), "```"])
+
+
 def _discord(text: str) -> dict[str, object]:
     """See "Execute Webhook" in Discord's reference. A code block has no markup."""
-    plain = short(text.replace("`", "'"), _DISCORD_LONGEST - len("```\n\n```"))
-    return {"content": f"```\n{plain}\n```", "allowed_mentions": {"parse": []}}
+    content = _code_block(short(text, _DISCORD_LONGEST - len(_code_block(""))))
+    return {"content": content, "allowed_mentions": {"parse": []}}
 
 
 def _teams(text: str) -> dict[str, object]:

@@ -10,9 +10,11 @@ import shlex
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.calls.system_node_calls import vm_named
+from kvmha.calls.system_node_calls import SYNC, vm_named
+from kvmha.config_backup.system_seal import Keys
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.observing.facts.aspects import BASIC, Aspect
@@ -41,10 +43,8 @@ def console(master: Master, vm: str, screenshot: str = "") -> dict[str, Any]:
         raise Refused(f"{vm} is not running", hint=f"salt-run kvmha.explain {vm}")
     found = job.ask(hosts[0], consoles, vm, bool(path))
     if path:
-        try:
-            files.write(path, as_png(base64.b64decode(found.png)), mode=0o600)
-        except ValueError as error:
-            raise KvmhaError(f"{hosts[0]}: invalid response: {error}") from None
+        png = picture(master.opts, job.nodes.minions[hosts[0]], found)
+        upkeep(Upkeep.OUTPUT, lambda: files.write(path, png, mode=0o600))
     output = [printable.line(line) for line in found.output]
     return {
         "host": hosts[0],
@@ -52,6 +52,16 @@ def console(master: Master, vm: str, screenshot: str = "") -> dict[str, Any]:
         "commands": commands(vm, hosts[0], found),
         "screenshot": path,
     }
+
+
+def picture(opts: Mapping[str, Any], minion: str, found: Consoles) -> bytes:
+    """Return the screenshot that ``minion`` has sealed for the master with ``opts``."""
+    keys = Keys.of_master(opts).with_minion(opts, minion)
+    try:
+        return as_png(base64.b64decode(keys.unseal(found.png)))
+    except (KvmhaError, TypeError, ValueError) as error:
+        hint = f"after an upgrade, {SYNC}"
+        raise KvmhaError(f"{minion}: invalid response: {error}", hint=hint) from None
 
 
 def commands(vm: str, host: str, found: Consoles) -> dict[str, str]:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.calls.system_node_calls import NodeContext, looks
+from kvmha.config_backup.system_seal import Keys
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.operations.vm_console.format_screenshot import as_png
@@ -24,7 +25,7 @@ class Consoles:
     """The serial console ``is_interactive`` or not; ``output`` is the end of its ``log``.
 
     ``screen`` is ``vnc``, ``spice`` or empty, and listens on ``address``: a socket or HOST:PORT.
-    ``png`` is in base64.
+    ``png`` is in base64, and sealed for the master: any caller could ask for it.
     """
 
     is_interactive: bool = False
@@ -55,7 +56,7 @@ def consoles(here: NodeContext, vm: str, screenshot: bool = False) -> Consoles:
         output=_last_lines(log) if log else (),
         screen=first("graphics[1]/@type"),
         address=first("graphics[1]/listen/@socket") or address,
-        png=_screenshot(virsh, vm) if screenshot else "",
+        png=Keys.with_master(here.minion.opts).seal(_screenshot(virsh, vm)) if screenshot else "",
     )
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import uuid
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -89,8 +90,9 @@ def _details(here: NodeContext, vms: Sequence[Vm], running: Sequence[str]) -> di
 
 def _addresses(here: NodeContext, vms: Sequence[str]) -> dict[str, tuple[str, ...]]:
     """Ask the guest agents. virsh goes on after a failed command, and the last one cannot fail."""
-    commands = (f"domifaddr {shlex.quote(vm)} --source agent; echo ==" for vm in vms)
-    parts = Virsh(here.runner, here.uri).run("; ".join(commands)).split("==")
+    mark = uuid.uuid4().hex  # a guest names its interfaces, and must not know it
+    commands = (f"domifaddr {shlex.quote(vm)} --source agent; echo {mark}" for vm in vms)
+    parts = Virsh(here.runner, here.uri).run("; ".join(commands)).split(mark)
     return {vm: format_virsh.addresses(part) for vm, part in zip(vms, parts, strict=False)}
 
 
