@@ -17,6 +17,7 @@ from salt.version import __version__ as salt_version
 import kvmha
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, view, with_file
@@ -291,7 +292,7 @@ def support(
     pillar: dict[str, Any] | None = None,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Collect diagnostic information for a support request, without modifying the cluster.
+    """Collect diagnostic information for a support request. Changes nothing.
 
     Includes each node's versions and platform, the pillar without secrets, derived values, the
     plan and the status. Problems of the cluster do not affect the exit status.
@@ -334,7 +335,7 @@ def support(
         versions = {"kvmha": kvmha.__version__, "Salt": salt_version, "Python": python_version()}
         text = views_support.text(time.time(), versions, facts, anonymous=bool(anonymous))
         if target:
-            files.write(target, text)
+            upkeep(Upkeep.OUTPUT, lambda: files.write(target, text, mode=0o600))
     except (KvmhaError, OSError) as error:
         return exit_status(__context__, False) | {"problems": [str(error)]}
     return exit_status(__context__, True) | ({"written": path} if path else {"report": text})

@@ -42,7 +42,6 @@ FREE = {
     "salt-run kvmha.report": "writes the files that it is given names for",
     "salt-run kvmha.schema": "writes the file that it is given a name for",
     "salt-run kvmha.snapshot_vm": "adds files to a VM's folder; the guest keeps running",
-    "salt-run kvmha.support": "writes the file that it is given a name for",
     "salt-run kvmha.suspend_checks": "sets a node attribute that expires; the guest runs on",
 }
 # Runners whose work is done by states: tests/unit/master tries those.

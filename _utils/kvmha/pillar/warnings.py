@@ -15,6 +15,7 @@ from kvmha.spec.devices import devices, of_kind
 from kvmha.spec.rule_helpers import is_unstable
 from kvmha.storage.multipath.warnings import path_warnings
 from kvmha.vm_backup.desired import filesystem_with_backups
+from kvmha.vms.open_ports import open_ports
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _LONG, _SHORT = 60, 1000  # by these factors a time differs whose unit was min for s, or ms for s
@@ -24,6 +25,7 @@ _STOP_WITH_AGENT = 90_000  # the 60 s of ``_stops``, and time to shut down
 def warnings(spec: ClusterSpec) -> list[Problem]:
     """Return what a person should look at; nothing of it keeps a run from starting."""
     checks = (
+        open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
         *(fencing_loop, path_warnings, _backups),
     )
