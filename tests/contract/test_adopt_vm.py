@@ -159,6 +159,13 @@ def test_all_that_is_in_the_way_is_told_and_nothing_is_touched(cluster, define):
     assert state_of(cluster) == before
 
 
+def test_the_preview_warns_of_a_screen_without_a_password(cluster, define):
+    for vm, login in {"open1": "", "closed1": 'passwd="tr0ub4"'}.items():
+        define(vm, devices=f'<graphics type="vnc" listen="0.0.0.0" {login}/>')
+        notes = str(cluster.master().call(adopt.apply, vm=vm, test=True))
+        assert ("CONSOLE_OPEN" in notes, "tr0ub4" in notes) == (not login, False)
+
+
 def test_a_vm_that_nobody_has_is_told(cluster):
     with pytest.raises(CommandExecutionError, match="no node has a libvirt domain web8"):
         cluster.master().call(adopt.apply, vm="web8", test=True)

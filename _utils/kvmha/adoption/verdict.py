@@ -83,7 +83,7 @@ def judge(
     try:
         bigger = load(whole)
         vm = domain_desired.find(bigger, it.name)
-        notes = [] if is_adopted else [*adopt.notes(bigger, vm, root, live=live), *_unchecked(it)]
+        notes = [] if is_adopted else [*adopt.notes(bigger, vm, root, live=live), *_warnings(it)]
         reasons += [] if is_adopted or reasons else obstacles.of_entry(bigger, vm, root, paths)
     except InvalidInput as error:
         return reasons or [f"its entry would be invalid: {text}" for text in texts(error.problems)]
@@ -123,8 +123,9 @@ def _shortages(spec: ClusterSpec, it: Candidate) -> Iterator[str]:
     return (f"{', '.join(names)}: {text}" for text, names in nodes.items())
 
 
-def _unchecked(it: Candidate) -> Iterator[str]:
-    """Yield a note for each folder of the host that the guest uses: equal names prove nothing."""
+def _warnings(it: Candidate) -> Iterator[str]:
+    """Equal names do not prove that each host has the same folder or port."""
+    yield from it.here.warnings
     for path in it.root.xpath(
         "devices/filesystem/source/@dir | devices/*[@type='dev']/source/@path"
     ):

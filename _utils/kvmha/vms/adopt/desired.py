@@ -56,7 +56,8 @@ class Observed:
     tells whether it is defined there. ``resource`` is the state of the cluster's resource:
     ``managed``, ``unmanaged`` or, when there is none, empty; ``hosts`` is where that runs.
     ``xml`` is that of the next start, and ``running`` that of the active domain. ``copies`` are
-    due, and with ``is_unfinished`` the end of earlier ones. Only this node can see ``obstacles``.
+    due, and with ``is_unfinished`` the end of earlier ones. Only this node can see ``obstacles``
+    and ``warnings``.
     """
 
     xml: str = ""
@@ -72,6 +73,7 @@ class Observed:
     copies: tuple[Copy, ...] = ()
     is_unfinished: bool = False
     obstacles: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()
     has_leases: bool = False
 
     @property

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
+from kvmha.core import files
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -21,8 +22,10 @@ from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt.desired import Observed, PathFacts
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.firmware import system as firmware
-from kvmha.vms.libvirt import format_virsh
+from kvmha.vms.libvirt import format_conf, format_virsh
+from kvmha.vms.libvirt.desired import QEMU_CONF
 from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
+from kvmha.vms.open_ports import open_consoles
 
 _ALIASES = "/dev/disk/by-id"
 _VIRSH = ["virsh", "-c", SYSTEM]
@@ -39,8 +42,11 @@ def observe(runner: Runner, name: str) -> Observed:
     info = format_virsh.info(runner.run([*_VIRSH, "dominfo", name]).stdout)
     persistent = info.get("Persistent") == "yes"
     snapshots = runner.run([*_VIRSH, "snapshot-list", "--name", name]).stdout.split()
+    text = xml(runner, name, inactive=persistent, secrets=True)
+    settings = format_conf.parse(files.read(QEMU_CONF) or "")
     return Observed(
         xml=xml(runner, name, inactive=persistent),
+        warnings=tuple(map(str, open_consoles(domain_format.parse(text), name, settings))),
         state=domain.state,
         persistent=persistent,
         autostart=info.get("Autostart") == "enable",
