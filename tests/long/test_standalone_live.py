@@ -27,11 +27,11 @@ XML
 DISK = '<disk type="{}"><driver name="qemu" type="{}"/><source {}/><target dev="{}"/></disk>'
 CARD = """<interface type="direct"><source dev="vec0" mode="bridge"/><mac address="{}"/>
 <model type="virtio"/></interface>"""
+# No disk is of the type volume: AppArmor lets QEMU open none. The contract tests have one.
 FILES = f"""set -e; cd {IMAGES}
 salt-call cp.get_file salt://kvmha-lab/linux.img $PWD/base.raw
 qemu-img create -f qcow2 -b base.raw -F raw old1.qcow2
 cat base.raw <(yes | head -c 150M) > old2.raw
-virsh 'pool-define-as images dir --target {IMAGES}; pool-autostart images; pool-start images'
 """
 VOLUME = """set -e; truncate -s 32M /root/pv
 vgcreate local $(losetup --find --show /root/pv); lvcreate --name old3 --size 4M local
@@ -76,7 +76,7 @@ def test_the_first_deployment_leaves_the_guests_running(story):
     first.run(FILES)
     for vm, disk in {
         "old1": DISK.format("file", "qcow2", f'file="{IMAGES}/old1.qcow2"', "vda"),
-        "old2": DISK.format("volume", "raw", 'pool="images" volume="old2.raw"', "vda"),
+        "old2": DISK.format("file", "raw", f'file="{IMAGES}/old2.raw"', "vda"),
     }.items():
         first.run(DEFINE.format(vm=vm, memory=160, devices=disk + CARD.format(MACS[vm])))
         first.run(f"virsh autostart {vm} && virsh start {vm} && sync")
